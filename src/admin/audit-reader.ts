@@ -3,11 +3,11 @@ import { list, property } from "./json.js";
 
 type QueryValue = string | number | boolean | undefined;
 
-/** A FolioRestClient, or whatever else can read over REST: the console does, too. */
+/** Reads over REST. Both FolioRestClient and the console's connection can serve as one. */
 export interface Reader {
   call(call: {
     readonly method: "GET";
-    /** Below /api/v1, with a leading slash. */
+    /** The path below /api/v1, with a leading slash. */
     readonly path: string;
     readonly query?: Readonly<Record<string, QueryValue>>;
     readonly repeatability: "read";
@@ -30,12 +30,12 @@ export async function* auditRecords(
   }
 }
 
-/** A node looks each gap up in the log: how many of them it can tell at once differs widely. */
+/** A node looks each gap up in the log, and the cost varies widely, so the page size adapts to the response time. */
 const FIRST_GAPS = 100;
 const QUICK_MS = 1000;
 const SLOW_MS = 4000;
 
-/** Numbers of a sequence that no document carries, series by series and ascending. */
+/** Yields the numbers that no document carries, by series and ascending. */
 export async function* gapsOf(client: Reader, prefix: string): AsyncGenerator<object> {
   let limit = FIRST_GAPS;
   for (let after: unknown = ""; typeof after === "string"; ) {
@@ -50,7 +50,7 @@ export async function* gapsOf(client: Reader, prefix: string): AsyncGenerator<ob
   }
 }
 
-/** Events up to now, each with the numbers that it handed out. */
+/** Yields all events so far, each with the numbers that it issued. */
 export async function* eventsWithNumbers(
   client: Reader,
   filters: Readonly<Record<string, QueryValue>>,

@@ -1,6 +1,6 @@
 import type { FolioErrorCode } from "../client/error.js";
 
-/** What scripts can rely on; documented in every --help. */
+/** The exit codes that scripts rely on. Every --help lists them. */
 export const exitCode = {
   ok: 0,
   unexpected: 1,

@@ -3,10 +3,10 @@ import type { NodeReport } from "./node-report.js";
 import { largestOf, samplesOf } from "./parse-metrics.js";
 
 export interface Finding {
-  /** "the cluster", or which node. */
+  /** The subject: "the cluster", a node or a sequence. */
   readonly about: string;
   readonly problem: string;
-  /** What to do. */
+  /** What the operator should do. */
   readonly remedy: string;
   /** The alert of docs/operations/alerts.md that explains more. */
   readonly alert?: string;
@@ -23,36 +23,36 @@ const DISK_FREE_MIN = 0.1;
 const CLUSTER = "the cluster";
 
 /**
- * What is wrong with a cluster, by what its nodes say; the worst first, [] where nothing is.
+ * Finds a cluster's problems in its nodes' reports, most serious first.
  *
  * @param now ms since the epoch
  */
-export function diagnose(looks: readonly NodeReport[], now: number): readonly Finding[] {
-  const answering = looks.filter(({ cluster }) => cluster !== undefined);
-  const silent = looks.filter(({ cluster, isFound }) => cluster === undefined && !isFound);
-  // A node that serves knows more than one that waits to be let in.
+export function diagnose(reports: readonly NodeReport[], now: number): readonly Finding[] {
+  const answering = reports.filter(({ cluster }) => cluster !== undefined);
+  const silent = reports.filter(({ cluster, isFound }) => cluster === undefined && !isFound);
+  // A serving node knows more than one that is waiting to join.
   const [best] = answering.toSorted((left, right) => rank(right) - rank(left));
-  if (best === undefined) return silent.map(silence);
+  if (best === undefined) return silent.map(reportSilence);
   const { cluster } = best;
   const nodes = list(cluster, "nodes");
   // A node that the others also miss is reported only once.
-  const missed = nodes.filter((node) => property(node, "reachable") !== true).map(restOf);
-  const certificates = answering.flatMap((look) => ofCertificates(look, now / 1000));
+  const missed = nodes.filter((node) => property(node, "reachable") !== true).map(restAddress);
+  const certificates = answering.flatMap((report) => checkCertificates(report, now / 1000));
   const findings = [
-    ...ofClusters(answering),
+    ...checkClusterIds(answering),
     // Nodes that reject each other's expired certificates look as if they were down.
-    ...certificates.filter(({ isOver }) => isOver).map(({ finding }) => finding),
-    ...ofMajority(cluster),
-    ...answering.flatMap(readiness),
-    ...nodes.flatMap(ofMember),
-    ...silent.filter(({ address }) => !missed.includes(address)).map(silence),
-    ...ofVoters(nodes),
-    ...ofVersions(cluster),
-    ...ofKeys(best),
-    ...ofBackup(cluster, now),
-    ...failedCommands(best, now),
-    ...certificates.filter(({ isOver }) => !isOver).map(({ finding }) => finding),
-    ...answering.flatMap(ofMetrics),
+    ...certificates.filter(({ hasExpired }) => hasExpired).map(({ finding }) => finding),
+    ...checkMajority(cluster),
+    ...answering.flatMap(checkReadiness),
+    ...nodes.flatMap(checkMember),
+    ...silent.filter(({ address }) => !missed.includes(address)).map(reportSilence),
+    ...checkVoters(nodes),
+    ...checkVersions(cluster),
+    ...checkIdempotencyKeys(best),
+    ...checkBackup(cluster, now),
+    ...checkFailedCommands(best, now),
+    ...certificates.filter(({ hasExpired }) => !hasExpired).map(({ finding }) => finding),
+    ...answering.flatMap(checkMetrics),
   ];
   // Every node reports the same finding about a sequence, so remove duplicates.
   return [...new Map(findings.map((finding) => [`${finding.about} ${finding.problem}`, finding])).values()];
@@ -62,65 +62,66 @@ function rank({ cluster }: NodeReport): number {
   return (property(cluster, "healthy") === true ? 2 : 0) + (property(cluster, "ready") === true ? 1 : 0);
 }
 
-function restOf(node: unknown): string {
+function restAddress(node: unknown): string {
   return String(property(node, "rest_address"));
 }
 
-function nodeOf({ cluster, address }: NodeReport): string {
+function describeNode({ cluster, address }: NodeReport): string {
   return `node ${property(cluster, "node_id")} (${address})`;
 }
 
 const RENEW_CERTIFICATE = "run folio certs again, and copy the new files over the old ones";
-/** What to do about a node that says nothing, by why it does not. */
+/** The remedy for a node that doesn't report, by its error message. */
 const SILENCE_REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/answers 401/, "set FOLIO_API_KEY"],
   [/certificate has expired/, RENEW_CERTIFICATE],
-  [/certificate is not yet valid/, "set the clocks of this machine and of the node right"],
+  [/certificate is not yet valid/, "correct the clocks of this machine and the node"],
   [
     /self-signed certificate|unable to (get|verify)/,
-    "name the authority of its certificate, ca.crt of folio certs, with --ca",
+    "pass its certificate authority, ca.crt from folio certs, with --ca",
   ],
   [
     /does not match certificate/,
-    "name the node as its certificate does, or run folio certs again with this address, too",
+    "use a host name from the node's certificate, or run folio certs again with this address added",
   ],
   [/answers 400/, "name it with https:// instead of http://, and its authority with --ca"],
   [/wrong version number|packet length too long/, "name it with http:// instead of https://"],
   [/./, "start the node, or name the addresses of nodes with --server"],
 ];
 
-function silence({ address, failure }: NodeReport): Finding {
+function reportSilence({ address, failure }: NodeReport): Finding {
   const remedy = SILENCE_REMEDIES.find(([why]) => why.test(failure))?.[1] ?? "";
   return { about: address, problem: `does not report its status: ${failure}`, remedy };
 }
 
-function ofClusters(looks: readonly NodeReport[]): readonly Finding[] {
-  const ids = new Set(looks.map(({ cluster }) => String(property(cluster, "cluster_id"))).filter((id) => id !== ""));
+function checkClusterIds(reports: readonly NodeReport[]): readonly Finding[] {
+  const ids = new Set(reports.map(({ cluster }) => String(property(cluster, "cluster_id"))).filter((id) => id !== ""));
   if (ids.size < 2) return [];
-  const remedy =
-    "two clusters give out the same numbers: stop the one that is not meant, and look at PEERS and DATA_DIR";
+  const remedy = "two clusters issue the same numbers: stop the wrong one, and check PEERS and DATA_DIR";
   return [{ about: CLUSTER, problem: `the nodes that answer belong to ${ids.size} clusters`, remedy }];
 }
 
-function ofMajority(cluster: unknown): readonly Finding[] {
+function checkMajority(cluster: unknown): readonly Finding[] {
   if (property(cluster, "healthy") === true) return [];
   const away = list(cluster, "nodes").filter((node) => property(node, "reachable") !== true);
   const names = away.map((node) => `${property(node, "id")} (${property(node, "address")})`).join(", ");
-  const remedy = `start the nodes that are down${names === "" ? "" : `: ${names}`}, and see that they reach each other`;
+  const remedy = `start the nodes that are down${names === "" ? "" : `: ${names}`}, and check that they can reach each other`;
   return [{ about: CLUSTER, problem: "no majority is in touch, and all draws fail", remedy, alert: "FolioNoLeader" }];
 }
 
-function readiness(look: NodeReport): readonly Finding[] {
-  const warning = property(look.health, "warning");
+function checkReadiness(report: NodeReport): readonly Finding[] {
+  const warning = property(report.health, "warning");
   const hasWarning = typeof warning === "string" && warning !== "";
-  const warned = hasWarning ? [{ about: nodeOf(look), problem: warning, remedy: "see docs/troubleshooting.md" }] : [];
-  if (property(look.cluster, "ready") === true) return warned;
-  const problem = `does not serve: ${property(look.cluster, "reason")}`;
+  const warned = hasWarning
+    ? [{ about: describeNode(report), problem: warning, remedy: "see docs/troubleshooting.md" }]
+    : [];
+  if (property(report.cluster, "ready") === true) return warned;
+  const problem = `does not serve: ${property(report.cluster, "reason")}`;
   const remedy = 'see "A node runs and is not ready" in docs/troubleshooting.md';
-  return [{ about: nodeOf(look), problem, remedy, alert: "FolioNodeNotReady" }, ...warned];
+  return [{ about: describeNode(report), problem, remedy, alert: "FolioNodeNotReady" }, ...warned];
 }
 
-function ofMember(node: unknown): readonly Finding[] {
+function checkMember(node: unknown): readonly Finding[] {
   const id = property(node, "id");
   const about = `node ${id} (${property(node, "address")})`;
   if (property(node, "reachable") !== true) {
@@ -129,13 +130,13 @@ function ofMember(node: unknown): readonly Finding[] {
   }
   const lag = Number(property(node, "lag") ?? 0);
   if (lag <= LAG_ENTRIES_MAX) return [];
-  const remedy = "look at its disk, processor and network: until it has caught up it cannot take over";
+  const remedy = "check its disk, CPU and network: it can't become the leader until it has caught up";
   return [{ about, problem: `is ${lag} log entries behind the leader`, remedy, alert: "FolioMemberBehind" }];
 }
 
 const LOOPBACK = /^(127\.|localhost$|\[::1\]$)/;
 
-function ofVoters(nodes: readonly unknown[]): readonly Finding[] {
+function checkVoters(nodes: readonly unknown[]): readonly Finding[] {
   const voters = nodes.filter((node) => property(node, "kind") === "voter");
   const hosts = voters.map((node) => String(property(node, "address")).replace(/:\d+$/, ""));
   const shared = hosts.find((host, place) => hosts.indexOf(host) !== place && !LOOPBACK.test(host));
@@ -143,7 +144,7 @@ function ofVoters(nodes: readonly unknown[]): readonly Finding[] {
   const onOne = {
     about: CLUSTER,
     problem: `several voters run on ${shared}`,
-    remedy: "give each a machine of its own",
+    remedy: "give each its own machine",
   };
   const mayFail = count <= 2 ? "no node may fail" : `no more nodes may fail than with ${count - 1}`;
   const few = {
@@ -155,15 +156,15 @@ function ofVoters(nodes: readonly unknown[]): readonly Finding[] {
   return [...(count === 0 || isOdd ? [] : [few]), ...(shared === undefined ? [] : [onOne])];
 }
 
-function ofVersions(cluster: unknown): readonly Finding[] {
+function checkVersions(cluster: unknown): readonly Finding[] {
   const nodes = list(cluster, "nodes").filter((node) => property(node, "version") !== "");
   const versions = [...new Set(nodes.map((node) => String(property(node, "version"))))].sort();
   if (versions.length < 2) return [];
-  const remedy = "end the upgrade: restart the nodes that run the older one with the newer, one after the other";
+  const remedy = "finish the upgrade: restart the remaining nodes with the newer version, one at a time";
   return [{ about: CLUSTER, problem: `its nodes run versions ${versions.join(" and ")}`, remedy }];
 }
 
-function ofKeys({ metrics }: NodeReport): readonly Finding[] {
+function checkIdempotencyKeys({ metrics }: NodeReport): readonly Finding[] {
   const [count = 0, max = 0] = [largestOf(metrics, "idempotency_keys"), largestOf(metrics, "idempotency_keys_max")];
   if (count <= KEYS_USED_MAX * max) return [];
   const remedy = "send a document_ref instead of a key, and keep one client per program";
@@ -172,7 +173,7 @@ function ofKeys({ metrics }: NodeReport): readonly Finding[] {
   ];
 }
 
-function failedCommands({ metrics }: NodeReport, now: number): readonly Finding[] {
+function checkFailedCommands({ metrics }: NodeReport, now: number): readonly Finding[] {
   return samplesOf(metrics, "command_failure_timestamp_seconds")
     .filter(({ value }) => now / 1000 - value < DAY_SECONDS)
     .map(({ labels }) => ({
@@ -184,9 +185,9 @@ function failedCommands({ metrics }: NodeReport, now: number): readonly Finding[
     }));
 }
 
-function ofBackup(cluster: unknown, now: number): readonly Finding[] {
+function checkBackup(cluster: unknown, now: number): readonly Finding[] {
   const time = property(property(cluster, "last_backup"), "time");
-  // A node of an earlier version does not know.
+  // Older nodes don't report backups.
   if (property(cluster, "last_backup") === undefined) return [];
   const remedy = "folio backup FOLDER --every 24h --keep 7 makes one every day";
   const alert = "FolioBackupOld";
@@ -199,29 +200,29 @@ function ofBackup(cluster: unknown, now: number): readonly Finding[] {
   ];
 }
 
-function ofCertificates(look: NodeReport, nowSeconds: number) {
-  const shown = samplesOf(look.metrics, "tls_certificate_expiry_timestamp_seconds");
+function checkCertificates(report: NodeReport, nowSeconds: number) {
+  const shown = samplesOf(report.metrics, "tls_certificate_expiry_timestamp_seconds");
   const ending = shown.filter(({ value }) => value - nowSeconds <= CERTIFICATE_SECONDS_MIN);
   return ending.map(({ labels, value }) => {
-    const isOver = value <= nowSeconds;
-    const when = isOver ? "has expired" : `ends in ${Math.floor((value - nowSeconds) / DAY_SECONDS)} days`;
+    const hasExpired = value <= nowSeconds;
+    const when = hasExpired ? "has expired" : `expires in ${Math.floor((value - nowSeconds) / DAY_SECONDS)} days`;
     const problem = `the certificate that it shows to ${labels["to"]} ${when}`;
     return {
-      isOver,
-      finding: { about: nodeOf(look), problem, remedy: RENEW_CERTIFICATE, alert: "FolioCertificateEnds" },
+      hasExpired,
+      finding: { about: describeNode(report), problem, remedy: RENEW_CERTIFICATE, alert: "FolioCertificateEnds" },
     };
   });
 }
 
-function ofMetrics(look: NodeReport): readonly Finding[] {
-  const { metrics, metricsRefusal } = look;
-  const about = nodeOf(look);
+function checkMetrics(report: NodeReport): readonly Finding[] {
+  const { metrics, metricsRefusal } = report;
+  const about = describeNode(report);
   if (metricsRefusal !== undefined) {
     const remedy =
       metricsRefusal === 401
         ? "name one of its MONITORING_KEYS with --monitoring-key"
-        : "see whether a proxy before it keeps /metrics back, and name the node's own address with --server";
-    return [{ about, problem: `its metrics could not be looked at: it answers ${metricsRefusal}`, remedy }];
+        : "check whether a proxy blocks /metrics, and pass the node's own address with --server";
+    return [{ about, problem: `its metrics couldn't be read: it answers ${metricsRefusal}`, remedy }];
   }
   const findings: Finding[] = [];
   if ((largestOf(metrics, "raft_state_divergence_total") ?? 0) > 0) {
@@ -231,7 +232,7 @@ function ofMetrics(look: NodeReport): readonly Finding[] {
   }
   const ahead = largestOf(metrics, "cluster_time_ahead_seconds") ?? 0;
   if (ahead > TIME_AHEAD_SECONDS_MAX) {
-    const remedy = "set the clocks of all machines right, then run folio clock set-back";
+    const remedy = "correct the clocks of all machines, then run folio clock set-back";
     const problem = `the cluster's time is ${Math.round(ahead)} s ahead of its clock`;
     findings.push({ about, problem, remedy, alert: "FolioClockAhead" });
   }
@@ -258,7 +259,7 @@ function ofMetrics(look: NodeReport): readonly Finding[] {
   return findings;
 }
 
-/** One line, for people. */
+/** Formats a finding as one line. */
 export function lineOf({ about, problem, remedy }: Finding): string {
   return `${about}: ${problem.replace(/\s+/g, " ").replace(/\.$/, "")}. To do: ${remedy}.`;
 }

@@ -1,16 +1,16 @@
-/** What one node says of itself and of the others. */
+/** What one node reports about itself and the cluster. */
 export interface NodeReport {
   /** host:port of its REST listener. */
   readonly address: string;
-  /** GET /api/v1/cluster; undefined: it did not answer, or refused. */
+  /** The response of GET /api/v1/cluster; undefined if the call failed. */
   readonly cluster: unknown;
-  /** GET /health; it answers with a reason where it does not serve, too. */
+  /** The response of GET /health, which gives a reason if the node isn't serving. */
   readonly health: unknown;
-  /** GET /metrics, as Prometheus reads it; "" where there are none to be had. */
+  /** The text of GET /metrics; "" if it is unavailable. */
   readonly metrics: string;
   /** The status it returned instead of metrics; undefined if it sent them or didn't answer. */
   readonly metricsRefusal?: number | undefined;
-  /** Why there is no `cluster`, in a sentence; "" where there is one. */
+  /** Why `cluster` is missing; "" if it isn't. */
   readonly failure: string;
   /** The node was discovered through the cluster, not named by the user. */
   readonly isFound: boolean;

@@ -3,7 +3,7 @@ export interface Sample {
   readonly value: number;
 }
 
-/** @returns the samples of one metric in Prometheus' text format; none where it is absent */
+/** Parses the samples of one metric from the Prometheus text format. */
 export function samplesOf(text: string, name: string): readonly Sample[] {
   return text.split("\n").flatMap((line) => {
     if (!line.startsWith(name)) return [];

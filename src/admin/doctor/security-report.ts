@@ -1,18 +1,18 @@
 import { list, property } from "../json.js";
 import type { NodeReport } from "./node-report.js";
 
-/** What a node says that it leaves open, or lacks. */
+/** A security warning that one or more nodes report. */
 export interface SafetyLine {
-  /** Which nodes say so; "" where all do. */
+  /** The ids of the nodes that report it; "" if all do. */
   readonly nodes: string;
   readonly problem: string;
   readonly remedy: string;
   readonly is_exposed: boolean;
 }
 
-/** @returns undefined: none of the nodes tells, since their version does not know */
-export function safetyLines(looks: readonly NodeReport[]): readonly SafetyLine[] | undefined {
-  const reporting = looks.filter(({ cluster }) => Array.isArray(property(cluster, "safety")));
+/** Merges the nodes' security warnings. @returns undefined if all nodes are too old to report any */
+export function safetyLines(reports: readonly NodeReport[]): readonly SafetyLine[] | undefined {
+  const reporting = reports.filter(({ cluster }) => Array.isArray(property(cluster, "safety")));
   if (reporting.length === 0) return undefined;
   const lines = new Map<string, SafetyLine & { readonly ids: string[] }>();
   for (const { cluster } of reporting) {
@@ -30,7 +30,7 @@ export function safetyLines(looks: readonly NodeReport[]): readonly SafetyLine[]
   });
 }
 
-/** The answer to "Is this cluster safe?", for people. */
+/** Formats the answer to "Is this cluster safe?". */
 export function safetyText(lines: readonly SafetyLine[]): string {
   const isExposed = lines.some((line) => line.is_exposed);
   const verdict = isExposed

@@ -1,21 +1,21 @@
 import type { Line } from "../spreadsheet/rows.js";
 import type { PlacedNumber } from "./match-numbers.js";
 
-/** What a list has of one series. */
+/** A list's numbers in one series. */
 export interface SeriesList {
   readonly period: string;
   readonly scopeKey: string;
   /** Ascending, each number once. */
   readonly numbers: readonly PlacedNumber[];
-  /** Numbers that stand in several rows, for one document. */
+  /** Numbers that are in several rows for the same document. */
   readonly twice: readonly Repeated[];
   /** Numbers listed for several documents, so their document is ambiguous. */
   readonly disputed: readonly Repeated[];
   /** Numbers listed with several dates, as when a payment's row names its invoice. */
   readonly dateConflicts: readonly Repeated[];
-  /** Between its first and its last number. */
+  /** How many numbers are missing between the first and the last. */
   readonly missing: number;
-  /** The first ones that are missing. */
+  /** The first few missing counters. */
   readonly missingCounters: readonly number[];
 }
 
@@ -26,8 +26,8 @@ export interface Repeated {
 
 const SHOWN_MAX = 10;
 
-/** @param step of the sequence: the numbers between two steps are not missing */
-export function seriesLists(numbers: readonly PlacedNumber[], step: number): readonly SeriesList[] {
+/** Groups numbers by series. @param step the sequence's step; counters between two steps aren't missing */
+export function groupBySeries(numbers: readonly PlacedNumber[], step: number): readonly SeriesList[] {
   const bySeries = new Map<string, PlacedNumber[]>();
   for (const number of numbers) {
     const key = `${number.place.period}/${number.place.scopeKey}`;

@@ -17,19 +17,19 @@ import { explainDamage } from "../number-lists/number-text.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
 
-/** A listed number that the sequence writes, too. */
+/** A listed number that fits the sequence, with its series and counter. */
 export interface PlacedNumber extends PlacedCounter {
   readonly line: Line;
   readonly fullNumber: string;
   readonly documentRef: string;
-  /** YYYY-MM-DD, as the list has it; "" where it has none, or none that the number can be of. */
+  /** The list's date as YYYY-MM-DD; "" if there is none, or if it doesn't fit the number. */
   readonly documentDate: string;
   /** The row's date even if it doesn't fit the number. "" in Folio's own exports, whose rows are events. */
   readonly listedDate: string;
   readonly isVoid: boolean;
 }
 
-/** One that it does not. */
+/** A listed number that doesn't fit the sequence. */
 export interface Misfit {
   readonly line: Line;
   readonly text: string;
@@ -45,18 +45,18 @@ export interface Placing {
 
 const HAS_DIGIT = /\p{N}/u;
 
-/** Others are sums below the list, or remarks. */
+/** Whether a row has a number, unlike a total or a remark. */
 export function hasNumber({ text, exported }: ListedNumber): boolean {
   return HAS_DIGIT.test(text) || (exported !== undefined && exported.ranges !== "");
 }
 
-/** Finds out which number of the sequence each one of the list is. @throws ListError */
+/** Matches each listed number to its series and counter. @throws ListError */
 export function placeNumbers(
   definition: Definition,
   list: Pick<NumberList, "each" | "hasCounters">,
   to: Placing,
 ): void {
-  const place = placerOf(definition, list.hasCounters);
+  const place = createPlacer(definition, list.hasCounters);
   let count = 0;
   list.each((listed) => {
     const { line, text, isVoid = false } = listed;
@@ -65,10 +65,10 @@ export function placeNumbers(
     if (typeof found === "string") return to.misfit({ line, text, reason: found });
     count += found.length;
     if (count > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} numbers: split it`, line);
-    // The document of a cancelled invoice often has another one.
-    const documentRef = isVoid ? "" : equalText(listed.documentRef);
+    // A cancelled invoice's document often got another number, so it isn't linked.
+    const documentRef = isVoid ? "" : normalizeText(listed.documentRef);
     const [first] = found;
-    const documentDate = first !== undefined && isDayOf(definition, first, listed.date) ? listed.date : "";
+    const documentDate = first !== undefined && dateFits(definition, first, listed.date) ? listed.date : "";
     const listedDate = listed.exported === undefined ? listed.date : "";
     for (const one of found) to.placed({ ...one, line, documentRef, documentDate, listedDate, isVoid });
   });
@@ -76,10 +76,10 @@ export function placeNumbers(
 
 type Found = PlacedCounter & { readonly fullNumber: string };
 
-/** What a row names: one number, or several that follow each other. A string says why it is none of the sequence's. */
+/** Resolves a row to its number or range, or to a string that says why it doesn't fit the sequence. */
 export type Placer = (listed: ListedNumber) => readonly Found[] | string;
 
-export function placerOf(definition: Definition, hasCounters: boolean): Placer {
+export function createPlacer(definition: Definition, hasCounters: boolean): Placer {
   const place = hasCounters ? counterPlacer(definition) : fullNumberPlacer(definition);
   return (listed) => {
     if (listed.exported !== undefined) return exportedNumbers(definition, listed, listed.exported);
@@ -92,7 +92,7 @@ export function placerOf(definition: Definition, hasCounters: boolean): Placer {
   };
 }
 
-/** As one of Folio's records tells them: by their counters, which need not follow each other. */
+/** Resolves a row of Folio's own export by its counter ranges, which may have gaps. */
 function exportedNumbers(
   definition: Definition,
   listed: ListedNumber,
@@ -130,25 +130,25 @@ function rangesIn(text: string): readonly CounterRange[] {
     const ranges: unknown = JSON.parse(text);
     if (Array.isArray(ranges) && ranges.every(isRange)) return ranges;
   } catch {
-    // The same as of other JSON.
+    // Invalid JSON gets the same error as a wrong shape.
   }
-  throw new ListError(`${text.slice(0, 40)} is no list of ranges, as Folio exports them`);
+  throw new ListError(`${text.slice(0, 40)} is not a list of ranges as Folio exports them`);
 }
 
-/** Both and all between them. */
+/** Expands a range, including both ends. */
 function between(definition: Definition, first: Found, last: Found): readonly Found[] | string {
   const { place, counter } = first;
   const { step } = definition;
   const count = (last.counter - counter) / step + 1;
   const textOf = rendererAt(definition, place);
   const isRange = Number.isInteger(count) && count >= 1 && textOf(last.counter) === last.fullNumber;
-  if (!isRange) return `it is to begin a range, but ${last.fullNumber} does not follow it`;
+  if (!isRange) return `it starts a range, but ${last.fullNumber} does not follow it`;
   return following(definition, first, count);
 }
 
 function following(definition: Definition, { counter, place }: Found, count: number): readonly Found[] | string {
   if (!(Number.isInteger(count) && count >= 1 && count <= ROWS_MAX)) {
-    return `it is to begin a range of ${count} numbers; expected 1 to ${ROWS_MAX}`;
+    return `it starts a range of ${count} numbers; expected 1 to ${ROWS_MAX}`;
   }
   const textOf = rendererAt(definition, place);
   return Array.from({ length: count }, (_, index) => {
@@ -157,15 +157,17 @@ function following(definition: Definition, { counter, place }: Found, count: num
   });
 }
 
-/** Where numbers show no date. */
+/** A placeholder for formats that show no date. */
 const ANY_DAY = { year: 2000, month: 1, day: 1 };
 
 export function rendererAt(definition: Definition, { date, scope }: NumberPlace): (counter: number) => string {
   return numberRenderer(definition, parseCivilDate(date) ?? ANY_DAY, scope);
 }
 
-/** An invoice may be dated in another year than its number: then the number counts. */
-function isDayOf(definition: Definition, { counter, fullNumber, place }: Found, day: string): boolean {
+/**
+ * Whether a date fits the number. An invoice may be dated in another year than its number, and then the number wins.
+ */
+function dateFits(definition: Definition, { counter, fullNumber, place }: Found, day: string): boolean {
   const date = parseCivilDate(day);
   if (date === undefined || periodOf(date, definition) !== place.period) return false;
   return numberRenderer(definition, date, place.scope)(counter) === fullNumber;
@@ -191,7 +193,7 @@ function counterPlacer(definition: Definition): PlaceOne {
   return ({ text, date, site, partition, documentType }) => {
     const digits = text.normalize("NFKC");
     const counter = COUNTER.test(digits) ? Number(digits) : Number.NaN;
-    if (!Number.isSafeInteger(counter)) return explainDamage(text, () => false) ?? "it is no whole number";
+    if (!Number.isSafeInteger(counter)) return explainDamage(text, () => false) ?? "it is not a whole number";
     if (counter > definition.maximum) return `it is above the maximum, ${definition.maximum}`;
     if (date === "" && template.dateTokens.size > 0) return "it has no date";
     const place = placeOfCounter(definition, template, {
@@ -204,10 +206,10 @@ function counterPlacer(definition: Definition): PlaceOne {
 }
 
 function scopeOf(site: string, partition: string, documentType: string): ScopeValues {
-  return { site: equalText(site), partition: equalText(partition), documentType: equalText(documentType) };
+  return { site: normalizeText(site), partition: normalizeText(partition), documentType: normalizeText(documentType) };
 }
 
-/** As draws compare them. */
-export function equalText(text: string): string {
+/** Normalises text the way draws do before they compare it. */
+export function normalizeText(text: string): string {
   return text === "" ? text : withPlainBlanks(text.normalize("NFC"));
 }

@@ -2,35 +2,35 @@ import type { Definition } from "../../sequence/definition/definition.js";
 import { plainName } from "../number-lists/column-names.js";
 import type { NumberList } from "../number-lists/number-list.js";
 import { abridge, type Line } from "../spreadsheet/rows.js";
-import { type SeriesList, seriesLists } from "./group-by-series.js";
+import { groupBySeries, type SeriesList } from "./group-by-series.js";
 import { type Misfit, type PlacedNumber, placeNumbers } from "./match-numbers.js";
 
-/** What a list of another system's numbers comes to. */
+/** What importing a list would do, and what is wrong with it. */
 export interface ImportPlan {
-  /** By period, and by site where each has numbers of its own. */
+  /** One for each period, and for each site if sites have their own counters. */
   readonly series: readonly SeriesList[];
-  /** Ascending in each series. */
+  /** The numbers to send, ascending within each series. */
   readonly runs: readonly ImportRun[];
   /** Full numbers to void once they are imported. */
   readonly voids: readonly string[];
-  /** A document of several rows' numbers. If there is one, all documents are left out. */
+  /** A document that several rows' numbers share. If there is one, all documents are left out. */
   readonly shared: ScatteredDocument | undefined;
   /** Rows whose number the sequence would never write. */
   readonly misfits: readonly Misfit[];
-  /** Documents whose numbers do not follow each other, which no draw would give them. */
+  /** Documents whose numbers aren't consecutive, which no draw could have produced. */
   readonly scattered: readonly ScatteredDocument[];
-  /** Of rows without any number: a sum below the list, a remark, or a forgotten cell. */
+  /** Rows without a number: a total, a remark or a forgotten cell. */
   readonly emptyLines: readonly Line[];
-  /** Sites that may be one, but are written otherwise: each will have numbers of its own. */
+  /** Sites that differ only in spelling. Each would get its own counter. */
   readonly similarScopes: readonly (readonly string[])[];
 }
 
-/** Numbers that follow each other, of one day and for one document or for none. */
+/** Consecutive numbers with the same date and the same document, if any. */
 export interface ImportRun {
   readonly fullNumber: string;
   readonly count: number;
   readonly documentRef: string;
-  /** YYYY-MM-DD; "" where the number alone tells what there is to know. */
+  /** YYYY-MM-DD; "" lets the server derive a date from the number. */
   readonly documentDate: string;
 }
 
@@ -60,8 +60,8 @@ export function planImport(
   });
   const shared = hasDocumentIds ? undefined : sharedDocument(numbers);
   const kept = shared === undefined ? numbers : numbers.map((one) => ({ ...one, documentRef: "" }));
-  const series = seriesLists(kept, definition.step);
-  const runs = series.flatMap((one) => runsOf(one, definition.step));
+  const series = groupBySeries(kept, definition.step);
+  const runs = series.flatMap((one) => toRuns(one, definition.step));
   const voids = series.flatMap((one) => one.numbers.filter(({ isVoid }) => isVoid).map(({ fullNumber }) => fullNumber));
   return {
     series,
@@ -90,7 +90,7 @@ function sharedDocument(numbers: readonly PlacedNumber[]): ScatteredDocument | u
   return undefined;
 }
 
-function runsOf({ numbers }: SeriesList, step: number): readonly ImportRun[] {
+function toRuns({ numbers }: SeriesList, step: number): readonly ImportRun[] {
   const runs: (ImportRun & { count: number })[] = [];
   let before: PlacedNumber | undefined;
   for (const number of numbers) {
@@ -132,7 +132,7 @@ function similarScopes(series: readonly SeriesList[]): readonly (readonly string
   return [...byPlainName.values()].filter(({ size }) => size > 1).map((scopes) => [...scopes]);
 }
 
-/** The site's name in "site=SIN". */
+/** Extracts "SIN" from the scope key "site=SIN". */
 export function scopeName(scopeKey: string): string {
   return scopeKey.slice(scopeKey.indexOf("=") + 1);
 }

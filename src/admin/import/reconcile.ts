@@ -4,9 +4,9 @@ import { type NumberPlace, placeReader } from "../../sequence/draws/locate-numbe
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
-import { equalText, hasNumber, placerOf, rendererAt } from "./match-numbers.js";
+import { createPlacer, hasNumber, normalizeText, rendererAt } from "./match-numbers.js";
 
-/** Numbers that were handed out at once. */
+/** The numbers that one command issued. */
 export interface Issue {
   readonly period: string;
   readonly scopeKey: string;
@@ -59,14 +59,14 @@ export interface Finding {
   readonly firstFullNumber: string;
   readonly lastFullNumber: string;
   readonly count: number;
-  /** Of the list; none for what is absent there. */
+  /** The list's lines with the number; none if it is absent. */
   readonly lines: readonly Line[];
   readonly listedDocuments: readonly string[];
   readonly listedDates: readonly string[];
   /** The document's date in Folio; "" unless the finding is about the date. */
   readonly date: string;
   readonly documentRef: string;
-  /** When it was handed out; "" for what never was. */
+  /** When the number was issued; "" if it never was. */
   readonly time: string;
   /** Why the number cannot be one of the sequence, or was given up; "" if unknown. */
   readonly reason: string;
@@ -88,12 +88,12 @@ interface Listed {
   readonly dates: Set<string>;
   readonly reason: string;
   isIssued: boolean;
-  /** In all of its rows. */
+  /** Whether all of the number's rows are void. */
   isVoid: boolean;
   ended: Ended | undefined;
   /** The date of the number's latest issue. */
   dating?: Dating;
-  /** Where none of its documents is the one that it was handed out for. */
+  /** The document that the number was issued for, if the list doesn't name it. */
   other: Pick<Issue, "documentRef" | "time"> | undefined;
 }
 
@@ -117,19 +117,19 @@ export class Reconciliation {
   readonly #periods = { first: "\uffff", last: "" };
   readonly #scopeKeys = new Set<string>();
   readonly #absent: Absent[] = [];
-  /** By series, ascending in each. */
+  /** The numbers that were given up, by series and ascending. */
   readonly #ended = new Map<string, Ended[]>();
   readonly #corrections = new Map<string, Dating>();
   readonly #options: ReconciliationOptions;
-  /** Of the list's dates. */
+  /** The range of the list's dates. */
   readonly #dates = { first: "\uffff", last: "" };
   #issued = 0;
   #othersLeftOut = 0;
-  /** Of the documents that both sides name. */
+  /** How often the documents match where both sides name one. */
   readonly #documents = { agreeing: 0, differing: 0 };
 
   /**
-   * @param forms the sequence's definitions, newest first: its numbers may have looked otherwise before
+   * @param forms the sequence's definitions, newest first, since its format may have changed
    * @throws ListError
    */
   constructor(
@@ -147,7 +147,7 @@ export class Reconciliation {
     return this.#listed.length;
   }
 
-  /** Of those that the list should have. */
+  /** How many issued numbers the list has or should have. */
   get numbersIssued(): number {
     return this.#issued;
   }
@@ -192,7 +192,7 @@ export class Reconciliation {
   }
 
   issue(issue: Issue): void {
-    const step = stepOf(issue);
+    const step = deriveStep(issue);
     const textOf = this.#textsOf(issue);
     const allEnded = this.#ended.get(`${issue.period}/${issue.scopeKey}`) ?? [];
     for (const { first, last } of issue.ranges) {
@@ -217,13 +217,13 @@ export class Reconciliation {
     else this.#match(listed, issue);
   }
 
-  /** A number that a forced reset handed out again is right with either document. */
+  /** Notes that a listed number was issued. If a forced reset issued it twice, either document is right. */
   #match(listed: Listed, { documentRef, time, date, isConfirmation }: Issue): void {
     if (date !== undefined && !isConfirmation && time >= (listed.dating?.time ?? "")) listed.dating = { date, time };
     const isFirst = !listed.isIssued;
     listed.isIssued = true;
     const isCompared = documentRef !== "" && listed.documents.size > 0;
-    const isSame = !isCompared || listed.documents.has(equalText(documentRef));
+    const isSame = !isCompared || listed.documents.has(normalizeText(documentRef));
     if (isCompared) this.#documents[isSame ? "agreeing" : "differing"] += 1;
     if (isSame) listed.other = undefined;
     else if (isFirst || listed.other !== undefined) listed.other = { documentRef, time };
@@ -267,12 +267,12 @@ export class Reconciliation {
   }
 
   #read(list: Pick<NumberList, "each" | "hasCounters">): void {
-    const placers = this.#forms.map((form) => placerOf(form, list.hasCounters));
+    const placers = this.#forms.map((form) => createPlacer(form, list.hasCounters));
     list.each((row) => {
       if (!hasNumber(row)) return;
       const found = placers.map((place) => place(row));
       const fitting = found.filter((one) => typeof one !== "string");
-      // A counter may have been written in any of the forms, a full number is.
+      // A bare counter could be in any of the formats, but a full number is in only one.
       const all = list.hasCounters ? fitting : fitting.slice(0, 1);
       for (const [first] of all) if (first !== undefined) this.#expect(first.place);
       const [numbers] = all;
@@ -301,7 +301,7 @@ export class Reconciliation {
     }
     listed.lines.push(line);
     listed.isVoid &&= isVoid;
-    if (documentRef !== "") listed.documents.add(equalText(documentRef));
+    if (documentRef !== "") listed.documents.add(normalizeText(documentRef));
     if (date === "") return;
     // A cancellation has its own date, and so has each event in Folio's export.
     if (!isVoid && exported === undefined) listed.dates.add(date);
@@ -369,8 +369,8 @@ function endedAt(ranges: readonly Ended[], counter: number): Ended | undefined {
   return found !== undefined && found.first <= counter ? found : undefined;
 }
 
-/** The sequence may have had another step when these were drawn. */
-function stepOf({ ranges, count }: Issue): number {
+/** Derives the step from the ranges, since the sequence's step may have changed. */
+function deriveStep({ ranges, count }: Issue): number {
   const distance = ranges.reduce((sum, { first, last }) => sum + last - first, 0);
   return distance === 0 ? 1 : distance / (count - ranges.length);
 }

@@ -9,7 +9,7 @@ const ORDER_NAMES: Readonly<Record<DateOrder, string>> = {
   mdy: "month, day, year",
   ymd: "year, month, day",
 };
-/** The days that a spreadsheet counts from 1900 on: 1954 to 2119. */
+/** A spreadsheet's serial date, in days since 1900, for 1954 to 2119. */
 const COUNTED_DAYS = /^[2-7]\d{4}(?:[.,]0*)?$/;
 const MINUTES_PER_DAY = 1440;
 
@@ -18,18 +18,18 @@ interface Found {
   readonly line: Line;
 }
 
-/** Dates of one column: the order of day and month is one for all of them. */
+/** Collects a column's dates, which all share one order of day and month. */
 export class DateColumn {
   readonly #found = new Map<string, Found>();
-  /** What is no date, with its line. */
+  /** The texts that aren't dates, with their first line. */
   readonly #others = new Map<string, Line>();
 
-  /** @throws ListError for what is no date */
+  /** @throws ListError if the text is not a date */
   add(text: string, line: Line): void {
     if (!this.addIfDate(text, line)) throw new ListError(notADate(text), line);
   }
 
-  /** @returns false for what is no date, which is left out then */
+  /** @returns false if the text is not a date, which is then left out */
   addIfDate(text: string, line: Line): boolean {
     if (text === "" || this.#found.has(text)) return true;
     if (this.#others.has(text)) return false;
@@ -56,7 +56,7 @@ export class DateColumn {
     const days = new Map([["", ""]]);
     for (const [text, { date, line }] of this.#found) {
       const day = date[order];
-      if (day === undefined) throw new ListError(`${shown(text)} is no date written as ${ORDER_NAMES[order]}`, line);
+      if (day === undefined) throw new ListError(`${shown(text)} is not a date written as ${ORDER_NAMES[order]}`, line);
       const time = hasTimes ? readWrittenTime(text) : undefined;
       if (time?.offsetMinutes === undefined) days.set(text, formatCivilDate(day));
       else
@@ -71,7 +71,7 @@ export class DateColumn {
     if (possible.length === 0) throw this.#contradiction();
     const agreed = possible.filter((order) => likely.includes(order));
     const fitting = agreed.length > 0 ? agreed : possible;
-    // Dates of one list lie close together: 25-12-31 is no day of 2031 if all others are of 2001 to 2030.
+    // A list's dates lie close together, so prefer the order that spans the fewest years: 25-12-31 is rarely in 2031.
     const years = new Map(
       fitting.map((order) => [order, new Set(found.map(([, { date }]) => date[order]?.year)).size]),
     );
@@ -108,7 +108,7 @@ export class DateColumn {
 }
 
 function notADate(text: string): string {
-  if (!COUNTED_DAYS.test(text)) return `${shown(text)} is no date; expected one such as 2025-12-31`;
+  if (!COUNTED_DAYS.test(text)) return `${shown(text)} is not a date; expected one such as 2025-12-31`;
   return `${shown(text)} is how a spreadsheet counts days: format the column as a date, and save the list again`;
 }
 

@@ -1,18 +1,18 @@
 import { readWrittenDate } from "./parse-date.js";
 
-/** What no reader sees, but spreadsheets, mails and web pages leave in texts. */
+/** Invisible characters that spreadsheets, emails and web pages leave in text. */
 const INVISIBLE = /\p{Cf}/gu;
-/** Says to a spreadsheet that a text follows. */
+/** The leading apostrophe that makes a spreadsheet treat a cell as text. */
 const TEXT_MARK = /^['’`]/;
-/** 1'234, 1.234.567 or 1 234, with or without ,00 behind it. */
+/** Digits with thousands separators, such as 1'234 or 1.234.567, optionally followed by ,00. */
 const GROUPED = /^\d{1,3}([.,'’\s])\d{3}(?:\1\d{3})*(?:[.,]0{1,2})?$/;
 const FRACTION = /(?<=\d)[.,]0{1,2}$/;
 const ZEROS_MAX = 16;
 
 /**
- * Reads numbers that a spreadsheet wrote in another way, where there is only one that they can be.
- * @param fits whether a text is a full number of the sequence; where it has counters only, nothing is
- * @param sample other numbers of the column: they tell whether 1.000 is a thousand
+ * Returns a function that restores a number that a spreadsheet has reformatted, if only one number is possible.
+ * @param fits whether a text is a full number of the sequence; always false for a column of counters
+ * @param sample other cells of the column, which show whether 1.000 means a thousand
  */
 export function numberReading(fits: (text: string) => boolean, sample: readonly string[]): (text: string) => string {
   const hasGroups = sample.some((text) => /^\d{1,3}$/.test(text) || (GROUPED.test(text) && !isDoubtful(text)));
@@ -28,8 +28,8 @@ export function numberReading(fits: (text: string) => boolean, sample: readonly 
 const JOINERS = ["-", "/", " ", ".", "_", ""];
 
 /**
- * Reads a number that stands in several cells, such as a series and a counter. The sequence's format decides what goes between
- * them, and how many zeros one of them has lost.
+ * Returns a function that joins a number from several cells, such as a series and a counter. The sequence's format
+ * decides the separator and the padding.
  */
 export function joinedReading(fits: (text: string) => boolean, count: number): (parts: readonly string[]) => string {
   const plain = numberReading(() => false, []);
@@ -55,7 +55,7 @@ export function joinedReading(fits: (text: string) => boolean, count: number): (
   };
 }
 
-/** One thousand, or one with three decimals. */
+/** Whether the text could be either thousands or a number with three decimals. */
 function isDoubtful(text: string): boolean {
   return /^\d{1,3}[.,]000$/.test(text);
 }
@@ -68,7 +68,7 @@ function wholeNumber(text: string, hasGroups: boolean): string | undefined {
   return /^\d+$/.test(whole) ? whole : undefined;
 }
 
-/** With the zeros that a spreadsheet took away; undefined where it may have been several numbers, or none. */
+/** Restores leading zeros. Returns undefined unless exactly one padding fits. */
 function withZeros(digits: string, fits: (text: string) => boolean): string | undefined {
   let found: string | undefined;
   for (let zeros = 0; zeros <= ZEROS_MAX; zeros++) {

@@ -1,10 +1,10 @@
 import { type CivilDate, isCivilDate } from "../../sequence/definition/civil-date.js";
 
-/** Which part of 01-02-03 is what. */
+/** The possible orders of day, month and year in a date such as 01-02-03. */
 export const DATE_ORDERS = ["dmy", "mdy", "ymd"] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];
 
-/** The day that a text names, by each order in which it names one; all alike where the order makes no difference. */
+/** The day that a text means in each order that gives a valid one. */
 export type WrittenDate = Readonly<Partial<Record<DateOrder, CivilDate>>>;
 
 const TIME =
@@ -12,12 +12,15 @@ const TIME =
 const YEAR_FIRST = /^(\d{4})\s*[-/.年]\s*(\d{1,2})\s*[-/.月]\s*(\d{1,2})\s*日?\.?$/;
 const COMPACT = /^((?:19|20)\d{2})(\d{2})(\d{2})$/;
 const YEAR_LAST = /^(\d{1,2})\s*([-/.])\s*(\d{1,2})\s*\2\s*(\d{4}|\d{2})$/;
-/** Dates are written with names of months in these languages; a short name that means two months in two of them is none. */
+/**
+ * The languages whose month names are recognised. An abbreviation that means different months in two of them is
+ * ignored.
+ */
 const LANGUAGES = ["en", "de", "fr", "es", "it", "nl", "pt", "pl", "cs", "da", "sv", "nb", "fi", "tr"];
-/** Between the numbers of a date: 31st, 1er, 31 de diciembre de 2025. */
+/** Words that can appear in a date: 31st, 1er, 31 de diciembre de 2025. */
 const FILLERS = ["st", "nd", "rd", "th", "er", "de", "del", "of", "den", "le", "the"];
 
-/** A date as people and programs write it, with or without a time behind it; {} for anything else. */
+/** Parses a date, with or without a time, in the common notations. Returns {} for anything else. */
 export function readWrittenDate(text: string): WrittenDate {
   const day = text.trim().replace(TIME, "");
   const sure = YEAR_FIRST.exec(day) ?? COMPACT.exec(day);
@@ -32,13 +35,13 @@ export function readWrittenDate(text: string): WrittenDate {
 }
 
 export interface WrittenTime {
-  /** Since midnight. */
+  /** Minutes since midnight. */
   readonly minutes: number;
-  /** Ahead of UTC; undefined if the text names no zone. */
+  /** Minutes ahead of UTC; undefined if the text has no zone. */
   readonly offsetMinutes: number | undefined;
 }
 
-/** The time after a date. */
+/** Parses the time that follows a date. */
 export function readWrittenTime(text: string): WrittenTime | undefined {
   const [, hour, minute, half, utc, sign, offsetHour = "0", offsetMinute = "0"] = TIME.exec(text.trim()) ?? [];
   if (hour === undefined) return undefined;
@@ -61,7 +64,7 @@ function civil(year = "", month = "", day = ""): CivilDate | undefined {
   return isCivilDate(date) ? date : undefined;
 }
 
-/** As templates with {YY} have it. */
+/** Expands a two-digit year the way {YY} in a template does. */
 function longYear(year: number): number {
   return year + (year < 70 ? 2000 : 1900);
 }
@@ -80,7 +83,7 @@ function withMonthName(text: string): CivilDate | undefined {
 
 interface CalendarNames {
   readonly months: ReadonlyMap<string, number>;
-  /** Names of weekdays, and what else stands in dates. */
+  /** Weekday names and filler words. */
   readonly others: ReadonlySet<string>;
 }
 
@@ -92,7 +95,7 @@ function namesOfCalendar(): CalendarNames {
 }
 
 function readCalendars(): CalendarNames {
-  // So does Excel write March in German.
+  // German Excel abbreviates March as Mrz.
   const months = new Map([["mrz", 3]]);
   const others = new Set(FILLERS);
   for (const { name, month } of LANGUAGES.flatMap(namesIn)) {
@@ -107,7 +110,7 @@ function readCalendars(): CalendarNames {
   return { months, others };
 }
 
-/** Names of months, and of weekdays, whose month is undefined. */
+/** Lists a language's month names, and its weekday names with `month` undefined. */
 function namesIn(language: string): readonly { readonly name: string; readonly month?: number }[] {
   const names: { name: string; month?: number }[] = [];
   for (const style of ["long", "short"] as const) {
@@ -118,7 +121,7 @@ function namesIn(language: string): readonly { readonly name: string; readonly m
     for (let month = 1; month <= 12; month++) {
       const time = Date.UTC(2024, month - 1, month);
       names.push({ name: format({ month: style }, time, "month"), month });
-      // With a day beside it a month has another ending in some languages.
+      // Some languages inflect the month when a day precedes it.
       names.push({ name: format({ month: style, day: "numeric" }, time, "month"), month });
       names.push({ name: format({ weekday: style }, time, "weekday") });
     }

@@ -7,16 +7,16 @@ import { COLUMNS_MAX, ROWS_MAX, type Rows } from "./rows.js";
 export const SEPARATORS = [";", ",", "\t", "|"] as const;
 const SAMPLE_BYTES = 65_536;
 const SAMPLE_LINES = 50;
-/** Of one line: a quote that is never closed would take the whole file for one value. */
+/** The limit for one record. An unclosed quote would otherwise swallow the whole file. */
 const RECORD_BYTES_MAX = 1_000_000;
-/** What Excel writes first, or wants to find there. */
+/** Excel's optional first line, which names the separator. */
 const NAMED_SEPARATOR = /^"?sep=(.)"?\r?\n/;
 
-/** @param text in UTF-8 @param named the separator; undefined: found out */
+/** Reads CSV. @param text in UTF-8 @param named the separator; detected if omitted */
 export function csvRows(text: Buffer, named?: string): Rows {
   const sample = text.subarray(0, SAMPLE_BYTES).toString("utf8");
   const excels = NAMED_SEPARATOR.exec(sample)?.[1];
-  const delimiter = named ?? excels ?? separatorOf(sample);
+  const delimiter = named ?? excels ?? detectSeparator(sample);
   return {
     each: (visit, most = ROWS_MAX) => {
       let rows = 0;
@@ -31,32 +31,32 @@ export function csvRows(text: Buffer, named?: string): Rows {
         ...(most < ROWS_MAX ? { to: most } : {}),
         on_record: (record: readonly string[], { lines }: { readonly lines: number }) => {
           rows += 1;
-          if (rows > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} rows: take it in parts`);
+          if (rows > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} rows: split it`);
           if (record.length > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} columns`, lines);
           const cells = record.map((cell) => shownByFormula(cell.trim()));
           if (cells.some((cell) => cell !== "")) visit(cells, lines);
-          // Nothing is kept of it.
+          // Returning null keeps the parser from collecting the records.
           return null;
         },
       };
-      withFaults(() => parse(text, options));
+      withListErrors(() => parse(text, options));
     },
   };
 }
 
-function withFaults(read: () => void): void {
+function withListErrors(read: () => void): void {
   try {
     read();
   } catch (error) {
     if (!(error instanceof CsvError)) throw error;
     const line = typeof error["lines"] === "number" ? error["lines"] : undefined;
     const isQuote = error.code === "CSV_QUOTE_NOT_CLOSED" || error.code === "CSV_MAX_RECORD_SIZE";
-    throw new ListError(isQuote ? "a quote begins a value there or before, and is not closed" : error.message, line);
+    throw new ListError(isQuote ? "a quote in or before this line is never closed" : error.message, line);
   }
 }
 
-/** The one that stands equally often in most lines; of several, the one that makes more columns. */
-function separatorOf(sample: string): string {
+/** Picks the separator that occurs equally often in the most lines. On a tie, the one that gives more columns wins. */
+function detectSeparator(sample: string): string {
   const lines = sample
     .replace(/"(?:[^"]|"")*"/g, "")
     .split(/\r\n|\n|\r/)

@@ -1,7 +1,7 @@
 import type { Sheet } from "./rows.js";
 
 const MARKS = ["EXTF", "DTVF"];
-/** In the first line, as YYYYMMDD. */
+/** The field of the first line that has the start of the fiscal year, as YYYYMMDD. */
 const FISCAL_YEAR_START_PLACE = 12;
 
 /**

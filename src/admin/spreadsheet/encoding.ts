@@ -4,9 +4,9 @@ import { ListError } from "./errors.js";
 export interface ListText {
   /** In UTF-8, without a byte-order mark. */
   readonly bytes: Buffer;
-  /** What it was saved in. */
+  /** The file's original encoding. */
   readonly encoding: string;
-  /** Nothing in the file says so: it is what most spreadsheets on Windows write. */
+  /** Whether the encoding is a guess: the one that most spreadsheets on Windows write. */
   readonly isAssumed: boolean;
 }
 
@@ -19,36 +19,40 @@ const SAMPLE_BYTES = 4096;
 const REPLACEMENT = "\ufffd";
 
 /**
- * @param named by the user; undefined: found out
- * @throws ListError for bytes that are no text, or no text in the named encoding
+ * Converts a file to UTF-8.
+ * @param named the encoding that the user gave; detected if omitted
+ * @throws ListError if the bytes aren't text in that encoding
  */
 export function decodeText(file: Buffer, named?: string): ListText {
-  if (named !== undefined) return { bytes: inUtf8(file, named), encoding: named, isAssumed: false };
+  if (named !== undefined) return { bytes: toUtf8(file, named), encoding: named, isAssumed: false };
   const marked = MARKS.find(({ mark }) => mark.every((byte, place) => file[place] === byte));
   const encoding = marked?.encoding ?? unmarkedUtf16(file);
   if (encoding === "utf-8" && isUtf8(file)) return { bytes: file.subarray(3), encoding, isAssumed: false };
   if (encoding !== undefined && encoding !== "utf-8") {
-    return { bytes: inUtf8(file, encoding), encoding, isAssumed: false };
+    return { bytes: toUtf8(file, encoding), encoding, isAssumed: false };
   }
-  if (file.includes(0)) throw new ListError("it holds zero bytes, which no text has: expected CSV, xlsx or NDJSON");
+  if (file.includes(0)) throw new ListError("it contains null bytes, so it isn't text: expected CSV, xlsx or NDJSON");
   if (isUtf8(file)) return { bytes: file, encoding: "utf-8", isAssumed: false };
-  requireNoUtf8(file);
-  return { bytes: inUtf8(file, "windows-1252"), encoding: "windows-1252", isAssumed: true };
+  rejectBrokenUtf8(file);
+  return { bytes: toUtf8(file, "windows-1252"), encoding: "windows-1252", isAssumed: true };
 }
 
 export function encodingHint(assumed: string): string {
   return `Read as ${assumed}: name the --encoding if letters look wrong.`;
 }
 
-/** Characters of several bytes do not come about by chance: a broken one among them is no reason to take all others for something else. */
-function requireNoUtf8(file: Buffer): void {
+/**
+ * Rejects UTF-8 with a broken character. Valid multi-byte characters don't occur by chance, so falling back to
+ * windows-1252 would garble them.
+ */
+function rejectBrokenUtf8(file: Buffer): void {
   const text = file.toString("utf8");
   const broken = text.indexOf(REPLACEMENT);
   const whole = text.match(/[\u0080-\ufffc]/g)?.length ?? 0;
   if (whole < text.split(REPLACEMENT).length) return;
   const line = text.slice(0, broken).split(/\r\n|\n|\r/).length;
   throw new ListError(
-    "it is text in UTF-8, but for a character there: correct it, or name the file's --encoding",
+    "it is UTF-8 except for a character in this line: correct it, or name the file's --encoding",
     line,
   );
 }
@@ -63,8 +67,8 @@ function unmarkedUtf16(file: Buffer): string | undefined {
   return even > sample.length / 4 && odd === 0 ? "utf-16be" : undefined;
 }
 
-function inUtf8(file: Buffer, encoding: string): Buffer {
-  const decode = decoderOf(encoding);
+function toUtf8(file: Buffer, encoding: string): Buffer {
+  const decode = createDecoder(encoding);
   try {
     return Buffer.from(decode(file), "utf8");
   } catch {
@@ -72,14 +76,14 @@ function inUtf8(file: Buffer, encoding: string): Buffer {
   }
 }
 
-function decoderOf(encoding: string): (bytes: Uint8Array) => string {
+function createDecoder(encoding: string): (bytes: Uint8Array) => string {
   try {
     const decoder = new TextDecoder(encoding, { fatal: true });
     // Without `stream`, Node 20.18.3 and later read windows-1252 as Latin-1, which has no € or ’.
     return (bytes) => decoder.decode(bytes, { stream: true }) + decoder.decode();
   } catch {
     throw new ListError(
-      `${encoding} is no encoding; expected one such as utf-8, windows-1252, iso-8859-2 or shift_jis`,
+      `${encoding} is not an encoding; expected one such as utf-8, windows-1252, iso-8859-2 or shift_jis`,
     );
   }
 }

@@ -2,7 +2,7 @@ import { ListError } from "./errors.js";
 import { COLUMNS_MAX, ROWS_MAX, type Rows } from "./rows.js";
 
 const NEWLINE = 0x0a;
-/** So old Macs end lines. */
+/** The line ending of classic Mac OS. */
 const RETURN = 0x0d;
 
 interface Item {
@@ -10,7 +10,7 @@ interface Item {
   readonly line: number;
 }
 
-/** An object a line, or a list of objects. @param text in UTF-8 */
+/** Reads NDJSON or an array of objects. @param text in UTF-8 */
 export function jsonRows(text: Buffer): Rows {
   const items = () =>
     text.subarray(0, 100).toString("latin1").trimStart().startsWith("[") ? listed(text) : lines(text);
@@ -22,10 +22,10 @@ export function jsonRows(text: Buffer): Rows {
       for (const item of items()) {
         if (rows === most) {
           if (most < ROWS_MAX) return;
-          throw new ListError(`it has more than ${ROWS_MAX} rows: take it in parts`);
+          throw new ListError(`it has more than ${ROWS_MAX} rows: split it`);
         }
         const fields = fieldsOf(item);
-        const cells = columnNames.map((name) => textOfField(fields[name]));
+        const cells = columnNames.map((name) => cellText(fields[name]));
         if (cells.some((cell) => cell !== "")) visit(cells, item.line);
         rows += 1;
       }
@@ -47,8 +47,8 @@ function fieldsOf({ value, line }: Item): Readonly<Record<string, unknown>> {
   throw new ListError('expected an object such as {"full_number": "INV2025-0001"}', line);
 }
 
-function textOfField(field: unknown): string {
-  // Folio's own exports have lists, and write them so in CSV, too.
+function cellText(field: unknown): string {
+  // Folio's own exports have arrays, which their CSV also holds as JSON.
   if (Array.isArray(field)) return JSON.stringify(field);
   return field === undefined || field === null || typeof field === "object" ? "" : String(field).trim();
 }
@@ -67,7 +67,7 @@ function* lines(text: Buffer): Iterable<Item> {
 
 function* listed(text: Buffer): Iterable<Item> {
   const list = parsed(text.toString("utf8"), undefined);
-  // In a list a line says little: objects are counted.
+  // Line numbers mean little in an array, so count the objects instead.
   if (Array.isArray(list)) for (const [place, value] of list.entries()) yield { value, line: place + 1 };
 }
 

@@ -14,17 +14,17 @@ export async function listFile(path: string): Promise<Buffer> {
     for await (const chunk of path === "-" ? process.stdin : createReadStream(path)) {
       chunks.push(chunk as Buffer);
       length += (chunk as Buffer).length;
-      // A path may lead to what never ends.
+      // The path may be an endless stream, such as /dev/zero.
       if (length > LIST_BYTES_MAX) break;
     }
   } catch (error) {
-    throw new ListError(reasonOf(error as NodeJS.ErrnoException));
+    throw new ListError(describeError(error as NodeJS.ErrnoException));
   }
-  if (length > LIST_BYTES_MAX) throw new ListError("it has more than 256 MB: take it in parts, a period each");
+  if (length > LIST_BYTES_MAX) throw new ListError("it has more than 256 MB: split it by period");
   return Buffer.concat(chunks);
 }
 
-function reasonOf({ code, message }: NodeJS.ErrnoException): string {
+function describeError({ code, message }: NodeJS.ErrnoException): string {
   if (code === "ENOENT") return "there is no such file";
   if (code === "EISDIR") return "it is a folder, not a file";
   return `it cannot be read: ${message}`;

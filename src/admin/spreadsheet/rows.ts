@@ -1,17 +1,17 @@
-/** @param line as the file's reader counts it: the line of a text, the row of a sheet; 1 for the first */
+/** @param line the line of a text file or the row of a sheet, counted from 1 */
 export type VisitRow = (cells: readonly string[], line: number) => void;
 
-/** What any kind of list is read as: texts, as a reader of the file sees them. May be gone through several times. */
+/** The rows of any kind of file, as the text that a user would see. They can be iterated repeatedly. */
 export interface Rows {
-  /** Rows without any content are left out. @param most of the rows, from the first on */
+  /** Visits the non-empty rows. @param most stop after this many */
   each(visit: VisitRow, most?: number): void;
-  /** Where they do not stand in a row. */
+  /** The column names of a format that has no header row, such as JSON. */
   readonly columnNames?: readonly string[];
 }
 
-/** A part of a file with columns of its own. */
+/** A part of a file with its own columns. */
 export interface Sheet extends Rows {
-  /** "" for the whole of a text. */
+  /** "" for a text file. */
   readonly name: string;
   readonly isHidden: boolean;
 }
@@ -25,7 +25,7 @@ export function textsIn(rows: readonly Row[], place: number): readonly string[] 
   return rows.flatMap(({ cells }) => (cells[place] === undefined || cells[place] === "" ? [] : [cells[place]]));
 }
 
-/** Where something stands: 18, or Feb!18 where several sheets were read. */
+/** A row's position: 18, or Feb!18 if several sheets were read. */
 export type Line = number | string;
 
 export const ROWS_MAX = 2_000_000;
@@ -33,7 +33,7 @@ export const COLUMNS_MAX = 1000;
 
 const SHOWN_MAX = 10;
 
-/** Lines, documents or values in a message; there may be as many as the list has rows. */
+/** Joins the first few values for a message, since there may be one for every row. */
 export function abridge(all: readonly Line[]): string {
   return all.length > SHOWN_MAX ? `${all.slice(0, SHOWN_MAX).join(", ")}, …` : all.join(", ");
 }

@@ -1,4 +1,4 @@
-/** The part of saxen that is used here: it brings no types of its own. */
+/** Types for the part of saxen that Folio uses. It ships none. */
 declare module "saxen" {
   export class Parser {
     on(
@@ -12,7 +12,7 @@ declare module "saxen" {
     on(event: "closeTag", visit: (name: string) => void): this;
     on(event: "text", visit: (text: string, decoded: (text: string) => string) => void): this;
     on(event: "cdata", visit: (text: string) => void): this;
-    /** @throws Error for what is not XML */
+    /** @throws Error for malformed XML */
     write(xml: string): this;
     end(): Error | null;
   }

@@ -3,32 +3,33 @@ import { type CellFormat, cellFormat } from "./cell-format.js";
 import { ListError } from "./errors.js";
 import { readXml } from "./xml.js";
 
-/** Of one file inside: spreadsheets are packed at 1 to 10, and a few bytes may claim to be terabytes. */
+/** The limit for one unzipped file. Workbooks compress about tenfold, but a zip bomb can claim terabytes. */
 const PART_BYTES_MAX = 512 * 1024 * 1024;
 const SHEETS_MAX = 1000;
 
 export interface WorkbookSheet {
   readonly name: string;
   readonly isHidden: boolean;
-  /** Unpacked anew each time: one sheet at a time is in memory. */
+  /** Unzips the sheet on each call, so that only one is in memory at a time. */
   readonly xml: () => Uint8Array;
 }
 
 export interface Workbook {
   readonly sheets: readonly WorkbookSheet[];
-  /** Texts that cells name by their place. */
+  /** The shared strings, which cells refer to by index. */
   readonly texts: readonly string[];
-  /** By the style that a cell names. */
+  /** The cell formats, by style index. */
   readonly formats: readonly (CellFormat | undefined)[];
 }
 
-/** @throws ListError for what is packed, and no Excel workbook; Error for a damaged one */
+/** @throws ListError for a zip file that isn't an Excel workbook; Error for a damaged workbook */
 export function openWorkbook(file: Buffer): Workbook {
   const names = new Set<string>();
   unzipSync(file, { filter: ({ name }) => names.add(name) === undefined });
-  const main = relationsOf(file, "").find(({ type }) => type.endsWith("/officeDocument"))?.target ?? "xl/workbook.xml";
+  const main =
+    readRelations(file, "").find(({ type }) => type.endsWith("/officeDocument"))?.target ?? "xl/workbook.xml";
   if (!names.has(main) || !main.endsWith(".xml")) throw new ListError(otherPackage(names));
-  const relations = relationsOf(file, main);
+  const relations = readRelations(file, main);
   const targetOf = (type: string) => relations.find((one) => one.type.endsWith(type))?.target;
   const sheets: WorkbookSheet[] = [];
   let countsFrom1904 = false;
@@ -39,7 +40,7 @@ export function openWorkbook(file: Buffer): Workbook {
       const { name: title = "", state = "", ...others } = attributes();
       const id = Object.entries(others).find(([key]) => key === "id" || key.endsWith(":id"))?.[1];
       const sheet = relations.find((relation) => relation.id === id);
-      // Others are charts.
+      // Skip chart sheets.
       if (sheet === undefined || !sheet.type.endsWith("/worksheet")) return;
       if (sheets.length === SHEETS_MAX)
         throw new ListError(`it has more than ${SHEETS_MAX} sheets: save the list as CSV`);
@@ -59,11 +60,11 @@ function otherPackage(names: ReadonlySet<string>): string {
     ? "an OpenDocument file"
     : names.has("xl/workbook.bin")
       ? "a binary Excel workbook"
-      : "an archive, and no Excel workbook";
+      : "a zip archive, not an Excel workbook";
   return `it is ${kind}: save the list as xlsx or CSV`;
 }
 
-/** @throws Error where it is not there */
+/** Unzips one file of the package. @throws Error if it is missing */
 function part(file: Buffer, name: string): Uint8Array {
   const found = partIfAny(file, name);
   if (found === undefined) throw new Error(`${name} is missing`);
@@ -82,12 +83,12 @@ function partIfAny(file: Buffer, wanted: string): Uint8Array | undefined {
 interface Relation {
   readonly id: string;
   readonly type: string;
-  /** Its path in the package. */
+  /** The target's path in the package. */
   readonly target: string;
 }
 
-/** What a part refers to; "" for the package itself. None where it says nothing. */
-function relationsOf(file: Buffer, source: string): readonly Relation[] {
+/** Reads a part's relationships. @param source "" for the package itself */
+function readRelations(file: Buffer, source: string): readonly Relation[] {
   const folder = source.slice(0, source.lastIndexOf("/") + 1);
   const name = `${folder}_rels/${source.slice(folder.length)}.rels`;
   const xml = partIfAny(file, name);
@@ -121,7 +122,7 @@ function textsIn(xml: Uint8Array): readonly string[] {
   return texts;
 }
 
-/** What stands in the runs of a rich text, but not how it is pronounced. */
+/** Collects the runs of a rich text, without its phonetic hints. */
 export class CellText {
   value = "";
   #isText = false;

@@ -9,11 +9,11 @@ const EXACT_DIGITS = 15;
 
 /** The sheets of an Excel workbook. @throws ListError */
 export function sheetRows(file: Buffer): readonly Sheet[] {
-  const workbook = withFaults(() => openWorkbook(file));
+  const workbook = withListErrors(() => openWorkbook(file));
   return workbook.sheets.map(({ name, isHidden, xml }) => ({
     name,
     isHidden,
-    each: (visit, most = ROWS_MAX) => withFaults(() => eachRow(xml(), workbook, visit, most)),
+    each: (visit, most = ROWS_MAX) => withListErrors(() => eachRow(xml(), workbook, visit, most)),
   }));
 }
 
@@ -42,7 +42,7 @@ function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow,
         column = 0;
       } else if (name === "c") {
         const { r = "", t: type = "n", s = "0" } = attributes();
-        column = columnOf(r) ?? column;
+        column = columnIndex(r) ?? column;
         cell = { type, format: formats[Number(s)], column, value: "", formula: "" };
         column += 1;
         text.clear();
@@ -57,7 +57,7 @@ function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow,
       text.close(name);
       if (name === inside) inside = "";
       else if (name === "c" && cell !== undefined) {
-        const shown = (cell.type === "inlineStr" ? text.value : shownIn(cell, texts)).trim();
+        const shown = (cell.type === "inlineStr" ? text.value : displayedText(cell, texts)).trim();
         if (shown !== "") enterCell(cells, cell.column, shown, line);
         cell = undefined;
       } else if (name === "row" && cells.length > 0 && rows < most) {
@@ -75,8 +75,8 @@ function enterCell(cells: string[], column: number, shown: string, line: number)
   cells[column] = shown;
 }
 
-/** 27 of "AB12", from 0 on. */
-function columnOf(place: string): number | undefined {
+/** The zero-based column of a cell reference: 27 for "AB12". */
+function columnIndex(place: string): number | undefined {
   const [letters] = /^[A-Z]{1,3}/.exec(place) ?? [];
   if (letters === undefined) return undefined;
   let column = 0;
@@ -84,21 +84,21 @@ function columnOf(place: string): number | undefined {
   return column - 1;
 }
 
-function shownIn({ type, value, formula, format }: OpenCell, texts: readonly string[]): string {
-  // Some programs leave it to the spreadsheet to work formulas out.
+function displayedText({ type, value, formula, format }: OpenCell, texts: readonly string[]): string {
+  // Some programs write formulas without their results.
   if (value === "" && formula !== "") return shownByFormula(`=${formula}`);
   if (type === "s") return texts[Number(value)] ?? "";
-  // A day as ISO 8601 has it, without a zone: it is the one that the sheet shows.
+  // An ISO 8601 date has no zone, and is the day that the sheet shows.
   if (type === "d") return value.slice(0, "YYYY-MM-DDThh:mm".length).replace("T00:00", "");
   if (type !== "n" || value.trim() === "") return value;
   const number = Number(value);
   if (!Number.isFinite(number)) return value;
-  // Spreadsheets keep 15 digits: what they show of longer numbers is not what was typed.
+  // Spreadsheets keep only 15 digits, so a longer number is no longer what was typed.
   if (Math.abs(number) >= 10 ** EXACT_DIGITS) return number.toExponential().toUpperCase();
   return format?.(number) ?? String(number);
 }
 
-function withFaults<Result>(read: () => Result): Result {
+function withListErrors<Result>(read: () => Result): Result {
   try {
     return read();
   } catch (error) {

@@ -1,22 +1,22 @@
 import { Parser } from "saxen";
 
-/** Their values are as they stand there: `decoded` makes text of them. */
+/** Returns an element's raw attributes. `decoded` resolves their entities. */
 type Attributes = () => Readonly<Record<string, string>>;
 
-/** Names come without the prefix of their namespace. */
+/** Callbacks for readXml(). Element names have no namespace prefix. */
 export interface XmlVisitor {
   readonly open?: (name: string, attributes: Attributes, decoded: (text: string) => string) => void;
   readonly close?: (name: string) => void;
   readonly text?: (text: string) => void;
-  /** Asked now and then: nothing more is wanted. */
+  /** Polled after each chunk; true stops the parsing. */
   readonly isDone?: () => boolean;
 }
 
 const CHUNK_BYTES = 65_536;
-/** Whole chunks without an end of anything: each would be gone through again with the next one. */
+/** The limit for chunks without any tag. The parser rescans them with each new chunk, which takes quadratic time. */
 const SILENT_CHUNKS_MAX = 100;
 
-/** Goes through a document of any length, and keeps nothing of it. @throws Error for what is not XML */
+/** Streams through a document of any length. @throws Error for malformed XML */
 export function readXml(xml: Uint8Array, { open, close, text, isDone }: XmlVisitor): void {
   const parser = new Parser();
   const decoder = new TextDecoder();

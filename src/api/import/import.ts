@@ -17,12 +17,12 @@ import {
 } from "../schema/fields.js";
 import { invalidField, Problem, problemOf } from "../schema/problem.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
-import { oldNumbers } from "./parse-numbers.js";
-import { importedSeriesOf, importedSeriesSchema, listedCount, type Taken } from "./series-summary.js";
+import { toImportCommands } from "./parse-numbers.js";
+import { importedSeriesSchema, listedCount, summarizeSeries, type Taken } from "./series-summary.js";
 
 const TAKE_OVER_MAX = 1000;
 /** The most imports in flight per call, which bounds how long concurrent draws wait. */
-const UNDER_WAY_MAX = 100;
+const IN_FLIGHT_MAX = 100;
 
 const listed = Type.Object(
   {
@@ -35,19 +35,19 @@ const listed = Type.Object(
 );
 const answer = Type.Object({
   prefix: Type.String(),
-  taken_over: Type.Integer({ description: "How many numbers are new here" }),
-  repeated: Type.Integer({ description: "How many the sequence had already" }),
+  taken_over: Type.Integer({ description: "How many numbers were imported" }),
+  repeated: Type.Integer({ description: "How many the sequence already had" }),
   series: Type.Array(importedSeriesSchema),
 });
 
-/** To send them again changes nothing. */
+/** Imports another system's numbers. Sending them again changes nothing. */
 export const TAKE_OVER = defineEndpoint({
   name: "takeNumbersOver",
   route: "POST /import/:prefix",
   rpc: "importNumbers",
   access: "operator",
   tag: "administration",
-  summary: "Take over numbers that another system issued; their series count on behind them",
+  summary: "Import numbers that another system issued; each series continues after them",
   request: {
     prefix: prefixField,
     numbers: Type.Array(listed, {
@@ -60,7 +60,7 @@ export const TAKE_OVER = defineEndpoint({
     behind: Type.Optional(
       Type.Array(fullNumberField, {
         maxItems: TAKE_OVER_MAX,
-        description: "of a dry run in several calls: the last number of each series that earlier calls had",
+        description: "for a dry run in several calls: the last number of each series in the earlier calls",
       }),
     ),
     ...authorProperties,
@@ -92,14 +92,16 @@ export const TAKE_OVER = defineEndpoint({
     },
   },
   handler: async (given, { backend, caller, writeOptions }) => {
-    const { prefix, numbers, reason, behind = [], dry_run: isRehearsed = false } = given;
-    if (behind.length > 0 && !isRehearsed) throw invalidField("behind", "left out unless dry_run is true");
+    const { prefix, numbers, reason, behind = [], dry_run: isDryRun = false } = given;
+    if (behind.length > 0 && !isDryRun) throw invalidField("behind", "left out unless dry_run is true");
     const known = await backend.query({ kind: "definition", prefix }, "linearizable");
     const { definition } = answerOf(known.answer, "definition", prefix);
     const about = { kind: "takeOver", prefix, reason, provenance: requestProvenance(given, caller) } as const;
-    const commands = oldNumbers(definition, numbers, nameInNumbers).map((one): TakeOver => ({ ...about, ...one }));
-    if (!isRehearsed) return answerTo(prefix, await runImport(backend, commands, writeOptions));
-    const before = oldNumbers(
+    const commands = toImportCommands(definition, numbers, nameInNumbers).map(
+      (one): TakeOver => ({ ...about, ...one }),
+    );
+    if (!isDryRun) return answerTo(prefix, await runImport(backend, commands, writeOptions));
+    const before = toImportCommands(
       definition,
       behind.map((text) => ({ full_number: text })),
       nameInBehind,
@@ -133,7 +135,7 @@ async function proposeInOrder(
 ): Promise<readonly PromiseSettledResult<CommandResult>[]> {
   const outcomes: Promise<PromiseSettledResult<CommandResult>>[] = [];
   for (const command of commands) {
-    const earlier = await outcomes.at(-UNDER_WAY_MAX);
+    const earlier = await outcomes.at(-IN_FLIGHT_MAX);
     if (earlier?.status === "rejected") break;
     outcomes.push(settled(backend.propose(command, options)));
   }
@@ -155,7 +157,7 @@ function failureAfter(done: number, reason: unknown): Problem {
   );
 }
 
-/** @param before what earlier calls had: as if it were there */
+/** @param before the numbers of earlier calls, which the dry run treats as imported */
 async function dryRunImport(
   backend: Backend,
   prefix: string,
@@ -166,7 +168,7 @@ async function dryRunImport(
   const query = { kind: "takeOverRehearsal", prefix, commands: [...before, ...commands], level } as const;
   const { answer } = await backend.query(query, "linearizable");
   const { results } = answerOf(answer, "takeOverRehearsal", prefix);
-  // Earlier calls have judged their numbers. Without their dates and documents, they might be refused here.
+  // Earlier calls have already checked their numbers. Without their dates and documents, those might be rejected here.
   return results
     .slice(before.length)
     .map((result, place) => resultOf(result, "takenOver", (field) => nameInNumbers(place, field)));
@@ -179,7 +181,7 @@ function answerTo(prefix: string, taken: readonly Taken[]): Static<typeof answer
     counts.taken_over += added;
     counts.repeated += listedCount(one) - added;
   }
-  return { prefix, ...counts, series: importedSeriesOf(taken) };
+  return { prefix, ...counts, series: summarizeSeries(taken) };
 }
 
 const FIELD_NAMES: Readonly<Record<string, string>> = {

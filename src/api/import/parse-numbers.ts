@@ -8,7 +8,7 @@ import { NumberRenderers } from "../../sequence/format/render.js";
 import { DAY_EXPECTED } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 
-/** One that another system issued, or several in a row, as callers name them. */
+/** A number or range that another system issued, as a request gives it. */
 export interface ListedNumber {
   readonly full_number: string;
   readonly count?: number;
@@ -19,11 +19,12 @@ export interface ListedNumber {
 type OldNumbers = Omit<TakeOver, "kind" | "prefix" | "reason" | "provenance">;
 
 /**
- * What the sequence makes of them: each names the one before it, so that none leaves a gap where another one failed.
- * @param nameOf what the caller calls the field of one of them
- * @throws Problem VALIDATION_ERROR that names the first number that the sequence does not write
+ * Turns listed numbers into import commands. Each names its predecessor, so that none can leave a gap where an earlier
+ * one failed.
+ * @param nameOf the request's name for a field of the nth number
+ * @throws Problem VALIDATION_ERROR for the first number that doesn't fit the sequence
  */
-export function oldNumbers(
+export function toImportCommands(
   definition: Definition,
   numbers: readonly ListedNumber[],
   nameOf: (place: number, field: string) => string,
@@ -38,7 +39,7 @@ export function oldNumbers(
       if (found === undefined) {
         throw invalidField(nameOf(place, "first"), `a number that ${definition.prefix} writes, not "${text}"`);
       }
-      const documentDate = dayOf({ definition, renderers }, fullNumber, found, day);
+      const documentDate = recordedDate({ definition, renderers }, fullNumber, found, day);
       if (documentDate === undefined) {
         throw invalidField(nameOf(place, "documentDate"), `${DAY_EXPECTED}, and one that ${text} can be of`);
       }
@@ -56,10 +57,10 @@ export function oldNumbers(
 }
 
 /**
- * The date that a number goes by: the one that is given, or the last one that it can be of, but none in the future if it can be helped.
- * "" where numbers show none: it is taken over today.
+ * The date to record for a number: the given one, or else the last day that fits it, preferably not in the future. ""
+ * for a format without dates, which then counts for today.
  */
-function dayOf(
+function recordedDate(
   { definition, renderers }: { readonly definition: Definition; readonly renderers: NumberRenderers },
   fullNumber: string,
   { counter, place: { date: lastDay, period, scope } }: PlacedCounter,

@@ -13,11 +13,11 @@ export const importedSeriesSchema = Type.Object({
   first_full_number: Type.String(),
   last_full_number: Type.String(),
   count: Type.Integer(),
-  missing: Type.Integer({ description: "Of the numbers before and between them that stay gaps" }),
+  missing: Type.Integer({ description: "How many numbers before and between them remain gaps" }),
 });
 
-/** What numbers of another system came to, by series, in the order of their first numbers. */
-export function importedSeriesOf(taken: readonly Taken[]): Static<typeof importedSeriesSchema>[] {
+/** Summarises an import by series, in the order of their first numbers. */
+export function summarizeSeries(taken: readonly Taken[]): Static<typeof importedSeriesSchema>[] {
   const series = new Map<string, [Taken, ...Taken[]]>();
   for (const one of taken) {
     const key = `${one.period}/${scopeKeyOf(one.definition.scope, one.scope)}`;
@@ -39,7 +39,7 @@ export function importedSeriesOf(taken: readonly Taken[]): Static<typeof importe
   });
 }
 
-/** New or not. */
+/** Counts a command's numbers, both new and known. */
 export function listedCount(taken: Taken): number {
   return sizeOf({ ...rangeOf(taken), step: taken.definition.step });
 }

@@ -6,7 +6,7 @@ import { FILL_LEVEL } from "../../sequence/slots/fills.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { answerOf, resultOf } from "../endpoint/results.js";
-import { oldNumbers } from "../import/parse-numbers.js";
+import { toImportCommands } from "../import/parse-numbers.js";
 import { requestScope } from "../schema/caller.js";
 import type { NumberFields } from "./resolve-number.js";
 
@@ -49,7 +49,7 @@ export async function importUnused(
     document_date: formatCivilDate(gap.listedOn),
   };
   const field = () => (read === undefined ? "counter" : "full_number");
-  for (const number of oldNumbers(definition, [listed], field)) {
+  for (const number of toImportCommands(definition, [listed], field)) {
     resultOf(
       await backend.propose({ kind: "takeOver", prefix, reason, provenance, ...number }, options),
       "takenOver",

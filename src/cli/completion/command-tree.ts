@@ -1,12 +1,12 @@
 import type { Command } from "commander";
 
-/** What can follow on a command line, as the commands themselves are defined. */
+/** The words that can follow a command, derived from its definition. */
 export interface CommandWords {
-  /** From `folio` on, such as `folio config set`. */
+  /** The full command, such as `folio config set`. */
   readonly path: string;
   readonly commands: readonly Word[];
   readonly options: readonly OptionWords[];
-  /** What an argument may be, where there is a choice. */
+  /** The allowed values of its arguments, if they are limited. */
   readonly choices: readonly string[];
 }
 
@@ -23,8 +23,8 @@ interface OptionWords {
   readonly choices: readonly string[];
 }
 
-/** Of a command and all below it. */
-export function wordsOf(command: Command, above = ""): readonly CommandWords[] {
+/** Collects the words of a command and all its subcommands. */
+export function collectWords(command: Command, above = ""): readonly CommandWords[] {
   const path = `${above} ${command.name()}`.trimStart();
   const help = command.createHelp();
   const commands = help.visibleCommands(command).filter((each) => each.name() !== "help" || above === "");
@@ -39,5 +39,5 @@ export function wordsOf(command: Command, above = ""): readonly CommandWords[] {
     })),
     choices: command.registeredArguments.flatMap(({ argChoices }) => argChoices ?? []),
   };
-  return [words, ...command.commands.flatMap((each) => wordsOf(each, path))];
+  return [words, ...command.commands.flatMap((each) => collectWords(each, path))];
 }

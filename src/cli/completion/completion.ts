@@ -1,5 +1,5 @@
 import { Argument, Command } from "commander";
-import { wordsOf } from "./command-tree.js";
+import { collectWords } from "./command-tree.js";
 import { COMPLETION_SCRIPTS } from "./scripts.js";
 
 /** `folio completion SHELL` */
@@ -10,7 +10,7 @@ export function completionCommand(): Command {
     .addHelpText(
       "after",
       `
-For the shells to come:
+To install it permanently:
   $ folio completion bash > ~/.local/share/bash-completion/completions/folio
   $ folio completion zsh > "\${fpath[1]}/_folio"
   $ folio completion fish > ~/.config/fish/completions/folio.fish
@@ -19,6 +19,6 @@ For this bash only:
     )
     .action((shell: keyof typeof COMPLETION_SCRIPTS, _options: object, command: Command) => {
       if (command.parent === null) throw new Error("it is a command of folio");
-      process.stdout.write(COMPLETION_SCRIPTS[shell](wordsOf(command.parent)));
+      process.stdout.write(COMPLETION_SCRIPTS[shell](collectWords(command.parent)));
     });
 }

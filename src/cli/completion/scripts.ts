@@ -6,7 +6,7 @@ export const COMPLETION_SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fish
 
 type Words = readonly CommandWords[];
 
-/** A line of a `case`, for the commands that are behind another. */
+/** A `case` pattern that matches every subcommand. */
 function paths(words: Words): string {
   return words
     .filter(({ path }) => path.includes(" "))
@@ -14,7 +14,7 @@ function paths(words: Words): string {
     .join(" | ");
 }
 
-/** The choices of every option that has any, by `folio next --output`. */
+/** The choices of each option that has any, with a `case` pattern such as `folio next --output`. */
 function choices(words: Words): readonly (readonly [patterns: string, choices: readonly string[]])[] {
   return words.flatMap(({ path, options }) =>
     options
@@ -25,12 +25,12 @@ function choices(words: Words): readonly (readonly [patterns: string, choices: r
   );
 }
 
-/** An empty one cannot be shown. */
+/** Drops the empty choice, which a shell can't display. */
 function named(values: readonly string[]): readonly string[] {
   return values.filter((value) => value !== "");
 }
 
-/** Where nothing fits, the shell offers files. */
+/** If nothing matches, bash falls back to file names. */
 function bashScript(words: Words): string {
   const all = words.map(({ path, commands, options, choices }) => {
     const names = [
@@ -124,12 +124,12 @@ ${lines.join("\n")}
 `;
 }
 
-/** For POSIX shells. */
+/** Quotes text for a POSIX shell. */
 function quoted(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-/** There, a backslash means something between quotes, too. */
+/** Quotes text for fish, where a backslash also escapes inside single quotes. */
 function quotedForFish(text: string): string {
   return `'${text.replace(/[\\']/g, "\\$&")}'`;
 }

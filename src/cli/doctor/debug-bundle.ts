@@ -15,11 +15,11 @@ import { HIDDEN, keysIn, redactor } from "./redaction.js";
 
 export interface BundleParts {
   readonly version: string;
-  readonly looks: readonly NodeReport[];
+  readonly reports: readonly NodeReport[];
   readonly env: NodeJS.ProcessEnv;
-  /** Known to the caller beside those in `env`. */
+  /** Secrets to hide in addition to those in `env`. */
   readonly secrets: readonly string[];
-  /** undefined: no files are looked at. */
+  /** If undefined, the bundle has no file list and no logs. */
   readonly dataDir: string | undefined;
   readonly now: Date;
 }
@@ -27,23 +27,23 @@ export interface BundleParts {
 const LOG_BYTES_MAX = 2 * 1024 * 1024;
 const FILES_MAX = 10_000;
 
-/** What a maintainer wants to see of a cluster, in a ZIP archive without secrets and without names of persons. */
+/** Builds a ZIP archive for a bug report, without secrets or people's names. */
 export async function debugBundle(parts: BundleParts): Promise<Uint8Array> {
-  const { version, looks, secrets, dataDir, now } = parts;
+  const { version, reports, secrets, dataDir, now } = parts;
   const env = withKnownSecrets(parts.env);
   const keys = [...secretVariables, "FOLIO_API_KEY", "FOLIO_MONITORING_KEY"].flatMap((name) => keysIn(env[name] ?? ""));
   const hide = redactor([...secrets, ...keys]);
   const files: Record<string, string> = {
-    "findings.txt": diagnose(looks, now.getTime()).map(lineOf).join("\n"),
+    "findings.txt": diagnose(reports, now.getTime()).map(lineOf).join("\n"),
     "versions.json": json({ folio: version, node: process.version, ...machine(), made: now.toISOString() }),
-    "configuration.json": json(configurationOf(env)),
-    ...Object.assign({}, ...looks.map(filesOfNode)),
-    ...(dataDir === undefined ? {} : await filesOfFolder(dataDir)),
+    "configuration.json": json(folioSettings(env)),
+    ...Object.assign({}, ...reports.map(nodeFiles)),
+    ...(dataDir === undefined ? {} : await folderFiles(dataDir)),
   };
   return zipSync(Object.fromEntries(Object.entries(files).map(([name, text]) => [name, strToU8(`${hide(text)}\n`)])));
 }
 
-/** Those in files, too, as far as they can be read. */
+/** Adds the secrets that are kept in files, if those are readable. */
 function withKnownSecrets(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   try {
     return withSecretFiles(env);
@@ -68,7 +68,7 @@ function machine(): object {
 }
 
 /** Only Folio's variables: the rest of the environment may be private. */
-function configurationOf(env: NodeJS.ProcessEnv): Readonly<Record<string, string>> {
+function folioSettings(env: NodeJS.ProcessEnv): Readonly<Record<string, string>> {
   const given = variableNames.flatMap((name) => {
     const value = env[name];
     if (value === undefined || value === "") return [];
@@ -77,7 +77,7 @@ function configurationOf(env: NodeJS.ProcessEnv): Readonly<Record<string, string
   return Object.fromEntries(given);
 }
 
-function filesOfNode({ address, cluster, health, metrics, failure }: NodeReport): Readonly<Record<string, string>> {
+function nodeFiles({ address, cluster, health, metrics, failure }: NodeReport): Readonly<Record<string, string>> {
   const id = property(cluster, "node_id");
   const folder = `nodes/${id === undefined ? address.replace(/[^\w.-]/g, "-") : `node-${id}`}`;
   if (failure !== "") return { [`${folder}/failure.txt`]: `${address}: ${failure}` };
@@ -89,33 +89,33 @@ function filesOfNode({ address, cluster, health, metrics, failure }: NodeReport)
   };
 }
 
-/** Names and sizes of all files, and the end of each log; nothing of the data themselves. */
-async function filesOfFolder(dataDir: string): Promise<Readonly<Record<string, string>>> {
+/** Collects the names and sizes of all files and the end of each log, but none of the data. */
+async function folderFiles(dataDir: string): Promise<Readonly<Record<string, string>>> {
   const names = await readdir(dataDir, { recursive: true }).catch((error: Error) => {
     throw new CommandFailure(exitCode.usage, `--data-dir ${dataDir}: ${error.message}`);
   });
   const sizes: string[] = [];
   const logs: Record<string, string> = {};
   for (const name of names.sort().slice(0, FILES_MAX)) {
-    // LevelDB removes files while it works.
+    // LevelDB may delete a file at any time.
     const found = await stat(join(dataDir, name)).catch(() => undefined);
     if (found?.isFile() !== true) continue;
     sizes.push(`${found.size}\t${name}`);
-    // Its own write-ahead logs are called 000123.log.
+    // Skip LevelDB's write-ahead logs, which have names like 000123.log.
     if (/(^|[\\/])(?!\d+\.log$)[^\\/]+\.log$/.test(name)) {
-      logs[`logs/${name.replaceAll("\\", "/")}`] = await endOf(join(dataDir, name), found.size);
+      logs[`logs/${name.replaceAll("\\", "/")}`] = await readTail(join(dataDir, name), found.size);
     }
   }
   return { "files.txt": sizes.join("\n"), ...logs };
 }
 
-async function endOf(path: string, size: number): Promise<string> {
+async function readTail(path: string, size: number): Promise<string> {
   const file = await open(path, constants.O_RDONLY);
   try {
     const begin = Math.max(0, size - LOG_BYTES_MAX);
     const { buffer, bytesRead } = await file.read(Buffer.alloc(size - begin), 0, size - begin, begin);
     const text = buffer.toString("utf8", 0, bytesRead);
-    // A line of which the beginning is missing could hide what a secret looks like.
+    // Drop the partial first line: a truncated secret would no longer match its pattern.
     return begin === 0 ? text : text.slice(text.indexOf("\n") + 1);
   } finally {
     await file.close();

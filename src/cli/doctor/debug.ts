@@ -27,7 +27,7 @@ function bundleCommand(version: string): Command {
   const command = new Command("bundle")
     .description(
       "pack the status and metrics of all nodes, versions, settings and the end of the logs into one ZIP file. " +
-        "Keys are left out, and names of persons; names of sequences, sites and machines are in it",
+        "It has no keys or people's names, but does name sequences, sites and machines",
     )
     .argument("[file]", "default: folio-debug-TIME.zip")
     .option("--data-dir <folder>", "include its file names and sizes, and the last 2 MiB of each log")
@@ -38,9 +38,9 @@ function bundleCommand(version: string): Command {
   ]).action(async (file: string | undefined, { dataDir, env, ...options }: BundleOptions) => {
     if (env !== undefined) readVariables(env);
     const now = new Date();
-    const looks = await lookAtNodes(options);
+    const reports = await lookAtNodes(options);
     const secrets = [options.apiKey, options.monitoringKey].filter((key) => key !== undefined);
-    const bytes = await debugBundle({ version, looks, env: process.env, secrets, dataDir, now });
+    const bytes = await debugBundle({ version, reports, env: process.env, secrets, dataDir, now });
     const path = file ?? `folio-debug-${fileStamp(now)}.zip`;
     await writeFile(path, bytes, { flag: "wx", mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
       const code = error.code === "EEXIST" ? exitCode.conflict : exitCode.usage;
@@ -49,7 +49,7 @@ function bundleCommand(version: string): Command {
     writeRecord(options.output, {
       file: path,
       bytes: bytes.length,
-      nodes: looks.filter(({ failure }) => failure === "").length,
+      nodes: reports.filter(({ failure }) => failure === "").length,
     });
   });
 }

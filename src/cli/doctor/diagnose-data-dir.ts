@@ -14,9 +14,10 @@ const FREE_BYTES_MIN = 1024 ** 3;
 const FREE_SHARE_MIN = 0.1;
 
 /**
- * What is wrong with a node's data folder. Where no node runs on it, the files are read as a start would, and stay as they are.
+ * Finds the problems of a node's data folder. If no node runs on it, the files are checked as at startup, without being
+ * changed.
  *
- * @throws CommandFailure where there is no such folder
+ * @throws CommandFailure if there is no such folder
  */
 export async function diagnoseFolder(dataDir: string): Promise<readonly Finding[]> {
   const found = await stat(dataDir).catch((error: NodeJS.ErrnoException) => error);
@@ -24,21 +25,21 @@ export async function diagnoseFolder(dataDir: string): Promise<readonly Finding[
     const why = found.code === "ENOENT" ? "there is no such folder" : found.message;
     throw new CommandFailure(exitCode.usage, `--data-dir ${dataDir}: ${why}`);
   }
-  return [...(await ofSpace(dataDir)), ...(await ofStores(dataDir))];
+  return [...(await checkSpace(dataDir)), ...(await checkFiles(dataDir))];
 }
 
-async function ofSpace(about: string): Promise<readonly Finding[]> {
+async function checkSpace(about: string): Promise<readonly Finding[]> {
   const { bavail, blocks, bsize } = await statfs(about);
   const free = bavail * bsize;
   if (free >= FREE_BYTES_MIN && bavail / blocks >= FREE_SHARE_MIN) return [];
   const problem = `its disk has ${Math.floor(free / 1024 ** 2)} MiB free`;
-  return [{ about, problem, remedy: "free space: a node that cannot write ends" }];
+  return [{ about, problem, remedy: "free space: a node that cannot write stops" }];
 }
 
-async function ofStores(about: string): Promise<readonly Finding[]> {
+async function checkFiles(about: string): Promise<readonly Finding[]> {
   try {
     await requireStores(about);
-    // A node that runs has read its files, and goes on checking them.
+    // A running node has already read its files, and keeps checking them.
     if (await isInUse(about)) return [];
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
@@ -46,14 +47,14 @@ async function ofStores(about: string): Promise<readonly Finding[]> {
       { about, problem: error.message, remedy: "check --data-dir, or replace the node's data: folio repair --rejoin" },
     ];
   }
-  const refusal = await onMirror(about, async (mirror) => (await refusalOf(mirror))?.replaceAll(mirror, about));
-  // One that has started meanwhile changed them under way.
+  const refusal = await onMirror(about, async (mirror) => (await findStartupError(mirror))?.replaceAll(mirror, about));
+  // A node that started meanwhile may have changed the files during the check.
   if (refusal === undefined || (await isInUse(about))) return [];
   return [{ about, problem: refusal, remedy: 'see "A node does not start" in docs/troubleshooting.md' }];
 }
 
-/** What a start would say, of a mirror of the folder. */
-async function refusalOf(mirror: string): Promise<string | undefined> {
+/** The error that a node would fail to start with, found on a mirror of its folder. */
+async function findStartupError(mirror: string): Promise<string | undefined> {
   try {
     const nodeId = (await readClaim(mirror))?.nodeId ?? (await ownerOf(mirror, await readdir(mirror))) ?? 1;
     await checkStores({ dataDir: mirror, nodeId, notice: () => undefined });

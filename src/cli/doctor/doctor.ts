@@ -36,13 +36,15 @@ export function doctorCommand(): Command {
   ])
     .addHelpText("after", "\nExit codes: 0 everything is fine, 1 there are problems, 6 no node answered.")
     .action(async ({ dataDir, ...options }: DoctorOptions) => {
-      const looks = await lookAtNodes(options);
-      const ofFolder = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
-      const serves = looks.some(({ cluster }) => property(cluster, "healthy") === true);
-      const ofNumbers = serves ? [...(await numbersIssuedTwice(options)), ...(await mistypedPrefixes(options))] : [];
-      const findings = [...diagnose(looks, Date.now()), ...ofNumbers, ...ofFolder];
-      const answered = looks.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
-      const safety = safetyLines(looks);
+      const reports = await lookAtNodes(options);
+      const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
+      const serves = reports.some(({ cluster }) => property(cluster, "healthy") === true);
+      const numberFindings = serves
+        ? [...(await numbersIssuedTwice(options)), ...(await mistypedPrefixes(options))]
+        : [];
+      const findings = [...diagnose(reports, Date.now()), ...numberFindings, ...folderFindings];
+      const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
+      const safety = safetyLines(reports);
       writeListing(options.output, { answered, findings, safety }, FINDINGS, () => {
         writeFindings(answered, findings);
         if (safety !== undefined) writeLine(safetyText(safety));
@@ -57,7 +59,7 @@ async function mistypedPrefixes(options: LookOptions): Promise<readonly Finding[
   const typos = await readTypos(connect(options)).catch(() => []);
   return typos.map((typo) => ({
     about: `sequence ${typo.prefix}`,
-    problem: `a draw created it, and it looks like a typo for ${typo.meant}`,
+    problem: `a draw created it, and it reports like a typo for ${typo.meant}`,
     remedy: typoRemedy(typo),
   }));
 }

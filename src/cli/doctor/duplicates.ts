@@ -2,7 +2,7 @@ import type { Finding } from "../../admin/doctor/diagnose.js";
 import { list, property } from "../../admin/json.js";
 import { type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
 
-/** Sequences with a number that two documents have. */
+/** Reports the sequences in which two documents have the same number. */
 export async function numbersIssuedTwice(options: ConnectionOptions): Promise<readonly Finding[]> {
   const query = { issued_twice: true, limit: 100 };
   try {
@@ -14,7 +14,7 @@ export async function numbersIssuedTwice(options: ConnectionOptions): Promise<re
     }));
   } catch (error) {
     if (isUnknownCall(error)) return [];
-    const problem = `whether numbers were issued twice could not be looked at: ${(error as Error).message}`;
+    const problem = `couldn't check for numbers issued twice: ${(error as Error).message}`;
     return [
       {
         about: "the cluster",

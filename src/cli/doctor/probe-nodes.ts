@@ -7,11 +7,11 @@ import { plainText } from "../../node/config/unquote.js";
 import { type ConnectionOptions, namedNodes } from "../base/connection.js";
 
 export interface LookOptions extends ConnectionOptions {
-  /** undefined: the API's key is tried. */
+  /** Defaults to the API key. */
   readonly monitoringKey?: string;
 }
 
-/** Adds the option that only looks at nodes need. */
+/** Adds --monitoring-key, for commands that probe nodes. */
 export function takesMonitoringKey(command: Command): Command {
   const about = "one of the nodes' MONITORING_KEYS, for their metrics and health; default: that of --api-key";
   return command.addOption(
@@ -20,40 +20,40 @@ export function takesMonitoringKey(command: Command): Command {
 }
 
 const TIMEOUT_MS = 5000;
-const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 
-/** What MONITORING_KEYS guard. */
+/** The paths that MONITORING_KEYS protect. */
 const MONITORED: ReadonlySet<string> = new Set(["/health", "/metrics"]);
 
-interface Depth {
-  /** Without health and metrics. */
+interface ProbeDepth {
+  /** Skips /health and /metrics. */
   readonly isBrief?: boolean;
-  /** Of each request. */
+  /** The timeout of each request. */
   readonly timeoutMs?: number;
 }
 
-interface Answer {
+interface Reply {
   readonly status: number;
   readonly text: string;
 }
 
-/** Asks the nodes that the caller names, and then those that they name: each for itself, whether it serves or not. */
+/** Probes the given nodes, then the other members that they name. Each is asked directly, even if it isn't serving. */
 export async function lookAtNodes(
   options: LookOptions,
-  { isBrief = false, timeoutMs = TIMEOUT_MS }: Depth = {},
+  { isBrief = false, timeoutMs = TIMEOUT_MS }: ProbeDepth = {},
 ): Promise<readonly NodeReport[]> {
   const { servers, ca } = namedNodes(options);
   const origins = servers.map(originOf);
   const fetch = trustedFetch(ca);
-  const ask = async (origin: URL, path: string): Promise<Answer> => {
+  const ask = async (origin: URL, path: string): Promise<Reply> => {
     if (isBrief && MONITORED.has(path)) return { status: 204, text: "" };
     const key = MONITORED.has(path) ? (options.monitoringKey ?? options.apiKey) : options.apiKey;
     const headers: Record<string, string> = key === undefined ? {} : { "x-api-key": key };
     const signal = AbortSignal.timeout(timeoutMs);
     const response = await fetch(new URL(path, origin), { headers, redirect: "manual", signal });
-    return { status: response.status, text: await textOf(response) };
+    return { status: response.status, text: await readBody(response) };
   };
-  const named = await Promise.all(origins.map((origin) => lookAt(origin, false, ask)));
+  const named = await Promise.all(origins.map((origin) => probe(origin, false, ask)));
   const known = new Set(named.map(({ address }) => address));
   const seen = new Set(named.map(({ cluster }) => property(cluster, "node_id")));
   const members = named.flatMap(({ cluster }) => list(cluster, "nodes"));
@@ -64,24 +64,24 @@ export async function lookAtNodes(
     if (address === "" || known.has(address) || seen.has(property(member, "id")) || !URL.canParse(url)) continue;
     found.set(address, new URL(url));
   }
-  const others = await Promise.all([...found.values()].map((origin) => lookAt(origin, true, ask)));
+  const others = await Promise.all([...found.values()].map((origin) => probe(origin, true, ask)));
   return [...named, ...others];
 }
 
-async function lookAt(
+async function probe(
   origin: URL,
   isFound: boolean,
-  ask: (origin: URL, path: string) => Promise<Answer>,
+  ask: (origin: URL, path: string) => Promise<Reply>,
 ): Promise<NodeReport> {
   const nothing = { address: origin.host, cluster: undefined, health: undefined, metrics: "", isFound };
   try {
     const cluster = await ask(origin, "/api/v1/cluster");
     const [health, metrics] = await Promise.all([ask(origin, "/health"), ask(origin, "/metrics")]);
     const read = metrics.status === 200 ? { metrics: metrics.text } : { metricsRefusal: metrics.status };
-    const about = { ...nothing, health: parsed(health.text), ...read };
-    const body = parsed(cluster.text);
+    const about = { ...nothing, health: parseJson(health.text), ...read };
+    const body = parseJson(cluster.text);
     if (cluster.status === 200 && body !== undefined) return { ...about, cluster: body, failure: "" };
-    const detail = property(body, "detail") ?? "something that is not of Folio";
+    const detail = property(body, "detail") ?? "not a response from Folio";
     return { ...about, failure: `it answers ${cluster.status}: ${detail}` };
   } catch (error) {
     const { cause, message } = error as Error;
@@ -89,18 +89,18 @@ async function lookAt(
   }
 }
 
-async function textOf(response: Response): Promise<string> {
+async function readBody(response: Response): Promise<string> {
   const parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const part of (response.body ?? []) as AsyncIterable<Uint8Array>) {
     bytes += part.length;
-    if (bytes > ANSWER_BYTES_MAX) throw new Error(`it answers with more than ${ANSWER_BYTES_MAX} bytes`);
+    if (bytes > RESPONSE_BYTES_MAX) throw new Error(`it answers with more than ${RESPONSE_BYTES_MAX} bytes`);
     parts.push(part);
   }
   return Buffer.concat(parts).toString("utf8");
 }
 
-function parsed(text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

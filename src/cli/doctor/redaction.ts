@@ -2,7 +2,7 @@ import { plainList } from "../../node/config/unquote.js";
 
 export const HIDDEN = "[hidden]";
 
-/** Shorter ones stand in any text by chance. */
+/** A shorter secret would match ordinary text by chance. */
 const SECRET_LENGTH_MIN = 4;
 
 /** Patterns of secrets that other programs may have written. Folio's own log has none. */
@@ -12,14 +12,15 @@ const SHAPES: readonly (readonly [RegExp, string])[] = [
   [/\b(Bearer|Basic)\s+[\w.~+/=-]+/gi, `$1 ${HIDDEN}`],
   [/((?:api[_-]?keys?|password|secret|token)["']?\s*[:=]\s*["']?)[^\s"',;&}[]+/gi, `$1${HIDDEN}`],
   [/(:\/\/)[^/\s@"']+@/g, `$1${HIDDEN}@`],
-  // What was searched for may name a person. Only a blank or an unescaped quote ends it: callers send any other byte.
+  // A query string may name a person. Only a space or an unescaped quote ends it, because callers can send any other
+  // byte.
   [/(?<=\/[^ \t\r\n"?]*\?)(?:\\.|[^ \t\r\n"\\])+/g, HIDDEN],
 ];
 
-/** @param secrets those that are known, which are hidden wherever they stand */
+/** Returns a function that hides secrets in text. @param secrets known values, hidden wherever they occur */
 export function redactor(secrets: readonly string[]): (text: string) => string {
   const known = [...new Set(secrets)].filter(({ length }) => length >= SECRET_LENGTH_MIN);
-  // The longer first: one may be part of another.
+  // Replace longer secrets first, since one may contain another.
   known.sort((left, right) => right.length - left.length);
   return (text) => {
     const without = known.reduce((rest, secret) => rest.replaceAll(secret, HIDDEN), text);

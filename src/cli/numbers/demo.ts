@@ -4,7 +4,7 @@ import { type ConnectionOptions, connect, talksToServer } from "../base/connecti
 import { writeLine, writeRecord } from "../output/output.js";
 
 const DEMOS = ["basic", "concurrent", "gaps", "load-test", "failover"] as const;
-/** Longer than any of them takes, on a slow machine, too. */
+/** Long enough for any demonstration, even on a slow machine. */
 const DEADLINE_MS = 60_000;
 
 /** `folio demo NAME` */

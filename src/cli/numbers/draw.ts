@@ -20,7 +20,7 @@ interface DrawOptions extends ConnectionOptions, ScopeOptions {
   readonly idempotencyKey?: string;
 }
 
-function draws(command: Command): Command {
+function addDrawOptions(command: Command): Command {
   command
     .option("--client-id <text>", "the client that draws, for the audit trail")
     .option("--generated-by <text>", "the person it is for, for the audit trail")
@@ -55,7 +55,9 @@ function noteReplay(body: unknown, { documentRef, output, plain }: DrawOptions):
 
 /** `folio next PREFIX` */
 export function nextCommand(): Command {
-  const command = draws(new Command("next").description("draw the next number").argument("<prefix>", "the sequence"));
+  const command = addDrawOptions(
+    new Command("next").description("draw the next number").argument("<prefix>", "the sequence"),
+  );
   return talksToServer(command, [
     "folio next SG",
     "NUMBER=$(folio next SG --plain)",
@@ -83,24 +85,25 @@ export function batchCommand(): Command {
     .argument("<prefix>", "the sequence")
     .argument("<count>", "1 to 1000000; above 10000, you get ranges only", count)
     .option("--contiguous", "draw one continuous range");
-  return talksToServer(draws(command), ["folio batch SG 100", "folio batch SG 100 --plain > numbers.txt"]).action(
-    async (prefix: string, amount: number, options: DrawOptions & { readonly contiguous?: true }) => {
-      if (options.plain && amount > LISTED_MAX) {
-        throw new FolioError("VALIDATION_ERROR", `with --plain, count must be an integer from 1 to ${LISTED_MAX}`);
-      }
-      await confirmNewPrefix(prefix, options);
-      const body = await connect(options).call({
-        method: "POST",
-        path: "/batch",
-        body: { ...drawBody(prefix, options), count: amount, contiguous: options.contiguous, ...expansion(amount) },
-        repeatability: "keyed",
-        idempotencyKey: options.idempotencyKey,
-      });
-      noteReplay(body, options);
-      if (options.plain) for (const number of list(body, "full_numbers")) writeLine(String(number));
-      else writeBatch(options.output, body);
-    },
-  );
+  return talksToServer(addDrawOptions(command), [
+    "folio batch SG 100",
+    "folio batch SG 100 --plain > numbers.txt",
+  ]).action(async (prefix: string, amount: number, options: DrawOptions & { readonly contiguous?: true }) => {
+    if (options.plain && amount > LISTED_MAX) {
+      throw new FolioError("VALIDATION_ERROR", `with --plain, count must be an integer from 1 to ${LISTED_MAX}`);
+    }
+    await confirmNewPrefix(prefix, options);
+    const body = await connect(options).call({
+      method: "POST",
+      path: "/batch",
+      body: { ...drawBody(prefix, options), count: amount, contiguous: options.contiguous, ...expansion(amount) },
+      repeatability: "keyed",
+      idempotencyKey: options.idempotencyKey,
+    });
+    noteReplay(body, options);
+    if (options.plain) for (const number of list(body, "full_numbers")) writeLine(String(number));
+    else writeBatch(options.output, body);
+  });
 }
 
 /** The server lists at most this many numbers. Larger batches must ask for ranges only. */
@@ -117,7 +120,7 @@ const rangeColumns = [
   ["LAST COUNTER", "last_counter"],
 ] as const;
 
-/** A spreadsheet gets every number, where the answer has them. */
+/** Writes a batch. CSV lists every number if the response has them. */
 function writeBatch(output: OutputFormat, body: unknown): void {
   const numbers = list(body, "full_numbers");
   if (output === "csv" && numbers.length > 0) {
@@ -134,8 +137,8 @@ function writeBatch(output: OutputFormat, body: unknown): void {
   });
 }
 
-/** They repeat other fields, for programs written for the older counter service. */
-const OLDER_FIELDS = ["redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"];
+/** Redundant status fields that only exist for clients of the older counter service. */
+const LEGACY_FIELDS = ["redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"];
 
 /** `folio status PREFIX` */
 export function statusCommand(): Command {
@@ -161,7 +164,7 @@ export function statusCommand(): Command {
         },
         repeatability: "read",
       });
-      writeRecord(options.output, body, options.output === "table" && process.stdout.isTTY ? OLDER_FIELDS : []);
+      writeRecord(options.output, body, options.output === "table" && process.stdout.isTTY ? LEGACY_FIELDS : []);
     },
   );
 }

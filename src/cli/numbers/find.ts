@@ -72,7 +72,7 @@ const FOUND: Listing = {
   ],
 };
 
-/** Mostly there is one: a line for each of its properties has room for all. */
+/** Shows a single match vertically, which leaves room for all its properties. */
 function writeFound(numbers: readonly unknown[]): void {
   if (numbers.length === 1) writeProperties(numbers[0]);
   else writeRows(numbers, FOUND.columns);

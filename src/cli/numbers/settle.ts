@@ -5,7 +5,7 @@ import { segment } from "../../client/rest/path-segment.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
 import { day, period } from "../base/dates.js";
 import { count, counter, seconds } from "../base/option-values.js";
-import { takesScope } from "../base/scope-options.js";
+import { type ScopeOptions, takesScope } from "../base/scope-options.js";
 import { writeLine, writeNumbers, writeRecord } from "../output/output.js";
 import { confirmNewPrefix } from "./confirm-new-prefix.js";
 
@@ -15,13 +15,7 @@ interface AuthorOptions {
   readonly correlationId?: string;
 }
 
-interface PlaceOptions {
-  readonly site?: string;
-  readonly partition?: string;
-  readonly documentType?: string;
-}
-
-interface ReserveOptions extends ConnectionOptions, AuthorOptions, PlaceOptions {
+interface ReserveOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
   readonly ttl: number;
   readonly count?: number;
   readonly late?: true;
@@ -29,7 +23,7 @@ interface ReserveOptions extends ConnectionOptions, AuthorOptions, PlaceOptions 
   readonly plain?: true;
 }
 
-interface SettleOptions extends ConnectionOptions, AuthorOptions, PlaceOptions {
+interface SettleOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
   readonly counter?: number;
   readonly period?: string;
   readonly messageId?: string;
@@ -37,9 +31,9 @@ interface SettleOptions extends ConnectionOptions, AuthorOptions, PlaceOptions {
   readonly documentRef?: string;
 }
 
-function names(command: Command): Command {
+function addAuditOptions(command: Command): Command {
   return takesScope(command)
-    .option("--client-id <text>", "the client that asks, for the audit trail")
+    .option("--client-id <text>", "the calling client, for the audit trail")
     .option("--generated-by <text>", "the person it is for, for the audit trail")
     .option("--correlation-id <text>", "your transaction's id, for the audit trail");
 }
@@ -48,7 +42,7 @@ function author({ clientId, generatedBy, correlationId }: AuthorOptions) {
   return { client_id: clientId, generated_by: generatedBy, correlation_id: correlationId };
 }
 
-function place({ site, partition, documentType }: PlaceOptions) {
+function place({ site, partition, documentType }: ScopeOptions) {
   return { site, partition, document_type: documentType };
 }
 
@@ -62,7 +56,7 @@ export function reserveCommand(): Command {
     .option("--late", "get a ticket now and draw the numbers when you confirm it")
     .option("--document-date <date>", "such as 2026-12-18 or 18.12.2026; decides the period; default: today", day)
     .addOption(new Option("--plain", "only the numbers, one per line").conflicts("output"));
-  return talksToServer(names(command), [
+  return talksToServer(addAuditOptions(command), [
     "folio reserve INV --ttl 900",
     "folio reserve INV --ttl 86400 --late",
     "folio confirm INV~31-0 --document-ref invoice-4711",
@@ -90,51 +84,56 @@ export function reserveCommand(): Command {
 
 /** `folio confirm RESERVATION`, `folio confirm PREFIX NUMBER` */
 export function confirmCommand(): Command {
-  const command = settles("confirm", "mark reserved or drawn numbers as used", true);
+  const command = settleCommand("confirm", "mark reserved or drawn numbers as used", true);
   return command.option("--document-ref <text>", "the document that gets the reserved numbers");
 }
 
 /** `folio release RESERVATION`, `folio release PREFIX NUMBER --reason …` */
 export function releaseCommand(): Command {
-  const command = settles("release", "give an unused number back, with a reason", true);
+  const command = settleCommand("release", "give an unused number back, with a reason", true);
   return command.option("--reason <text>", "why, for the audit trail; required except for reservations");
 }
 
 /** `folio void PREFIX NUMBER --reason …` */
 export function voidCommand(): Command {
-  const command = settles("void", "void a number: it becomes a permanent gap", false);
+  const command = settleCommand("void", "void a number: it becomes a permanent gap", false);
   return command.requiredOption("--reason <text>", "why, for the audit trail (required)");
 }
 
-function settles(verb: "confirm" | "release" | "void", description: string, ofReservations: boolean): Command {
-  const what = ofReservations ? "the sequence, or the id of a reservation" : "the sequence";
+function settleCommand(
+  verb: "confirm" | "release" | "void",
+  description: string,
+  acceptsReservations: boolean,
+): Command {
+  const what = acceptsReservations ? "the sequence, or the id of a reservation" : "the sequence";
   const command = new Command(verb)
     .description(description)
-    .argument(ofReservations ? "<prefix-or-reservation>" : "<prefix>", what)
+    .argument(acceptsReservations ? "<prefix-or-reservation>" : "<prefix>", what)
     .argument("[number]", "the full number, or use --counter")
     .option("--counter <counter>", "the number's counter", counter)
-    .option("--period <period>", "of the counter, such as 2026 or 2026-11; default: the current one", period)
+    .option("--period <period>", "the counter's period, such as 2026 or 2026-11; default: the current one", period)
     .option("--message-id <id>", "only if the number still belongs to this draw");
   const reason = verb === "confirm" ? "" : " --reason 'the order was cancelled'";
   const examples = [`folio ${verb} INV INV2026-0003${reason}`, `folio ${verb} INV --counter 3${reason}`];
-  return talksToServer(names(command), ofReservations ? [`folio ${verb} INV~31-0`, ...examples] : examples).action(
-    async (subject: string, number: string | undefined, options: SettleOptions) => {
-      const { reason, documentRef, counter, period, messageId } = options;
-      const named = { counter, full_number: number };
-      const own = { reason, document_ref: documentRef, ...author(options) };
-      const isReservation = ofReservations && subject.includes("~");
-      if (!isReservation && (counter === undefined) === (number === undefined)) {
-        throw new FolioError("VALIDATION_ERROR", "name the number, or its --counter", { field: "number" });
-      }
-      const body = await connect(options).call({
-        method: "POST",
-        path: isReservation ? `/reservations/${segment(subject)}/${verb}` : `/${verb}`,
-        body: isReservation
-          ? { ...named, ...own }
-          : { prefix: subject, ...named, period, message_id: messageId, ...place(options), ...own },
-        repeatability: isReservation || messageId !== undefined ? "read" : "once",
-      });
-      writeRecord(options.output, body, ["full_numbers"]);
-    },
-  );
+  return talksToServer(
+    addAuditOptions(command),
+    acceptsReservations ? [`folio ${verb} INV~31-0`, ...examples] : examples,
+  ).action(async (subject: string, number: string | undefined, options: SettleOptions) => {
+    const { reason, documentRef, counter, period, messageId } = options;
+    const named = { counter, full_number: number };
+    const own = { reason, document_ref: documentRef, ...author(options) };
+    const isReservation = acceptsReservations && subject.includes("~");
+    if (!isReservation && (counter === undefined) === (number === undefined)) {
+      throw new FolioError("VALIDATION_ERROR", "name the number, or its --counter", { field: "number" });
+    }
+    const body = await connect(options).call({
+      method: "POST",
+      path: isReservation ? `/reservations/${segment(subject)}/${verb}` : `/${verb}`,
+      body: isReservation
+        ? { ...named, ...own }
+        : { prefix: subject, ...named, period, message_id: messageId, ...place(options), ...own },
+      repeatability: isReservation || messageId !== undefined ? "read" : "once",
+    });
+    writeRecord(options.output, body, ["full_numbers"]);
+  });
 }

@@ -25,7 +25,7 @@ interface Planned {
   readonly detail: string | null;
 }
 
-/** `folio apply FILE`: the definitions of a running cluster become what the file says. */
+/** `folio apply FILE`: updates a running cluster's definitions to match the file. */
 export function applyCommand(): Command {
   const command = new Command("apply")
     .description("update a cluster's sequences from a file (administrators); others stay unchanged")
@@ -39,14 +39,14 @@ export function applyCommand(): Command {
 }
 
 async function apply(path: string, options: ApplyOptions): Promise<void> {
-  const sequences = await sequencesIn(path);
+  const sequences = await readSequences(path);
   const client = connect(options);
   const plan = await planFor(client, sequences);
   const refused = plan.find(({ outcome }) => outcome === "refused");
   const isApplied = refused === undefined && options.dryRun !== true;
   if (isApplied) await applyChanges(client, plan, { sequences, clientId: options.clientId });
   if (options.output === "json") writeJson({ applied: isApplied, sequences: plan });
-  else if (options.output === "csv") writeCsv(rowsOf(plan), ["prefix", "outcome", "setting", "from", "to"]);
+  else if (options.output === "csv") writeCsv(planRows(plan), ["prefix", "outcome", "setting", "from", "to"]);
   else writePlan(plan, isApplied);
   if (refused === undefined) return;
   const line = sequences.find(({ prefix }) => prefix === refused.prefix)?.line;
@@ -56,7 +56,7 @@ async function apply(path: string, options: ApplyOptions): Promise<void> {
   );
 }
 
-async function sequencesIn(path: string): Promise<readonly FileSequence[]> {
+async function readSequences(path: string): Promise<readonly FileSequence[]> {
   try {
     return (await readSequencesFile(path)).sequences;
   } catch (error) {
@@ -85,7 +85,7 @@ async function applyChanges(
       await client.call({ method: "POST", path: `/config/${prefix}`, body, headers, repeatability: "once" });
     } catch (error) {
       if (!(error instanceof FolioError)) throw error;
-      const sentence = `${prefix}: ${error.message}; those before it in the file are done: apply it again`;
+      const sentence = `${prefix}: ${error.message}; the sequences before it in the file are updated: run the command again`;
       throw new CommandFailure(exitCodeOf(error.code), sentence);
     }
   }
@@ -99,8 +99,8 @@ const COLUMNS = [
   ["TO", "to"],
 ] as const;
 
-/** One for each change of a setting. */
-function rowsOf(plan: readonly Planned[]): readonly object[] {
+/** One row for each changed setting. */
+function planRows(plan: readonly Planned[]): readonly object[] {
   return plan.flatMap(({ prefix, outcome, changes }): readonly object[] => {
     if (outcome === "unchanged") return [];
     return changes.length === 0 ? [{ prefix, outcome }] : changes.map((change) => ({ prefix, outcome, ...change }));
@@ -108,7 +108,7 @@ function rowsOf(plan: readonly Planned[]): readonly object[] {
 }
 
 function writePlan(plan: readonly Planned[], isApplied: boolean): void {
-  const rows = rowsOf(plan);
+  const rows = planRows(plan);
   if (rows.length > 0) writeRows(rows, COLUMNS);
   const same = plan.filter(({ outcome }) => outcome === "unchanged").length;
   const rest = `${same} of ${plan.length} sequences ${same === 1 ? "is" : "are"} as the file says already.`;

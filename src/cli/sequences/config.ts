@@ -17,15 +17,15 @@ interface SetOptions extends ConnectionOptions {
   readonly clientId?: string;
 }
 
-/** Words that the domain looks up. */
+/** The allowed values of settings whose rules don't list them. */
 const WORDS: Readonly<Partial<Record<SettingName, readonly string[]>>> = { profile: ["", ...PROFILE_NAMES] };
 
-/** How each setting is given here; flags have a second option that turns them off. */
-const settingOptions = Object.fromEntries(SETTING_NAMES.map((name) => [name, optionsOf(name)])) as Readonly<
+/** The options for each setting. A flag has a second one that turns it off. */
+const settingOptions = Object.fromEntries(SETTING_NAMES.map((name) => [name, optionsForSetting(name)])) as Readonly<
   Record<SettingName, readonly Option[]>
 >;
 
-function optionsOf(name: SettingName): readonly Option[] {
+function optionsForSetting(name: SettingName): readonly Option[] {
   const rule = DEFINITION_SETTINGS[name];
   const flag = name
     .replace(/^is/, "")
@@ -78,7 +78,7 @@ function setCommand(): Command {
     "FOLIO_API_KEY=admin-demo folio config set INV --template '{PREFIX}{YYYY}-{SEQ:4}' --reset-rule yearly",
     "folio config set SG --no-active --if-version 3",
   ]).action(async (prefix: string, options: SetOptions) => {
-    const changes = changesOf(options);
+    const changes = givenSettings(options);
     if (Object.values(changes).every((value) => value === undefined)) {
       throw new FolioError(
         "VALIDATION_ERROR",
@@ -96,8 +96,8 @@ function setCommand(): Command {
   });
 }
 
-/** By REST's names. */
-function changesOf(options: object): Record<string, unknown> {
+/** Collects the given settings under their REST names. */
+function givenSettings(options: object): Record<string, unknown> {
   return Object.fromEntries(
     SETTING_NAMES.flatMap((name) =>
       settingOptions[name].map((option) => [EDGE_NAMES[name].rest, property(options, option.attributeName())]),
@@ -150,7 +150,7 @@ function deleteCommand(): Command {
     .option("--force", "delete it even if it issued numbers, which a new sequence of that name could repeat")
     .option("--if-version <version>", "only if this is still the current version", version)
     .option("--client-id <text>", "who deletes it, for the audit trail");
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio config delete INVV --reason 'a typing error'"]).action(
+  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio config delete INVV --reason 'a typo'"]).action(
     async (prefix: string, options: DeleteOptions) => {
       const { reason, force, ifVersion, clientId } = options;
       const body = await connect(options).call({

@@ -6,7 +6,7 @@ import { type ConnectionOptions, connect, talksToServer } from "../base/connecti
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
 
-/** What the server lists at once. */
+/** The server's largest page size. */
 const PAGE_LIMIT = 1000;
 
 const RENEWED: Listing = {
@@ -22,7 +22,7 @@ interface RefreshOptions extends ConnectionOptions {
   readonly clientId?: string;
 }
 
-/** `folio config refresh-zones`: every definition with a time zone is given that zone once more, which brings its newest table. */
+/** `folio config refresh-zones`: sets each definition's time zone again, which stores that zone's current rules. */
 export function refreshZonesCommand(): Command {
   const command = new Command("refresh-zones")
     .description("update the time zone rules of all sequences (administrators), once all nodes run a newer Node.js")
@@ -37,7 +37,7 @@ export function refreshZonesCommand(): Command {
           method: "POST",
           path: `/config/${segment(String(property(definition, "prefix")))}`,
           body: { time_zone: property(definition, "time_zone"), client_id: options.clientId },
-          // Another operator may be giving it another zone.
+          // Don't overwrite a zone that another operator has just changed.
           headers: { "if-match": `"${version}"` },
           repeatability: "once",
         });

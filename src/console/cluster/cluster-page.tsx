@@ -23,7 +23,7 @@ interface Action {
   readonly run: () => Promise<{ readonly message: string }>;
 }
 
-/** The nodes as they are now, and what an operator does with them. */
+/** Shows the nodes' current state, with the operator's actions. */
 export function ClusterPage() {
   const { cluster, withKey, tell } = useShared();
   const [action, setAction] = useState<Action>();
@@ -63,7 +63,7 @@ export function ClusterPage() {
             ))}
           </ol>
         )}
-        <Before />
+        <EarlierChanges />
       </section>
       <Backups last={cluster.last_backup} />
       <Keys />
@@ -82,8 +82,8 @@ export function ClusterPage() {
   );
 }
 
-/** Changes of keys, nodes and the clock that were recorded before the page was opened. */
-function Before() {
+/** Lists the changes to keys, nodes and the clock from before the page was opened. */
+function EarlierChanges() {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded<{ readonly records: readonly TrailRecord[] }>(
     (signal) =>
@@ -114,19 +114,19 @@ function Node({ node, cluster, onAction }: NodeProps) {
   const voters = cluster.nodes.filter((member) => member.kind === "voter").length;
   const lead: Action = {
     title: `Let node ${id} lead`,
-    happens: `Node ${leader} hands over once node ${id} has everything. Callers wait for some milliseconds and see no error.`,
+    happens: `Node ${leader} hands over once node ${id} has everything. Callers wait a few milliseconds and see no error.`,
     word: "Hand over",
     run: () => connection.post("api/v1/cluster/leader", { body: { id } }),
   };
   const promote: Action = {
     title: `Make node ${id} a voter`,
-    happens: `Node ${id} counts for the majority from then on: ${voters + 1} voters, of whom ${Math.floor((voters + 1) / 2) + 1} must be there.`,
+    happens: `Node ${id} counts for the majority from then on: ${voters + 1} voters, of which ${Math.floor((voters + 1) / 2) + 1} must be up.`,
     word: "Make it a voter",
     run: () => connection.post(`api/v1/cluster/members/${id}/promote`),
   };
   const remove: Action = {
     title: `Remove node ${id}`,
-    happens: removalOf(node, voters, isLeader),
+    happens: describeRemoval(node, voters, isLeader),
     word: "Remove it",
     isDangerous: true,
     run: () => connection.delete(`api/v1/cluster/members/${id}`),
@@ -163,7 +163,7 @@ function Node({ node, cluster, onAction }: NodeProps) {
   );
 }
 
-function removalOf({ id, kind }: Member, voters: number, isLeader: boolean): string {
+function describeRemoval({ id, kind }: Member, voters: number, isLeader: boolean): string {
   const end = `Node ${id} stops serving, and the cluster can no longer use its data.`;
   if (kind === "learner") return end;
   const left = voters - 1;
@@ -172,7 +172,7 @@ function removalOf({ id, kind }: Member, voters: number, isLeader: boolean): str
   return `${end} ${countOf(left, "voter")} stay, and ${bears}.${isLeader ? " Another node leads first." : ""}`;
 }
 
-/** Starts with the new node itself: the cluster only lets it in. */
+/** Adds a node that is already running. The cluster only admits it. */
 function AddNode() {
   const { connection, tell } = useShared();
   const add = async ({ id, address }: Readonly<Record<string, string>>): Promise<void> => {
@@ -197,12 +197,13 @@ interface ClusterEvent {
   readonly text: string;
 }
 
-/** What changed from one answer to the next, newest first. */
+/** Lists the changes between successive polls of the cluster, newest first. */
 function useEvents(cluster: Cluster | undefined): readonly ClusterEvent[] {
   const [events, setEvents] = useState<readonly ClusterEvent[]>([]);
   const before = useRef<Cluster | undefined>(undefined);
   useEffect(() => {
-    const changes = before.current === undefined || cluster === undefined ? [] : changesOf(before.current, cluster);
+    const changes =
+      before.current === undefined || cluster === undefined ? [] : describeChanges(before.current, cluster);
     if (cluster !== undefined) before.current = cluster;
     if (changes.length === 0) return;
     const at = clock(new Date());
@@ -216,7 +217,7 @@ function useEvents(cluster: Cluster | undefined): readonly ClusterEvent[] {
   return events;
 }
 
-function changesOf(before: Cluster, after: Cluster): readonly string[] {
+function describeChanges(before: Cluster, after: Cluster): readonly string[] {
   const changes: string[] = [];
   for (const node of after.nodes) {
     const earlier = before.nodes.find(({ id }) => id === node.id);

@@ -9,7 +9,7 @@ interface Report {
   readonly summary: string;
 }
 
-/** Longer than any of them takes, on a slow machine, too. */
+/** Long enough for any demonstration, even on a slow machine. */
 const TIMEOUT_MS = 60_000;
 
 const DEMOS = [
@@ -21,14 +21,14 @@ const DEMOS = [
   {
     path: "concurrent",
     title: "All at once",
-    about: "Four callers draw a hundred numbers at the same time: none comes twice.",
+    about: "Four callers draw a hundred numbers at the same time: none is issued twice.",
   },
   {
     path: "gaps",
     title: "An abandoned invoice",
     about: "Its number is released, and the next invoice gets it: no gap is left.",
   },
-  { path: "load-test", title: "Load", about: "Ten callers draw a thousand numbers as fast as it goes." },
+  { path: "load-test", title: "Load", about: "Ten callers draw a thousand numbers as fast as they can." },
   {
     path: "failover",
     title: "Kill the leader",
@@ -36,7 +36,7 @@ const DEMOS = [
   },
 ] as const;
 
-/** What the cluster can do, shown with the cluster itself. */
+/** Runs demonstrations against the cluster. */
 export function DemosPage() {
   const { cluster } = useShared();
   if (cluster?.serves_demos === false) return <Empty>Demonstrations are turned off on this node (DEMO_ENABLED).</Empty>;

@@ -8,43 +8,43 @@ import type { Status } from "../api/types.js";
 
 /** Problems that need attention, as `folio doctor` finds them. */
 export interface Findings {
-  /** The worst first. */
+  /** Most serious first. */
   readonly findings: readonly Attention[];
-  /** Who can do what without a key of their own; not yet a fault. */
+  /** Security warnings, which aren't faults yet. */
   readonly safety: readonly Attention[];
-  /** Nodes with MONITORING_KEYS keep disks, certificates and ranges to themselves. */
+  /** false if MONITORING_KEYS hide the metrics about disks, certificates and ranges. */
   readonly hasMetrics: boolean;
 }
 
 export interface Attention {
-  /** "the cluster", or which node. */
+  /** The subject: "the cluster", a node or a sequence. */
   readonly about: string;
   readonly problem: string;
   readonly remedy: string;
   readonly isUrgent: boolean;
-  /** What the runbook has on it, in its own marks. */
+  /** The runbook's steps, in Markdown. */
   readonly steps: readonly string[];
 }
 
-export async function findingsOf(connection: Connection): Promise<Findings> {
-  const looks = await Promise.all(connection.bases.map((base) => lookAt(connection, base)));
-  const findings = diagnose(looks, Date.now()).map(({ alert, ...finding }) => {
-    return { ...finding, isUrgent: true, steps: stepsOf(alert) };
+export async function loadFindings(connection: Connection): Promise<Findings> {
+  const reports = await Promise.all(connection.bases.map((base) => probe(connection, base)));
+  const findings = diagnose(reports, Date.now()).map(({ alert, ...finding }) => {
+    return { ...finding, isUrgent: true, steps: runbookSteps(alert) };
   });
-  const safety = (safetyLines(looks) ?? []).map(({ nodes, problem, remedy, is_exposed: isUrgent }) => {
+  const safety = (safetyLines(reports) ?? []).map(({ nodes, problem, remedy, is_exposed: isUrgent }) => {
     return { about: nodes === "" ? "" : `node ${nodes}`, problem, remedy, isUrgent, steps: [] };
   });
   return {
     findings,
     safety,
-    hasMetrics: looks.every(({ cluster, metrics }) => cluster === undefined || metrics !== ""),
+    hasMetrics: reports.every(({ cluster, metrics }) => cluster === undefined || metrics !== ""),
   };
 }
 
 const TYPOS_SHOWN_MAX = 10;
 
-/** With how many numbers each has issued. */
-export async function typosOf(connection: Connection) {
+/** Loads the sequences that look like typos, with how many numbers each has issued. */
+export async function loadTypos(connection: Connection) {
   const typos = await readTypos({ call: ({ path, query = {} }) => connection.get(`api/v1${path}`, { query }) });
   const shown = typos.slice(0, TYPOS_SHOWN_MAX).map(async (typo) => {
     const status = await connection.get<Status>(`api/v1/status/${encodeURIComponent(typo.prefix)}`);
@@ -53,8 +53,8 @@ export async function typosOf(connection: Connection) {
   return Promise.all(shown);
 }
 
-async function lookAt(connection: Connection, base: string): Promise<NodeReport> {
-  // The other nodes tell of one that is down.
+async function probe(connection: Connection, base: string): Promise<NodeReport> {
+  // isFound keeps a dead node from being reported twice, since the others report it.
   const nothing = { address: new URL(base).host, cluster: undefined, health: undefined, metrics: "", isFound: true };
   try {
     const [cluster, health, metrics] = await Promise.all(
@@ -68,8 +68,8 @@ async function lookAt(connection: Connection, base: string): Promise<NodeReport>
   }
 }
 
-/** The points below an alert's heading. */
-function stepsOf(alert: string | undefined): readonly string[] {
+/** Extracts the list items under an alert's heading in the runbook. */
+function runbookSteps(alert: string | undefined): readonly string[] {
   const section = runbook.split(/^## /m).find((text) => text.startsWith(`${alert}\n`)) ?? "";
   const [, ...points] = section.split(/^- /m);
   return points.map((point) => point.replace(/\s+/g, " ").trim());

@@ -29,7 +29,7 @@ const ROLES = [
 
 const DAY_SECONDS = 86_400;
 
-/** Who has a key that the cluster keeps, and what it may do. */
+/** Lists and manages the API keys that the cluster stores. */
 export function Keys() {
   const { connection, tell } = useShared();
   const [made, setMade] = useState<Made>();

@@ -1,4 +1,4 @@
-// What the reading of lists uses of Node's buffers, for browsers: scripts/console.mjs puts it where the name is used.
+// The part of Node's Buffer that the list reader needs, for browsers. scripts/console.mjs injects it.
 
 const decoders = { utf8: new TextDecoder("utf-8", { ignoreBOM: true }), latin1: new TextDecoder("latin1") };
 

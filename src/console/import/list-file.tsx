@@ -4,7 +4,7 @@ interface ListFileProps {
   readonly onFiles: (files: readonly File[]) => void;
 }
 
-/** Takes files that are dropped or chosen. */
+/** A file input that also accepts dropped files. */
 export function ListFile({ onFiles }: ListFileProps) {
   const [isOver, setOver] = useState(false);
   const take = (files: FileList | null | undefined): void => {

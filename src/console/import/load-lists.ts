@@ -1,4 +1,4 @@
-/** A file of its own beside the page's (`scripts/console.mjs`): most visits never need it. */
+/** Loads the list reader, a separate bundle (`scripts/console.mjs`) that most visits never need. */
 export function loadLists(): Promise<typeof import("./lists.js")> {
   return import("./lists.js");
 }

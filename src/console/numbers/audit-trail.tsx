@@ -82,15 +82,15 @@ function DocumentLink({ name }: { readonly name: string }) {
   return <a href={linkTo(["numbers"], { document_ref: name })}>{name}</a>;
 }
 
-/** A day of the reader's calendar as a moment; other texts are the API's to judge. */
-function momentOf(text: string, daysLater: number): string {
+/** Converts a local day to the timestamp of its start. Other text is left for the API to reject. */
+function startOfDay(text: string, daysLater: number): string {
   const date = new Date(`${text}T00:00`);
   if (Number.isNaN(date.getTime())) return text;
   date.setDate(date.getDate() + daysLater);
   return date.toISOString();
 }
 
-/** Who did what, by the filters in the page's address. */
+/** Shows the audit trail, filtered by the route's query. */
 export function Trail({ query }: { readonly query: URLSearchParams }) {
   const { connection } = useShared();
   const given = (name: string) => query.get(name) ?? "";
@@ -100,8 +100,8 @@ export function Trail({ query }: { readonly query: URLSearchParams }) {
     document_ref: given("document_ref"),
     site: given("site"),
     generated_by: given("generated_by"),
-    from: momentOf(given("from"), 0),
-    to: momentOf(given("to"), 1),
+    from: startOfDay(given("from"), 0),
+    to: startOfDay(given("to"), 1),
   };
   const after = given("after");
   const { value, error, reload } = useLoaded<TrailAnswer>(
@@ -128,7 +128,7 @@ export function Trail({ query }: { readonly query: URLSearchParams }) {
         <button type="submit">Show</button>
       </form>
       <Failure error={error} onRetry={reload} />
-      {value?.records.length === 0 && <Empty>Nothing was recorded that matches.</Empty>}
+      {value?.records.length === 0 && <Empty>No records match.</Empty>}
       {value !== undefined && value.records.length > 0 && (
         <Table
           label="Activity, newest first"

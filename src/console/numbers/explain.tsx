@@ -4,12 +4,12 @@ import { useShared } from "../state.js";
 
 interface ExplainProps {
   readonly prefix: string;
-  /** "": it is about the sequence as a whole. */
+  /** "" explains the sequence as a whole. */
   readonly documentRef: string;
   readonly onDone: () => void;
 }
 
-/** Adds what an auditor should know to the records. */
+/** Adds a note for auditors to the audit trail. */
 export function Explain({ prefix, documentRef, onDone }: ExplainProps) {
   const { connection, tell } = useShared();
   const about = documentRef || prefix;

@@ -8,7 +8,7 @@ import { type Point, useThroughput } from "./throughput.js";
 
 const PLACES_MAX = 12;
 
-/** Numbers as they are drawn, and how fast. */
+/** Shows draws as they happen, with throughput and latency. */
 export function LivePage() {
   const { connection } = useShared();
   const points = useThroughput(connection);
@@ -23,7 +23,7 @@ export function LivePage() {
       <Failure error={error} />
       <div class="columns">
         <section class="card">
-          <h2>Numbers a second: {speedOf(now)}</h2>
+          <h2>Numbers a second: {formatRate(now)}</h2>
           <Chart label="Numbers a second" times={times} values={points.map((point) => point.numbersPerSecond)} />
         </section>
         <section class="card">
@@ -41,7 +41,7 @@ export function LivePage() {
   );
 }
 
-function speedOf(now: Point | undefined): string {
+function formatRate(now: Point | undefined): string {
   if (now === undefined) return "…";
   return now.numbersPerSecond === null ? "–" : count(Math.round(now.numbersPerSecond));
 }

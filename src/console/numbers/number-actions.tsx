@@ -20,12 +20,12 @@ interface NumberActionProps {
   readonly kind: keyof typeof ACTIONS;
   readonly prefix: string;
   readonly fullNumber: string;
-  /** The draw that was looked at: a number that went on to another one is left alone. */
+  /** The draw that the page shows. If the number has since gone to another draw, it is left alone. */
   readonly messageId: string;
   readonly onDone: () => void;
 }
 
-/** What can become of a number that was drawn. */
+/** A button that releases or voids a number. */
 export function NumberAction({ kind, prefix, fullNumber, messageId, onDone }: NumberActionProps) {
   const { connection, tell } = useShared();
   const { action, about, done } = ACTIONS[kind];

@@ -27,15 +27,15 @@ interface Found {
 const ACTIONS = ["release", "void"] as const;
 
 /** A confirmed number can only be voided. */
-function mayBecome(state: string, kind: (typeof ACTIONS)[number]): boolean {
+function isAllowed(state: string, kind: (typeof ACTIONS)[number]): boolean {
   if (state === "void") return false;
   return kind === "void" || state === "issued" || state === "reserved";
 }
 
-/** What became of a number, and the trail of a sequence. Every view has an address of its own. */
+/** Shows a number's history and the audit trail. Every view has its own URL. */
 export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
-  const asked = query.get("q") ?? "";
-  const [text, setText] = useState(asked);
+  const term = query.get("q") ?? "";
+  const [text, setText] = useState(term);
   const search = (event: Event): void => {
     event.preventDefault();
     location.hash = linkTo(["numbers"], { q: text.trim(), prefix: query.get("prefix") ?? "" });
@@ -57,14 +57,14 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
           Find
         </button>
       </form>
-      {asked !== "" && <Lives key={asked} asked={asked} prefix={query.get("prefix") ?? ""} />}
+      {term !== "" && <NumberHistories key={term} term={term} prefix={query.get("prefix") ?? ""} />}
       <Trail query={query} />
     </>
   );
 }
 
 /** A search that finds no number is tried as a document. */
-function OfDocument({ documentRef, hasNumbers }: { readonly documentRef: string; readonly hasNumbers: boolean }) {
+function DocumentRecords({ documentRef, hasNumbers }: { readonly documentRef: string; readonly hasNumbers: boolean }) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded<{ readonly records: readonly TrailRecord[] }>(
     (signal) => connection.get("api/v1/audit", { query: { document_ref: documentRef, order: "desc" }, signal }),
@@ -82,16 +82,16 @@ function OfDocument({ documentRef, hasNumbers }: { readonly documentRef: string;
 }
 
 interface Search {
-  readonly asked: string;
+  readonly term: string;
   /** Limits the search for a counter; "": all sequences. */
   readonly prefix: string;
 }
 
-/** As it was typed, then as a counter or in another letter case. */
-async function find(connection: Connection, { asked, prefix }: Search, signal: AbortSignal): Promise<readonly Found[]> {
-  const lower = asked.toLowerCase();
-  const spellings = [...new Set([asked, asked.toUpperCase(), lower, capitalised(lower)])];
-  const counters = /^\d{1,15}$/.test(asked) ? [{ counter: Number(asked), prefix }] : [];
+/** Searches for the text as typed, then in other letter cases, then as a counter. */
+async function find(connection: Connection, { term, prefix }: Search, signal: AbortSignal): Promise<readonly Found[]> {
+  const lower = term.toLowerCase();
+  const spellings = [...new Set([term, term.toUpperCase(), lower, capitalised(lower)])];
+  const counters = /^\d{1,15}$/.test(term) ? [{ counter: Number(term), prefix }] : [];
   for (const query of [...spellings.map((text) => ({ full_number: text })), ...counters]) {
     try {
       return (await connection.get<{ numbers: Found[] }>("api/v1/numbers", { query, signal })).numbers;
@@ -102,18 +102,18 @@ async function find(connection: Connection, { asked, prefix }: Search, signal: A
   return [];
 }
 
-/** Who drew it, when, and for which document. */
-function Lives({ asked, prefix }: Search) {
+/** Shows who drew each matching number, when, and for which document. */
+function NumberHistories({ term, prefix }: Search) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded(
-    (signal) => find(connection, { asked, prefix }, signal),
-    `${prefix} ${asked}`,
+    (signal) => find(connection, { term, prefix }, signal),
+    `${prefix} ${term}`,
   );
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
-  const isExact = value.some((found) => found.full_number === asked);
+  const isExact = value.some((found) => found.full_number === term);
   return (
     <>
-      {!isExact && <OfDocument documentRef={asked} hasNumbers={value.length > 0} />}
+      {!isExact && <DocumentRecords documentRef={term} hasNumbers={value.length > 0} />}
       <ul class="lives">
         {value.map((found) => (
           <li key={found.message_id} class="card">
@@ -122,14 +122,14 @@ function Lives({ asked, prefix }: Search) {
             </h2>
             <p>
               Drawn on {instant(found.generated_at)} by {whoIs(found)}
-              {found.document_ref === "" ? ", for no document that was named" : `, for ${found.document_ref}`}
+              {found.document_ref === "" ? ", without a document" : `, for ${found.document_ref}`}
               {found.count > 1 && `, with ${countOf(found.count - 1, "other")}`}.
             </p>
             <Records records={found.changes} />
             <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a>
             <div class="actions">
               <Explain prefix={found.prefix} documentRef={found.document_ref} onDone={reload} />
-              {ACTIONS.filter((kind) => mayBecome(found.state, kind)).map((kind) => (
+              {ACTIONS.filter((kind) => isAllowed(found.state, kind)).map((kind) => (
                 <NumberAction
                   key={kind}
                   kind={kind}

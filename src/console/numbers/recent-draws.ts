@@ -2,11 +2,11 @@ import { useEffect, useState } from "preact/hooks";
 import type { TrailRecord } from "../api/audit-record.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 
-/** Less than the connection waits before it takes a node for dead. */
+/** The long poll must end before the connection's read timeout. */
 const WAIT_SECONDS = 2;
 const PAGE = 500;
 const SHOWN_MAX = 40;
-const AGAIN_MS = 1000;
+const RETRY_MS = 1000;
 
 interface EventsAnswer {
   readonly events: readonly TrailRecord[];
@@ -18,16 +18,16 @@ export interface RecentDraws {
   readonly isFollowing: boolean;
   /** Newest first. */
   readonly draws: readonly TrailRecord[];
-  /** Numbers since the page was opened, by where they were drawn for. */
+  /** How many numbers each site and partition has drawn since the page was opened. */
   readonly places: ReadonlyMap<string, number>;
-  /** More was drawn than a page can follow: the places are a sample. */
+  /** The page fell behind the draws, so `places` is only a sample. */
   readonly isSample: boolean;
   readonly error: Error | undefined;
 }
 
 const NOTHING: RecentDraws = { isFollowing: false, draws: [], places: new Map(), isSample: false, error: undefined };
 
-/** Draws as they happen. The place in the journal is the same on every node, so nothing is missed when one dies. */
+/** Follows draws as they happen. The cursor is valid on every node, so none is missed when a node dies. */
 export function useRecentDraws(connection: Connection): RecentDraws {
   const [recent, setRecent] = useState(NOTHING);
   useEffect(() => {
@@ -44,9 +44,9 @@ export function useRecentDraws(connection: Connection): RecentDraws {
           setRecent((before) => withMore(before, events, isBehind));
         } catch (error) {
           if (signal.aborted) return;
-          after = placeAfter(error, after);
+          after = cursorAfterError(error, after);
           setRecent((before) => ({ ...before, error: error instanceof Error ? error : new Error(String(error)) }));
-          await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+          await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
         }
       }
     };
@@ -63,8 +63,8 @@ function eventsAfter(after: string, connection: Connection, signal: AbortSignal)
   return connection.get<EventsAnswer>("api/v1/events", { query, signal });
 }
 
-/** A cluster that was restored since may not know the place. */
-function placeAfter(error: unknown, after: string): string {
+/** A cluster that has since been restored may reject the cursor. */
+function cursorAfterError(error: unknown, after: string): string {
   return error instanceof CallFailure && error.status === 400 ? "latest" : after;
 }
 

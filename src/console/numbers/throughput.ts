@@ -5,13 +5,13 @@ import { type DrawnSoFar, drawnSince, drawnSoFar } from "../api/metrics.js";
 const EVERY_MS = 1000;
 const POINTS = 120;
 
-/** One look at all nodes. */
+/** One sample of all nodes. */
 export interface Point {
   /** Seconds since 1970. */
   readonly time: number;
   /** null: no node reported metrics. */
   readonly numbersPerSecond: number | null;
-  /** What a call took on average; null: there were no draws. */
+  /** The average latency of a draw; null if there were none. */
   readonly latencyMs: number | null;
 }
 
@@ -23,17 +23,17 @@ export function useThroughput(connection: Connection): readonly Point[] {
     let last = 0;
     let timer: ReturnType<typeof setTimeout>;
     let isOver = false;
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       const changes = document.hidden
         ? []
-        : await Promise.all(connection.bases.map((base) => lookAt(connection, base, seen)));
+        : await Promise.all(connection.bases.map((base) => sampleNode(connection, base, seen)));
       const now = Date.now() / 1000;
-      const point = pointOf(changes, now, now - last);
+      const point = toPoint(changes, now, now - last);
       if (last > 0) setPoints((before) => [...before, point].slice(-POINTS));
       last = now;
-      if (!isOver) timer = setTimeout(() => void look(), EVERY_MS);
+      if (!isOver) timer = setTimeout(() => void poll(), EVERY_MS);
     };
-    void look();
+    void poll();
     return () => {
       isOver = true;
       clearTimeout(timer);
@@ -42,7 +42,7 @@ export function useThroughput(connection: Connection): readonly Point[] {
   return points;
 }
 
-async function lookAt(
+async function sampleNode(
   connection: Connection,
   base: string,
   seen: Map<string, DrawnSoFar>,
@@ -53,12 +53,12 @@ async function lookAt(
     seen.set(base, now);
     return before === undefined ? undefined : drawnSince(before, now);
   } catch {
-    // A node that is down draws nothing; one with MONITORING_KEYS does not tell.
+    // The node is down, or MONITORING_KEYS hide its metrics.
     return undefined;
   }
 }
 
-function pointOf(changes: readonly (DrawnSoFar | undefined)[], time: number, seconds: number): Point {
+function toPoint(changes: readonly (DrawnSoFar | undefined)[], time: number, seconds: number): Point {
   const sum = { numbers: 0, calls: 0, seconds: 0 };
   for (const change of changes) {
     sum.numbers += change?.numbers ?? 0;

@@ -29,7 +29,7 @@ interface GapsAnswer {
 
 interface GapsProps {
   readonly prefix: string;
-  /** Changes when something happened to the sequence's numbers. */
+  /** A change reloads the list. */
   readonly round: number;
   readonly onSettled: () => void;
 }

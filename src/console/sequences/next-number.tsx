@@ -12,7 +12,7 @@ interface NextNumberProps {
   readonly onDone: () => void;
 }
 
-/** Moves a counter, so that the next number is the one that is asked for. */
+/** Resets a counter so that it continues with the given number. */
 export function NextNumber({ definition, onDone }: NextNumberProps) {
   const { connection, tell } = useShared();
   const { prefix, scope, step } = definition;
@@ -57,7 +57,7 @@ interface PreviewProps {
   readonly place: string;
 }
 
-/** What would come of it, before anything happens. */
+/** Shows the effect of the reset before it is made. */
 function Preview({ definition, next, place }: PreviewProps) {
   const { connection } = useShared();
   const { prefix, scope, step } = definition;

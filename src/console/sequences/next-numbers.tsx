@@ -15,9 +15,9 @@ interface Counter {
 
 interface NextNumbersProps {
   readonly prefix: string;
-  /** site, partition or document_type: what has a counter of its own. */
+  /** The field that the sequence counts by: site, partition or document_type. */
   readonly scope: string;
-  /** How many numbers there are: another one was drawn, and the next is another. */
+  /** The total drawn so far. A change reloads the list. */
   readonly drawn: number;
 }
 

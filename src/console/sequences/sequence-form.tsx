@@ -8,7 +8,7 @@ import { useLoaded, useSettled, useShared } from "../state.js";
 import { canStartOnce, FirstNumber } from "./first-number.js";
 
 interface FormProps {
-  /** Absent: a new one. */
+  /** Omit it to create a sequence. */
   readonly definition?: Definition;
   readonly onClose: () => void;
   readonly onSaved: () => void;
@@ -22,7 +22,7 @@ interface Fields {
   readonly time_zone: string;
   readonly gap_policy: string;
   readonly description: string;
-  /** As they are typed; "" leaves them to the cluster. */
+  /** `start` and `maximum` are kept as typed; "" means the default. */
   readonly start: string;
   readonly maximum: string;
   readonly is_active: boolean;
@@ -59,13 +59,13 @@ const CHOICES = [
   ["gap_policy", "A released number", GAP_POLICIES],
 ] as const;
 
-/** Out of reach, so it means no limit. */
+/** An unreachable maximum, which means no limit. */
 const MAXIMUM = Number.MAX_SAFE_INTEGER;
 
-/** What people put into a format, to click instead of to remember. */
+/** The tokens that the form offers as buttons. */
 const TOKENS = ["{PREFIX}", "{YYYY}", "{YY}", "{MM}", "{DD}", "{SEQ:4}", "{SEQ:6}", "{SITE}"];
 
-function fieldsOf(definition: Definition | undefined): Fields {
+function initialFields(definition: Definition | undefined): Fields {
   return {
     prefix: definition?.prefix ?? "",
     format_template: definition?.format_template ?? "{PREFIX}{YYYY}-{SEQ:4}",
@@ -80,18 +80,18 @@ function fieldsOf(definition: Definition | undefined): Fields {
   };
 }
 
-/** As the API takes them. */
-function settingsOf({ start, maximum, ...fields }: Fields) {
+/** Converts the fields to the API's settings. */
+function toSettings({ start, maximum, ...fields }: Fields) {
   return { ...fields, start: start === "" ? 1 : Number(start), maximum: maximum === "" ? MAXIMUM : Number(maximum) };
 }
 
-/** @returns what saves the fields; `startsOnce` moves the current counter instead of setting `start` */
-function useSending(definition: Definition | undefined) {
+/** Returns a function that saves the fields. Its `startsOnce` moves the current counter instead of setting `start`. */
+function useSave(definition: Definition | undefined) {
   const { connection } = useShared();
   // If the counter can't be moved, the next attempt changes the sequence that this one created.
   const saved = useRef(definition);
   return async (fields: Fields, startsOnce: boolean): Promise<void> => {
-    const { prefix, start, ...settings } = settingsOf(fields);
+    const { prefix, start, ...settings } = toSettings(fields);
     const headers =
       saved.current?.prefix === prefix ? { "if-match": `"${saved.current.version}"` } : { "if-none-match": "*" };
     const body = { ...settings, start: startsOnce ? 1 : start };
@@ -104,12 +104,12 @@ function useSending(definition: Definition | undefined) {
   };
 }
 
-/** Creates or changes a sequence; while one types, the cluster says what its next numbers would be. */
+/** Creates or changes a sequence, with a live preview of its next numbers. */
 export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
   const { withKey, tell } = useShared();
-  const send = useSending(definition);
+  const send = useSave(definition);
   const [isOnce, setOnce] = useState(true);
-  const [fields, setFields] = useState(() => fieldsOf(definition));
+  const [fields, setFields] = useState(() => initialFields(definition));
   const [error, setError] = useState<Error>();
   const set = (change: Partial<Fields>) => setFields((before) => ({ ...before, ...change }));
   const write = ({ currentTarget: { name, value } }: { readonly currentTarget: HTMLInputElement }) =>
@@ -204,14 +204,14 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
   );
 }
 
-/** The next numbers, as the cluster itself would write them. */
+/** Shows the next numbers as the cluster would format them. */
 function Preview({ fields }: { readonly fields: Fields }) {
   const { connection } = useShared();
   const settled = useSettled(fields);
   const subject = JSON.stringify(settled);
   const { value, error } = useLoaded<Planned | undefined>(async (signal) => {
     if (settled.prefix === "") return undefined;
-    const body = { sequences: [settingsOf(settled)] };
+    const body = { sequences: [toSettings(settled)] };
     return (await connection.post<{ sequences: Planned[] }>("api/v1/sequences/plan?preview=true", { body, signal }))
       .sequences[0];
   }, subject);

@@ -19,7 +19,7 @@ import { Snippets } from "./snippets.js";
 
 const EVERY_MS = 1500;
 
-/** One sequence: where it stands, drawing from it, changing it. */
+/** Shows one sequence's status, with everything that can be done to it. */
 export function SequencePage({ prefix }: { readonly prefix: string }) {
   const { connection } = useShared();
   const [isChanging, setChanging] = useState(false);
@@ -46,8 +46,10 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
         </a>
       </div>
       <Failure error={error ?? status.error} onRetry={reload} />
-      {definition?.is_active === false && <p class="failure">This sequence is switched off: it gives no numbers.</p>}
-      {status.value !== undefined && <Standing status={status.value} scope={scope} />}
+      {definition?.is_active === false && (
+        <p class="failure">This sequence is switched off, so no numbers can be drawn.</p>
+      )}
+      {status.value !== undefined && <StatusFigures status={status.value} scope={scope} />}
       {definition !== undefined && (
         <div class="tasks">
           <NextNumber definition={definition} onDone={refresh} />
@@ -75,7 +77,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
   );
 }
 
-function Standing({ status, scope }: { readonly status: Status; readonly scope: string }) {
+function StatusFigures({ status, scope }: { readonly status: Status; readonly scope: string }) {
   const next = <span class="full-number">{status.next_full_number ?? "none left"}</span>;
   const figures: readonly (readonly [string, ComponentChildren])[] = [
     ["Next number", scope === "global" ? next : `one for each ${wordOf(scope)}`],

@@ -25,7 +25,7 @@ interface SequencesAnswer {
 }
 
 interface Found extends SequencesAnswer {
-  /** Which ones they are, as the API is asked. */
+  /** The query that selected this page. */
   readonly page: Readonly<Record<string, string | number>>;
 }
 
@@ -36,7 +36,7 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
   const [search, setSearch] = useState(searched);
   const [isCreating, setCreating] = useState(false);
   const wanted = useSettled(search.trim());
-  // Another search begins with its first page.
+  // A new search starts at its first page.
   const after = wanted === searched ? (query.get("after") ?? "") : "";
   const { value, error, reload } = useLoaded<Found>(
     async (signal) => {
@@ -46,7 +46,7 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
         return { ...(await connection.get<SequencesAnswer>("api/v1/sequences", { query, signal })), page };
       };
       const found = await find(wanted);
-      // Most prefixes are in capitals, and few people type them so.
+      // Most prefixes are uppercase, but few people type them that way.
       const capitals = wanted.toUpperCase();
       return found.sequences.length > 0 || capitals === wanted ? found : find(capitals);
     },
@@ -102,7 +102,7 @@ interface TableProps {
 
 function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
   const { connection } = useShared();
-  // Only once the sequences are there: the first call may have a day of draws to count.
+  // Loaded after the sequences, because the first call may have to count a whole day of draws.
   const { value: lately } = useLoaded<ActivityAnswer>(
     (signal) => connection.get("api/v1/sequences/activity", { query: page, signal }),
     JSON.stringify(page),
@@ -127,7 +127,7 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
       ),
       by: ({ prefix }) => prefix,
     },
-    { title: "Next number", cell: nextOf, class: "full-number" },
+    { title: "Next number", cell: nextNumberCell, class: "full-number" },
     { title: "Today", cell: ({ prefix }) => <Today activity={activity.get(prefix)} />, class: "wide" },
     {
       title: "Issued",
@@ -141,7 +141,7 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
   return <Table label="Sequences" rows={sequences} columns={columns} keyOf={({ prefix }) => prefix} />;
 }
 
-function nextOf({ is_active: isActive, scope, status }: Listed): ComponentChildren {
+function nextNumberCell({ is_active: isActive, scope, status }: Listed): ComponentChildren {
   if (!isActive) return <span class="aside">switched off</span>;
   if (scope !== "global") return <span class="aside">one for each {wordOf(scope)}</span>;
   return status?.next_full_number ?? "…";

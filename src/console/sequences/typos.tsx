@@ -1,4 +1,4 @@
-import { typosOf } from "../cluster/findings.js";
+import { loadTypos } from "../cluster/findings.js";
 import { countOf } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
@@ -9,10 +9,10 @@ const DELETABLE_MAX = 100;
 
 export function useTypos() {
   const { connection } = useShared();
-  return useLoaded(() => typosOf(connection), "typos", EVERY_MS);
+  return useLoaded(() => loadTypos(connection), "typos", EVERY_MS);
 }
 
-/** Sequences that a draw created beside one with nearly the same prefix. */
+/** Lists the sequences that a draw created with nearly the same prefix as another. */
 export function Typos({ value: typos = [], reload }: ReturnType<typeof useTypos>) {
   const { connection, withKey, tell } = useShared();
   const act = (call: () => Promise<unknown>, done: string): void => {

@@ -12,7 +12,7 @@ export interface DrawRequest {
 }
 
 export interface Drawing {
-  /** undefined: it came to nothing, and `error` says why. */
+  /** Resolves to undefined if the draw failed; `error` says why. */
   readonly draw: (request: DrawRequest) => Promise<Drawn | undefined>;
   readonly isBusy: boolean;
   readonly error: Error | undefined;
@@ -24,7 +24,7 @@ export function useDrawing(): Drawing {
   const [error, setError] = useState<Error>();
   const draw = async (body: DrawRequest): Promise<Drawn | undefined> => {
     setBusy(true);
-    // One key for each press of a button: however often it is sent, to whichever node, it draws once.
+    // One idempotency key for each click, so that retries on any node draw only once.
     const key = newKey();
     try {
       const drawn = await withKey(() => connection.post<Drawn>("api/v1/next", { body, key }));
@@ -40,7 +40,7 @@ export function useDrawing(): Drawing {
   return { draw, isBusy, error };
 }
 
-/** randomUUID is for pages that came over HTTPS or from this machine. */
+/** Generates an idempotency key. randomUUID is only available over HTTPS and on localhost. */
 export function newKey(): string {
   return [...crypto.getRandomValues(new Uint32Array(4))].map((part) => part.toString(36)).join("-");
 }

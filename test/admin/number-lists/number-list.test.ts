@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import t from "tap";
-import { seriesLists } from "../../../src/admin/import/group-by-series.js";
+import { groupBySeries } from "../../../src/admin/import/group-by-series.js";
 import type { ListOptions } from "../../../src/admin/number-lists/number-list.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import { DN, faultOf, INV, placed, told } from "./placed.js";
+import { DN, errorMessage, INV, placed, summary } from "./placed.js";
 import { workbook } from "./workbook.js";
 
 const SAMPLES = new URL("../../../../test/admin/number-lists/samples/", import.meta.url);
@@ -41,7 +41,7 @@ t.test("a list is the same however it was saved", async (t) => {
   };
   for (const [how, file] of Object.entries(files)) {
     const list = await placed(INV, file, how === "no names" ? { named: { document: "C" } } : {});
-    t.same(told(list), NUMBERS, how);
+    t.same(summary(list), NUMBERS, how);
     t.same(list.misfits, [], how);
     t.equal(list.assumedEncoding, how === "Windows-1252" ? "windows-1252" : undefined, how);
   }
@@ -58,32 +58,35 @@ t.test("columns are found by their names in several languages, and by what stand
     ["Bezeichnung", "document_ref"],
   ]) {
     const list = await placed(INV, `Text,${document},${number}\nx,order-1,INV2025-0001\ny,order-2,INV2025-0002\n`);
-    t.same(told(list), ["INV2025-0001 order-1", "INV2025-0002 order-2"], String(number));
+    t.same(summary(list), ["INV2025-0001 order-1", "INV2025-0002 order-2"], String(number));
     t.match(list.columns, { number, document });
   }
   const twice = "Rechnung,Storno zu\nINV2025-0001,\nINV2025-0002,INV2025-0001\n";
-  t.same(told(await placed(INV, twice)), ["INV2025-0001", "INV2025-0002"]);
-  t.same(told(await placed(INV, twice, { named: { number: "Storno zu" } })), ["INV2025-0001"]);
+  t.same(summary(await placed(INV, twice)), ["INV2025-0001", "INV2025-0002"]);
+  t.same(summary(await placed(INV, twice, { named: { number: "Storno zu" } })), ["INV2025-0001"]);
   t.match(
-    await faultOf(INV, twice, { named: { number: "Beleg" } }),
+    await errorMessage(INV, twice, { named: { number: "Beleg" } }),
     /no column Beleg; it has the columns Rechnung, Storno zu/,
   );
-  t.match(await faultOf(INV, "Name,Stadt\nEva,Ulm\n"), /no column holds numbers such as INV2025-0001.*--number-column/);
+  t.match(
+    await errorMessage(INV, "Name,Stadt\nEva,Ulm\n"),
+    /no column holds numbers such as INV2025-0001.*--number-column/,
+  );
 });
 
 t.test("counters with a date and a site tell their numbers", async (t) => {
   const file = await readFile(new URL("delivery-notes.csv", SAMPLES));
-  t.same(told(await placed(DN, file)), [
+  t.same(summary(await placed(DN, file)), [
     "DN-SIN-2025-0001",
     "DN-SIN-2025-0002",
     "DN-MUC-2025-0001",
     "DN-SIN-2025-0003",
   ]);
-  t.match(await faultOf(DN, "Counter;Site\n1;SIN\n"), /need a date each.*--date-column/);
+  t.match(await errorMessage(DN, "Counter;Site\n1;SIN\n"), /need a date each.*--date-column/);
   const { misfits } = await placed(DN, "Counter;Site;Date\n1;;2025-01-01\n1.25;SIN;2025-01-01\n");
   t.match(misfits, [
     { line: 2, reason: /the site is missing/ },
-    { line: 3, reason: /no whole number/ },
+    { line: 3, reason: /not a whole number/ },
   ]);
 });
 
@@ -107,19 +110,19 @@ t.test("the whole column tells in which order days are written, and otherwise th
   ]);
   const ambiguous = list("01/02/2025", "03/04/2025");
   t.match(
-    await faultOf(daily, ambiguous),
+    await errorMessage(daily, ambiguous),
     /line 2: "01\/02\/2025" may be two days.*--date-order dmy \(2025-02-01\) or --date-order mdy/,
   );
   t.same(await days(ambiguous, { dateOrder: "mdy" }), ["2025-01-02", "2025-03-04"]);
   t.match(
-    await faultOf(daily, list("13/02/2025", "02/13/2025")),
+    await errorMessage(daily, list("13/02/2025", "02/13/2025")),
     /different orders: line 3 has "02\/13\/2025", and line 2 "13\/02\/2025"/,
   );
-  t.match(await faultOf(daily, list("31.02.2025")), /line 2: "31.02.2025" is no date/);
-  t.match(await faultOf(daily, list("45992")), /line 2: "45992" is how a spreadsheet counts days/);
+  t.match(await errorMessage(daily, list("31.02.2025")), /line 2: "31.02.2025" is not a date/);
+  t.match(await errorMessage(daily, list("45992")), /line 2: "45992" is how a spreadsheet counts days/);
 });
 
-t.test("what a spreadsheet made of a number is told by name", async (t) => {
+t.test("what a spreadsheet made of a number is explained", async (t) => {
   const plain: Definition = { ...defaultDefinition("1", 0), template: "{SEQ:12}" };
   const hyphens: Definition = { ...defaultDefinition("3", 0), template: "{SEQ:1}-{YY}", resetRule: "yearly" };
   const reasons = async (definition: Definition, ...numbers: string[]) => {
@@ -147,22 +150,22 @@ t.test("a file that is no list says what it is", async (t) => {
     [Buffer.from([0xd0, 0xcf, 0x11, 0xe0, 0, 0]), /a workbook of Excel 97 to 2003, or one with a password/],
     ["%PDF-1.7", /a PDF file/],
     ["<html><table><tr><td>INV2025-0001", /a web page or XML/],
-    [Buffer.from([1, 0, 0, 0, 5, 0, 0, 0]), /zero bytes, which no text has: expected CSV, xlsx or NDJSON/],
+    [Buffer.from([1, 0, 0, 0, 5, 0, 0, 0]), /null bytes, so it isn't text: expected CSV, xlsx or NDJSON/],
     [workbook({ List: [["Number"]] }).subarray(0, 700), /a damaged Excel workbook/],
     ['{"full_number":"INV2025-0001"}\n{', /line 2: expected one JSON object a line/],
-    ['Number,Note\nINV2025-0001,"open\nINV2025-0002,x\n', /a quote begins a value there or before, and is not closed/],
-    [Buffer.concat([Buffer.from(LIST), Buffer.from([0xe9, 10])]), /line 4: it is text in UTF-8, but for a character/],
+    ['Number,Note\nINV2025-0001,"open\nINV2025-0002,x\n', /a quote in or before this line is never closed/],
+    [Buffer.concat([Buffer.from(LIST), Buffer.from([0xe9, 10])]), /line 4: it is UTF-8 except for a character/],
   ] as const) {
-    t.match(await faultOf(INV, file as string), message);
+    t.match(await errorMessage(INV, file as string), message);
   }
-  t.match(await faultOf(INV, LIST, { encoding: "latein" }), /latein is no encoding/);
-  t.match(await faultOf(INV, LIST, { separator: "--" }), /-- is not a separator/);
-  t.match(await faultOf(INV, workbook({ List: [["Number"]] }), { sheets: ["Other"] }), /Other.*List/);
+  t.match(await errorMessage(INV, LIST, { encoding: "latein" }), /latein is not an encoding/);
+  t.match(await errorMessage(INV, LIST, { separator: "--" }), /-- is not a separator/);
+  t.match(await errorMessage(INV, workbook({ List: [["Number"]] }), { sheets: ["Other"] }), /Other.*List/);
 });
 
 t.test("each series has its numbers once, with what is missing and what stands there twice", async (t) => {
   const { numbers } = await placed(INV, await readFile(new URL("invoices.csv", SAMPLES)));
-  t.match(seriesLists(numbers, 1), [
+  t.match(groupBySeries(numbers, 1), [
     {
       period: "2025",
       numbers: [{ counter: 1 }, { counter: 2 }, { counter: 3, line: 4 }, { counter: 5 }],
@@ -173,5 +176,5 @@ t.test("each series has its numbers once, with what is missing and what stands t
     { period: "2026", numbers: [{ counter: 1 }], twice: [], missing: 0 },
   ]);
   const disputed = await placed(INV, "number,order\nINV2025-0001,a\nINV2025-0001,b\n");
-  t.match(seriesLists(disputed.numbers, 1), [{ disputed: [{ fullNumber: "INV2025-0001", lines: [2, 3] }] }]);
+  t.match(groupBySeries(disputed.numbers, 1), [{ disputed: [{ fullNumber: "INV2025-0001", lines: [2, 3] }] }]);
 });

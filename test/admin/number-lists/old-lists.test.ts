@@ -2,7 +2,7 @@ import t from "tap";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
-import { faultOf, INV, placed, told } from "./placed.js";
+import { errorMessage, INV, placed, summary } from "./placed.js";
 import { workbook } from "./workbook.js";
 
 const digits = (template: string): Definition => ({ ...defaultDefinition("R", 0), template });
@@ -20,7 +20,7 @@ t.test("all sheets with the list are read, however the program writes them", asy
   };
   for (const program of [undefined, "LibreOffice"] as const) {
     const list = await placed(INV, workbook(year, { hidden: ["Jan"], ...(program && { program }) }));
-    t.same(told(list), ["INV2025-0001 a", "INV2025-0002 b", "INV2025-0003 c", "INV2025-0004 d"]);
+    t.same(summary(list), ["INV2025-0001 a", "INV2025-0002 b", "INV2025-0003 c", "INV2025-0004 d"]);
     t.same(
       list.numbers.map(({ line }) => line),
       ["Jan!2", "Feb!2", "Feb!3", "Mar!1"],
@@ -33,9 +33,9 @@ t.test("all sheets with the list are read, however the program writes them", asy
       { name: "Printed", isRead: false },
     ]);
   }
-  t.same(told(await placed(INV, workbook(year), { sheets: ["feb"] })), ["INV2025-0002 b", "INV2025-0003 c"]);
+  t.same(summary(await placed(INV, workbook(year), { sheets: ["feb"] })), ["INV2025-0002 b", "INV2025-0003 c"]);
   t.match(
-    await faultOf(INV, workbook(year), { sheets: ["Apr"] }),
+    await errorMessage(INV, workbook(year), { sheets: ["Apr"] }),
     /no sheet Apr; it has Notes, Jan, Feb, Mar, Printed/,
   );
 });
@@ -51,8 +51,8 @@ t.test("where sheets have such numbers in different columns, the user says which
       ["2025-02-01", "INV2025-0001", 12],
     ],
   });
-  t.match(await faultOf(INV, books), /Invoices \(INV2025-0001\) and Payments \(INV2025-0001\).*--sheet/);
-  t.same(told(await placed(INV, books, { sheets: ["Invoices"] })), ["INV2025-0001"]);
+  t.match(await errorMessage(INV, books), /Invoices \(INV2025-0001\) and Payments \(INV2025-0001\).*--sheet/);
+  t.same(summary(await placed(INV, books, { sheets: ["Invoices"] })), ["INV2025-0001"]);
   const customers = workbook({
     Customers: [
       ["Id", "Name"],
@@ -64,7 +64,7 @@ t.test("where sheets have such numbers in different columns, the user says which
       [2, 1002],
     ],
   });
-  t.same(told(await placed(SEQ, customers)), ["1001", "1002"]);
+  t.same(summary(await placed(SEQ, customers)), ["1001", "1002"]);
 });
 
 t.test("the column's name decides where several may hold the numbers", async (t) => {
@@ -84,27 +84,27 @@ t.test("the column's name decides where several may hold the numbers", async (t)
     );
   }
   t.match(
-    await faultOf(SEQ, "Id,Order Number\n1,1001\n2,1002"),
+    await errorMessage(SEQ, "Id,Order Number\n1,1001\n2,1002"),
     /several columns.*Id \(1, 2\) and Order Number \(1001, 1002\).*--number-column/,
   );
-  t.match(await faultOf(SEQ, "1001,Birch,120\n1002,Ostra,60"), /column 1 \(1001, 1002\) and column 3 \(120, 60\)/);
-  t.match(await faultOf(INV, "Invoice no,Order\n,order-1"), /no column holds numbers.*Invoice no, Order/);
-  t.match(await faultOf(SEQ, "Date,Amount\n2025-01-02,120"), /no column holds numbers.*Date, Amount/);
+  t.match(await errorMessage(SEQ, "1001,Birch,120\n1002,Ostra,60"), /column 1 \(1001, 1002\) and column 3 \(120, 60\)/);
+  t.match(await errorMessage(INV, "Invoice no,Order\n,order-1"), /no column holds numbers.*Invoice no, Order/);
+  t.match(await errorMessage(SEQ, "Date,Amount\n2025-01-02,120"), /no column holds numbers.*Date, Amount/);
   const four = await placed(digits("{SEQ:4}"), "Invoice no,Amount\n17,1200\n18,1350");
-  t.same(told(four), ["0017", "0018"], "an amount that fits is no invoice");
+  t.same(summary(four), ["0017", "0018"], "an amount that fits is no invoice");
   t.match(four, { columns: { number: "Invoice no" }, examples: { number: ["17", "18"] } });
 });
 
 t.test("numbers that a row names by the first and the last are all there", async (t) => {
   const books = await placed(SEQ7, "Book,From,To\nA,0000101,0000103\nB,0000151,0000151\nC,160,\n");
-  t.same(told(books), ["0000101", "0000102", "0000103", "0000151", "0000160"]);
-  t.same(told(await placed(INV, "Nr. von;Nr. bis\nINV2025-0009;INV2025-0011")), [
+  t.same(summary(books), ["0000101", "0000102", "0000103", "0000151", "0000160"]);
+  t.same(summary(await placed(INV, "Nr. von;Nr. bis\nINV2025-0009;INV2025-0011")), [
     "INV2025-0009",
     "INV2025-0010",
     "INV2025-0011",
   ]);
   for (const names of ["Invoice no. from,Invoice no. to", "Numéro de début,Numéro de fin", "Range start,Range end"]) {
-    t.same(told(await placed(SEQ, `${names}\n351,352`)), ["351", "352"], names);
+    t.same(summary(await placed(SEQ, `${names}\n351,352`)), ["351", "352"], names);
   }
   const named = { named: { number: "A", last: "B" } };
   t.equal((await placed(INV, "x,y\nINV2025-0001,INV2025-0002", named)).numbers.length, 2);
@@ -137,12 +137,12 @@ t.test("Folio's own exports tell all numbers, in batches, reserved and reused", 
   }
 });
 
-t.test("an export of several sequences has those of the others told by name", async (t) => {
+t.test("an export of several sequences names the sequence of each foreign row", async (t) => {
   const record = { time: "2025-02-03T08:00:00.000Z", period: "2025", ranges: [{ first_counter: 1, last_counter: 2 }] };
   const drawn = { ...record, kind: "drawn", prefix: "INV", first_full_number: "INV2025-0001" };
   const reserved = { ...record, kind: "reserved", prefix: "CN" };
   const list = await placed(INV, JSON.stringify([drawn, reserved]));
-  t.same(told(list), ["INV2025-0001", "INV2025-0002"]);
+  t.same(summary(list), ["INV2025-0001", "INV2025-0002"]);
   t.match(list.misfits, [{ line: 2, reason: "it is one of CN" }]);
 });
 
@@ -158,9 +158,9 @@ t.test("numbers are read as a spreadsheet wrote them, where they can be one only
     ["1.234", "0001234"],
     ['"12,345,678"', "12345678"],
   ] as const) {
-    t.same(told(await placed(SEQ7, `Receipt No,Amount\n${text},10.00`)), [number], text);
+    t.same(summary(await placed(SEQ7, `Receipt No,Amount\n${text},10.00`)), [number], text);
   }
-  t.same(told(await placed(SEQ, "No\n999\n1.000\n1.001")), ["999", "1000", "1001"]);
+  t.same(summary(await placed(SEQ, "No\n999\n1.000\n1.001")), ["999", "1000", "1001"]);
   t.match((await placed(SEQ, "No\n1.000")).misfits, [{ reason: /one or a thousand/ }]);
   t.match((await placed(INV, "Invoice no,Date\n17,2025-01-02")).misfits, [{ reason: /--counter-column/ }]);
   const years = { ...INV, template: "{YYYY}{SEQ:4}" };
@@ -173,7 +173,7 @@ t.test("numbers are read as a spreadsheet wrote them, where they can be one only
       [{ format: '"INV2025-"0000', value: 3 }],
     ],
   });
-  t.same(told(await placed(INV, cells)), ["INV2025-0001", "INV2025-0002", "INV2025-0003"]);
+  t.same(summary(await placed(INV, cells)), ["INV2025-0001", "INV2025-0002", "INV2025-0003"]);
 });
 
 t.test("a day is the one that the sheet shows", async (t) => {
@@ -188,7 +188,7 @@ t.test("a day is the one that the sheet shows", async (t) => {
     process.env["TZ"] = TZ;
     for (const date1904 of [false, true]) {
       const file = workbook({ List: rows }, { date1904, program: "LibreOffice" });
-      t.same(told(await placed(INV, file)), ["INV2025-0001", "INV2026-0002", "INV2026-0003"], `${TZ} ${date1904}`);
+      t.same(summary(await placed(INV, file)), ["INV2025-0001", "INV2026-0002", "INV2026-0003"], `${TZ} ${date1904}`);
     }
   }
 });
@@ -204,5 +204,5 @@ t.test("a workbook is read piece by piece, and one that unpacks to gigabytes is 
   for (let at = file.indexOf("PK\x01\x02"); at !== -1; at = file.indexOf("PK\x01\x02", at + 4)) {
     file.writeUInt32LE(0x7fffffff, at + 24);
   }
-  t.match(await faultOf(INV, file), /damaged Excel workbook/);
+  t.match(await errorMessage(INV, file), /damaged Excel workbook/);
 });

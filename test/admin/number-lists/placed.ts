@@ -40,12 +40,12 @@ export async function placed(definition: Definition, file: string | Buffer, opti
 }
 
 /** Each number with its document. */
-export function told({ numbers }: { readonly numbers: readonly PlacedNumber[] }): readonly string[] {
+export function summary({ numbers }: { readonly numbers: readonly PlacedNumber[] }): readonly string[] {
   return numbers.map(({ fullNumber, documentRef }) => `${fullNumber} ${documentRef}`.trim());
 }
 
 /** Why a list is not read; "" if it is. */
-export async function faultOf(definition: Definition, file: string | Buffer, options: Partial<ListOptions> = {}) {
+export async function errorMessage(definition: Definition, file: string | Buffer, options: Partial<ListOptions> = {}) {
   try {
     await placed(definition, file, options);
   } catch (error) {

@@ -35,7 +35,7 @@ function issue(definition: Definition, first: number, last = first, { date = "20
   };
 }
 
-function told(held: Reconciliation): readonly string[] {
+function summary(held: Reconciliation): readonly string[] {
   return held.findings().map(({ kind, firstFullNumber, lastFullNumber, count }) => {
     return `${kind} ${firstFullNumber}${count > 1 ? ` to ${lastFullNumber}` : ""}`;
   });
@@ -45,21 +45,21 @@ t.test("numbers are known in every form that the sequence has written", async (t
   const held = await reconciliation([YEARLY, PLAIN], "Invoice\nINV000001\nINV000003\nINV2025-0004\nINV2025-0006\n");
   held.issue(issue(PLAIN, 1, 3));
   held.issue(issue(YEARLY, 4, 7));
-  t.same(told(held), ["absent INV000002", "absent INV2025-0005", "absent INV2025-0007"]);
+  t.same(summary(held), ["absent INV000002", "absent INV2025-0005", "absent INV2025-0007"]);
 });
 
 t.test("a list of counters agrees whatever the format was", async (t) => {
   const held = await reconciliation([YEARLY, PLAIN], "Counter,Date\n1,2025-01-01\n2,2025-12-31\n4,2025-12-31\n");
   held.issue(issue(PLAIN, 1));
   held.issue(issue(YEARLY, 2, 3));
-  t.same(told(held), ["absent INV2025-0003", "unknown INV2025-0004"]);
+  t.same(summary(held), ["absent INV2025-0003", "unknown INV2025-0004"]);
 });
 
 t.test("each number has its own check digits and step", async (t) => {
   const text = (counter: number) => issue(CHECKED, counter).firstFullNumber;
   const held = await reconciliation([CHECKED], `Invoice\n${text(11)}\n${text(31)}\n`);
   held.issue(issue(CHECKED, 1, 51));
-  t.same(told(held), [`absent ${text(1)}`, `absent ${text(21)}`, `absent ${text(41)} to ${text(51)}`]);
+  t.same(summary(held), [`absent ${text(1)}`, `absent ${text(21)}`, `absent ${text(41)} to ${text(51)}`]);
   t.equal(held.numbersIssued, 6);
 });
 
@@ -68,7 +68,7 @@ t.test("a list of some years and sites need not have the others", async (t) => {
   for (const date of ["2023-01-01", "2024-01-01", "2025-01-01", "2026-01-01", "2027-01-01"]) {
     for (const site of ["MUC", "SIN"]) held.issue(issue(BY_SITE, 1, 1, { date, site }));
   }
-  t.same(told(held), ["absent INV-SIN-2025-0001"]);
+  t.same(summary(held), ["absent INV-SIN-2025-0001"]);
 });
 
 t.test("any number of rows may name one number, and a range stands for all of its numbers", async (t) => {
@@ -78,5 +78,5 @@ t.test("any number of rows may name one number, and a range stands for all of it
   t.match(held.findings(), [{ kind: "twice", lines: { length: 30_000 } }]);
   const books = await reconciliation([PLAIN], "From,To\nINV000001,INV000003\nINV000005,INV000006");
   books.issue(issue(PLAIN, 1, 5));
-  t.same(told(books), ["absent INV000004", "unknown INV000006"]);
+  t.same(summary(books), ["absent INV000004", "unknown INV000006"]);
 });

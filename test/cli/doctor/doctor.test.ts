@@ -77,7 +77,7 @@ t.test("each fault is named once, with what to do", async (t) => {
     [look(well, { metrics: 'raft_state_divergence_total{what="rows"} 1' }), /data and another node's differ$/],
     [
       look(well, { metrics: `tls_certificate_expiry_timestamp_seconds{to="peers"} ${NOW / 1000 + 200_000}` }),
-      /shows to peers ends in 2 days$/,
+      /shows to peers expires in 2 days$/,
     ],
     [look(well, { metrics: "cluster_time_ahead_seconds 60" }), /60 s ahead of its clock$/],
     [
@@ -86,8 +86,8 @@ t.test("each fault is named once, with what to do", async (t) => {
     ],
     [look(well, { metrics: 'sequence_range_used_ratio{prefix="CL"} 0.95' }), /^sequence CL: 95 % of the numbers/],
     [look(well, { metrics: "idempotency_keys 81\nidempotency_keys_max 100" }), /81 of 100 idempotency keys/],
-    [look(well, { metricsRefusal: 401 }), /^node 1 .*: its metrics could not be looked at: it answers 401$/],
-    [look(well, { metricsRefusal: 502 }), /^node 1 .*: its metrics could not be looked at: it answers 502$/],
+    [look(well, { metricsRefusal: 401 }), /^node 1 .*: its metrics couldn't be read: it answers 401$/],
+    [look(well, { metricsRefusal: 502 }), /^node 1 .*: its metrics couldn't be read: it answers 502$/],
     [[look(well), look({ ...well, cluster_id: "d" })], /^the cluster: the nodes that answer belong to 2 clusters$/],
   ];
   for (const [looks, expected] of faults) {

@@ -44,6 +44,9 @@ export async function listDesk(t: Test) {
         const numbers = [...new Set([record["first_full_number"], record["last_full_number"]])].join("..");
         return [numbers, record["document_date"], record["document_ref"]].filter(Boolean).join(" ");
       }),
+    records: (prefix: string, kind: string) => listed(`audit/${prefix}?kind=${kind}`, "records"),
+    post: (path: string, payload: object) =>
+      call(app, { method: "POST", url: `/api/v1/${path}`, payload, headers: ADMIN }),
     voided: async (prefix: string) =>
       (await listed(`gaps/${prefix}?state=void`, "gaps")).map((gap) => gap["first_full_number"]),
   };

@@ -1,0 +1,71 @@
+import t from "tap";
+import { listDesk, WRITE } from "../harness/import-fixture.js";
+
+t.test("wrong dates are found by reconcile, and corrected by importing the list again", async (t) => {
+  const { file, run, define, post, records } = await listDesk(t);
+  const corrections = async (prefix: string) =>
+    (await records(prefix, "dateCorrected")).map(
+      (one) => `${one["first_full_number"]} ${one["old_document_date"]} ${one["document_date"]} ${one["reason"]}`,
+    );
+
+  await t.test("a list that was imported with the wrong column", async (t) => {
+    await define("INV", "{PREFIX}{YYYY}-{SEQ}", { reset_rule: "yearly" });
+    const list = file(`Invoice,Order,Kelt,Paid
+INV2025-1,a,2025-03-02,2025-04-01
+INV2025-2,b,2025-03-14,2025-03-14
+INV2025-3,c,2025-03-20,2025-05-06`);
+    await run("import", "INV", list, "--date-column", "Paid", ...WRITE);
+    const right = ["INV", list, "--date-column", "Kelt"];
+    t.match(await run("reconcile", ...right), {
+      code: 4,
+      stdout: /2025-03-02 in the list, 2025-04-01 in Folio.*2 with another date/s,
+    });
+    t.match(await run("reconcile", "INV", list, "--no-dates"), { code: 0 });
+    t.match(
+      (await run("import", ...right)).stdout,
+      /date of INV2025-1: 2025-04-01 becomes 2025-03-02\n.*corrects 2 dates/s,
+    );
+    t.same(await corrections("INV"), []);
+    t.match(await run("import", ...right, ...WRITE), {
+      code: 0,
+      stdout: /3 were there already\. Corrected: 2 dates\./,
+    });
+    t.notMatch((await run("import", ...right, ...WRITE)).stdout, /Corrected/);
+    t.same((await corrections("INV")).sort(), [
+      "INV2025-1 2025-04-01 2025-03-02 old",
+      "INV2025-3 2025-05-06 2025-03-20 old",
+    ]);
+    t.match(await run("reconcile", ...right), { code: 0 });
+    const march = file("Invoice\nINV2025-2", "march.csv");
+    t.match((await run("reconcile", "INV", march, "--period", "2025-03")).stdout, /2 absent in the list/);
+  });
+
+  await t.test("numbers without dates, a range, and Folio's own draws and reservations", async (t) => {
+    await define("R", "{PREFIX}-{SEQ}");
+    await run("import", "R", file("From,To\nR-1,R-2"), ...WRITE);
+    await run("import", "R", file("From,To,Date\nR-1,R-2,2026-03-02"), ...WRITE);
+    t.equal((await corrections("R")).length, 2);
+    await run("next", "R", "--document-date", "2026-11-30");
+    const id = /R~[\d-]+/.exec(
+      (await run("reserve", "R", "--ttl", "900", "--document-date", "2026-11-30")).stdout,
+    )?.[0];
+    t.match(await run("confirm", String(id)), { code: 0 });
+    const { stdout } = await run(
+      "reconcile",
+      "R",
+      file("No,Date\nR-1,2026-03-02\nR-2,2026-03-02\nR-3,2026-12-02\nR-4,2026-11-30"),
+    );
+    t.match(stdout, /R-3.*2026-12-02 in the list, 2026-11-30 in Folio.*4 handed out: 1 with another date\.\n$/s);
+  });
+
+  await t.test("a closed month keeps its dates, and the others are corrected", async (t) => {
+    await define("C", "{PREFIX}-{SEQ}");
+    await run("import", "C", file("No,Date\nC-1,2026-01-05\nC-2,2026-02-05"), ...WRITE);
+    t.match(await post("periods/C/close", { period: "2026-01", mode: "hard", reason: "done" }), { status: 200 });
+    t.match(await run("import", "C", file("No,Date\nC-1,2026-03-05\nC-2,2026-03-06"), ...WRITE), {
+      code: 4,
+      stderr: /1 of 2 dates couldn't be corrected\. C-1: /,
+    });
+    t.same(await corrections("C"), ["C-2 2026-02-05 2026-03-06 old"]);
+  });
+});
