@@ -1,32 +1,44 @@
 import { segment } from "../client/rest/path-segment.js";
-import { list, property } from "./json.js";
+import type { AuditEntry, Body, EndpointName, Gap } from "./responses.js";
 
-type QueryValue = string | number | boolean | undefined;
+type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** Reads over REST. Both FolioRestClient and the console's connection can serve as one. */
 export interface Reader {
   call(call: {
     readonly method: "GET";
-    /** The path below /api/v1, with a leading slash. */
     readonly path: string;
-    readonly query?: Readonly<Record<string, QueryValue>>;
+    readonly query?: Query;
     readonly repeatability: "read";
   }): Promise<unknown>;
 }
 
+/** Sends a GET to the endpoint of this name. @param path below /api/v1, with a leading slash */
+export function get<Name extends EndpointName>(client: Reader, path: string, query: Query = {}): Promise<Body<Name>> {
+  return client.call({ method: "GET", path, query, repeatability: "read" }) as Promise<Body<Name>>;
+}
+
 const PAGE = 1000;
 
-/** All records of a sequence's audit trail that pass the filters, oldest first. */
-export async function* auditRecords(
-  client: Reader,
-  prefix: string,
-  filters: Readonly<Record<string, QueryValue>>,
-): AsyncGenerator<object> {
-  for (let after: unknown = ""; typeof after === "string"; ) {
-    const query = { limit: PAGE, ...filters, after: after === "" ? undefined : after };
-    const page = await client.call({ method: "GET", path: `/audit/${segment(prefix)}`, query, repeatability: "read" });
-    for (const record of list(page, "records")) if (typeof record === "object" && record !== null) yield record;
-    after = property(page, "next");
+/** Yields the records of a sequence's audit trail that pass the filters, oldest first. */
+export async function* auditRecords(client: Reader, prefix: string, filters: Query): AsyncGenerator<AuditEntry> {
+  for (let after: string | null | undefined; after !== null; ) {
+    const page: Body<"listRecords"> = await get<"listRecords">(client, `/audit/${segment(prefix)}`, {
+      limit: PAGE,
+      ...filters,
+      after,
+    });
+    yield* page.records;
+    after = page.next ?? null;
+  }
+}
+
+/** Yields all definitions, ordered by prefix. */
+export async function* allSequences(client: Reader): AsyncGenerator<Body<"listSequences">["sequences"][number]> {
+  for (let after: string | null | undefined; after !== null; ) {
+    const page: Body<"listSequences"> = await get<"listSequences">(client, "/sequences", { limit: PAGE, after });
+    yield* page.sequences;
+    after = page.next ?? null;
   }
 }
 
@@ -36,31 +48,33 @@ const QUICK_MS = 1000;
 const SLOW_MS = 4000;
 
 /** Yields the numbers that no document carries, by series and ascending. */
-export async function* gapsOf(client: Reader, prefix: string): AsyncGenerator<object> {
+export async function* gapsOf(client: Reader, prefix: string): AsyncGenerator<Gap> {
   let limit = FIRST_GAPS;
-  for (let after: unknown = ""; typeof after === "string"; ) {
-    const query = { limit, after: after === "" ? undefined : after };
-    const askedAt = performance.now();
-    const page = await client.call({ method: "GET", path: `/gaps/${segment(prefix)}`, query, repeatability: "read" });
-    const tookMs = performance.now() - askedAt;
+  for (let after: string | null | undefined; after !== null; ) {
+    const sentAt = performance.now();
+    const page: Body<"listGaps"> = await get<"listGaps">(client, `/gaps/${segment(prefix)}`, { limit, after });
+    const tookMs = performance.now() - sentAt;
     if (tookMs < QUICK_MS) limit = Math.min(PAGE, limit * 2);
     else if (tookMs > SLOW_MS) limit = Math.ceil(limit / 2);
-    for (const gap of list(page, "gaps")) yield Object(gap);
-    after = property(page, "next");
+    yield* page.gaps;
+    after = page.next ?? null;
   }
 }
 
 /** Yields all events so far, each with the numbers that it issued. */
 export async function* eventsWithNumbers(
   client: Reader,
-  filters: Readonly<Record<string, QueryValue>>,
-): AsyncGenerator<object> {
-  for (let after = ""; ; ) {
-    const query = { limit: PAGE, expand: true, ...filters, after: after === "" ? undefined : after };
-    const page = await client.call({ method: "GET", path: "/events", query, repeatability: "read" });
-    for (const event of list(page, "events")) yield Object(event);
-    const next = String(property(page, "next"));
-    if (next === after) return;
-    after = next;
+  filters: Query,
+): AsyncGenerator<Body<"listEvents">["events"][number]> {
+  for (let after: string | undefined; ; ) {
+    const page: Body<"listEvents"> = await get<"listEvents">(client, "/events", {
+      limit: PAGE,
+      expand: true,
+      ...filters,
+      after,
+    });
+    yield* page.events;
+    if (page.next === (after ?? "")) return;
+    after = page.next;
   }
 }

@@ -10,3 +10,8 @@ export class CommandFailure extends Error {
     super(message);
   }
 }
+
+/** The API's error code of a failed call, from the command line's client or the console's; "" for other errors. */
+export function errorCode(error: unknown): string {
+  return error instanceof Error && "code" in error ? String(error.code) : "";
+}

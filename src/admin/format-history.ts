@@ -7,10 +7,10 @@ import {
   hasKnownWords,
 } from "../sequence/definition/definition.js";
 import { changeDefinition } from "../sequence/definition-checks/validate.js";
-import { auditRecords, type Reader } from "./audit-reader.js";
+import { auditRecords, get, type Reader } from "./audit-reader.js";
 import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";
-import { property } from "./json.js";
+import type { Body } from "./responses.js";
 
 export interface SequenceFormats {
   /** One definition for each format that the sequence has had, newest first. They lack time zones, which numbers don't show. */
@@ -19,20 +19,20 @@ export interface SequenceFormats {
 }
 
 export async function readFormats(client: Reader, prefix: string): Promise<SequenceFormats> {
-  const config = await client.call({ method: "GET", path: `/config/${segment(prefix)}`, repeatability: "read" });
+  const config = await get<"getDefinition">(client, `/config/${segment(prefix)}`);
   const current = definitionOf(prefix, config);
   const earlier = current.version > 1 ? (await earlierDefinitions(client, prefix)).reverse() : [];
   const seen = new Set([formatKey(current)]);
   const distinct = earlier.filter((one) => !seen.has(formatKey(one)) && seen.add(formatKey(one)));
-  return { formats: [current, ...distinct], timeZone: String(property(config, "time_zone")) };
+  return { formats: [current, ...distinct], timeZone: config.time_zone };
 }
 
 function formatKey({ template, padding, separator, resetRule, fiscalYearStart, scope }: Definition): string {
   return JSON.stringify([template, padding, separator, resetRule, fiscalYearStart, scope]);
 }
 
-export function definitionOf(prefix: string, config: unknown): Definition {
-  const version = Number(property(config, "version"));
+export function definitionOf(prefix: string, config: Body<"getDefinition">): Definition {
+  const { version } = config;
   const definition = { ...defaultDefinition(prefix, 0), ...settingsOf(config), version };
   if (hasKnownWords(definition)) return definition;
   throw new CommandFailure(
@@ -46,17 +46,17 @@ async function earlierDefinitions(client: Reader, prefix: string): Promise<Defin
   const definitions: Definition[] = [];
   const deletedVersions = new Set<number>();
   for await (const deleted of auditRecords(client, prefix, { kind: "deleted" })) {
-    deletedVersions.add(Number(property(deleted, "version")));
+    deletedVersions.add(deleted.version ?? 0);
   }
   let last: Definition | undefined;
   for await (const record of auditRecords(client, prefix, { kind: "configured" })) {
-    const version = Number(property(record, "version"));
+    const { version = 0 } = record;
     const before = last !== undefined && !deletedVersions.has(version - 1) ? last : undefined;
     // A version without a configure record was created by a draw, with the defaults.
     const isCreated = version === 1 || deletedVersions.has(version - 1);
     const base = before ?? (isCreated ? undefined : { ...defaultDefinition(prefix, 0), version: version - 1 });
     if (base !== undefined && before === undefined) definitions.push(base);
-    const next = changeDefinition(prefix, base, settingsOf(property(record, "change")), 0);
+    const next = changeDefinition(prefix, base, settingsOf(record.change), 0);
     if ("kind" in next) continue;
     last = { ...next, version };
     definitions.push(last);

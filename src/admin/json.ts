@@ -1,9 +1,9 @@
-/** A property of a JSON body; undefined where it is absent or the body is no object. */
+/** A property of a JSON body; undefined if it is missing. For names that are only known at run time: see responses.ts otherwise. */
 export function property(body: unknown, name: string): unknown {
   return typeof body === "object" && body !== null && Object.hasOwn(body, name) ? Reflect.get(body, name) : undefined;
 }
 
-/** A list in a JSON body; empty where it is absent. */
+/** An array in a JSON body; empty if it is missing. */
 export function list(body: unknown, name: string): readonly unknown[] {
   const value = property(body, name);
   return Array.isArray(value) ? value : [];

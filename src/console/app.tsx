@@ -1,7 +1,7 @@
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { Cluster } from "../admin/responses.js";
 import { SHOP_PAGES } from "../shop/console/pages.js";
 import { CallFailure, type Connection } from "./api/connection.js";
-import type { Cluster } from "./api/types.js";
 import { ClusterPage } from "./cluster/cluster-page.js";
 import { DemosPage } from "./cluster/demos-page.js";
 import { KeyDialog } from "./components/key-dialog.js";

@@ -1,5 +1,5 @@
 import type { ComponentChild } from "preact";
-import type { Cluster } from "./api/types.js";
+import type { Cluster } from "../admin/responses.js";
 import type { Address } from "./router.js";
 
 /** An entry of the navigation: the console's own, or a plugin's. */

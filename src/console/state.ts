@@ -1,7 +1,7 @@
 import { createContext } from "preact";
 import { useCallback, useContext, useEffect, useRef, useState } from "preact/hooks";
+import type { Cluster } from "../admin/responses.js";
 import type { Connection } from "./api/connection.js";
-import type { Cluster } from "./api/types.js";
 
 /** The context that all pages share. */
 export interface Shared {

@@ -1,5 +1,5 @@
-import { list, property } from "../json.js";
-import type { NodeReport } from "./node-report.js";
+import type { Cluster, Member } from "../responses.js";
+import { type FullReport, hasCluster, type NodeReport } from "./node-report.js";
 import { largestOf, samplesOf } from "./parse-metrics.js";
 
 export interface Finding {
@@ -28,15 +28,15 @@ const CLUSTER = "the cluster";
  * @param now ms since the epoch
  */
 export function diagnose(reports: readonly NodeReport[], now: number): readonly Finding[] {
-  const answering = reports.filter(({ cluster }) => cluster !== undefined);
+  const answering = reports.filter(hasCluster);
   const silent = reports.filter(({ cluster, isFound }) => cluster === undefined && !isFound);
   // A serving node knows more than one that is waiting to join.
   const [best] = answering.toSorted((left, right) => rank(right) - rank(left));
   if (best === undefined) return silent.map(reportSilence);
   const { cluster } = best;
-  const nodes = list(cluster, "nodes");
+  const nodes = cluster.nodes;
   // A node that the others also miss is reported only once.
-  const missed = nodes.filter((node) => property(node, "reachable") !== true).map(restAddress);
+  const missed = nodes.filter((node) => !node.reachable).map((node) => node.rest_address);
   const certificates = answering.flatMap((report) => checkCertificates(report, now / 1000));
   const findings = [
     ...checkClusterIds(answering),
@@ -58,16 +58,12 @@ export function diagnose(reports: readonly NodeReport[], now: number): readonly 
   return [...new Map(findings.map((finding) => [`${finding.about} ${finding.problem}`, finding])).values()];
 }
 
-function rank({ cluster }: NodeReport): number {
-  return (property(cluster, "healthy") === true ? 2 : 0) + (property(cluster, "ready") === true ? 1 : 0);
+function rank({ cluster }: FullReport): number {
+  return (cluster.healthy ? 2 : 0) + (cluster.ready ? 1 : 0);
 }
 
-function restAddress(node: unknown): string {
-  return String(property(node, "rest_address"));
-}
-
-function describeNode({ cluster, address }: NodeReport): string {
-  return `node ${property(cluster, "node_id")} (${address})`;
+function describeNode({ cluster, address }: FullReport): string {
+  return `node ${cluster.node_id} (${address})`;
 }
 
 const RENEW_CERTIFICATE = "run folio certs again, and copy the new files over the old ones";
@@ -94,41 +90,41 @@ function reportSilence({ address, failure }: NodeReport): Finding {
   return { about: address, problem: `does not report its status: ${failure}`, remedy };
 }
 
-function checkClusterIds(reports: readonly NodeReport[]): readonly Finding[] {
-  const ids = new Set(reports.map(({ cluster }) => String(property(cluster, "cluster_id"))).filter((id) => id !== ""));
+function checkClusterIds(reports: readonly FullReport[]): readonly Finding[] {
+  const ids = new Set(reports.map(({ cluster }) => cluster.cluster_id).filter((id) => id !== ""));
   if (ids.size < 2) return [];
   const remedy = "two clusters issue the same numbers: stop the wrong one, and check PEERS and DATA_DIR";
   return [{ about: CLUSTER, problem: `the nodes that answer belong to ${ids.size} clusters`, remedy }];
 }
 
-function checkMajority(cluster: unknown): readonly Finding[] {
-  if (property(cluster, "healthy") === true) return [];
-  const away = list(cluster, "nodes").filter((node) => property(node, "reachable") !== true);
-  const names = away.map((node) => `${property(node, "id")} (${property(node, "address")})`).join(", ");
+function checkMajority(cluster: Cluster): readonly Finding[] {
+  if (cluster.healthy) return [];
+  const away = cluster.nodes.filter((node) => !node.reachable);
+  const names = away.map((node) => `${node.id} (${node.address})`).join(", ");
   const remedy = `start the nodes that are down${names === "" ? "" : `: ${names}`}, and check that they can reach each other`;
   return [{ about: CLUSTER, problem: "no majority is in touch, and all draws fail", remedy, alert: "FolioNoLeader" }];
 }
 
-function checkReadiness(report: NodeReport): readonly Finding[] {
-  const warning = property(report.health, "warning");
+function checkReadiness(report: FullReport): readonly Finding[] {
+  const warning = report.health?.warning;
   const hasWarning = typeof warning === "string" && warning !== "";
   const warned = hasWarning
     ? [{ about: describeNode(report), problem: warning, remedy: "see docs/troubleshooting.md" }]
     : [];
-  if (property(report.cluster, "ready") === true) return warned;
-  const problem = `does not serve: ${property(report.cluster, "reason")}`;
+  if (report.cluster.ready) return warned;
+  const problem = `does not serve: ${report.cluster.reason}`;
   const remedy = 'see "A node runs and is not ready" in docs/troubleshooting.md';
   return [{ about: describeNode(report), problem, remedy, alert: "FolioNodeNotReady" }, ...warned];
 }
 
-function checkMember(node: unknown): readonly Finding[] {
-  const id = property(node, "id");
-  const about = `node ${id} (${property(node, "address")})`;
-  if (property(node, "reachable") !== true) {
+function checkMember(node: Member): readonly Finding[] {
+  const id = node.id;
+  const about = `node ${id} (${node.address})`;
+  if (!node.reachable) {
     const remedy = `start it; if it is gone for good, folio members remove ${id}, and add another`;
     return [{ about, problem: "does not answer the other nodes", remedy, alert: "FolioNodeDown" }];
   }
-  const lag = Number(property(node, "lag") ?? 0);
+  const lag = node.lag ?? 0;
   if (lag <= LAG_ENTRIES_MAX) return [];
   const remedy = "check its disk, CPU and network: it can't become the leader until it has caught up";
   return [{ about, problem: `is ${lag} log entries behind the leader`, remedy, alert: "FolioMemberBehind" }];
@@ -136,9 +132,9 @@ function checkMember(node: unknown): readonly Finding[] {
 
 const LOOPBACK = /^(127\.|localhost$|\[::1\]$)/;
 
-function checkVoters(nodes: readonly unknown[]): readonly Finding[] {
-  const voters = nodes.filter((node) => property(node, "kind") === "voter");
-  const hosts = voters.map((node) => String(property(node, "address")).replace(/:\d+$/, ""));
+function checkVoters(nodes: readonly Member[]): readonly Finding[] {
+  const voters = nodes.filter((node) => node.kind === "voter");
+  const hosts = voters.map((node) => node.address.replace(/:\d+$/, ""));
   const shared = hosts.find((host, place) => hosts.indexOf(host) !== place && !LOOPBACK.test(host));
   const { length: count } = voters;
   const onOne = {
@@ -156,9 +152,9 @@ function checkVoters(nodes: readonly unknown[]): readonly Finding[] {
   return [...(count === 0 || isOdd ? [] : [few]), ...(shared === undefined ? [] : [onOne])];
 }
 
-function checkVersions(cluster: unknown): readonly Finding[] {
-  const nodes = list(cluster, "nodes").filter((node) => property(node, "version") !== "");
-  const versions = [...new Set(nodes.map((node) => String(property(node, "version"))))].sort();
+function checkVersions(cluster: Cluster): readonly Finding[] {
+  const nodes = cluster.nodes.filter((node) => node.version !== "");
+  const versions = [...new Set(nodes.map((node) => node.version))].sort();
   if (versions.length < 2) return [];
   const remedy = "finish the upgrade: restart the remaining nodes with the newer version, one at a time";
   return [{ about: CLUSTER, problem: `its nodes run versions ${versions.join(" and ")}`, remedy }];
@@ -185,10 +181,10 @@ function checkFailedCommands({ metrics }: NodeReport, now: number): readonly Fin
     }));
 }
 
-function checkBackup(cluster: unknown, now: number): readonly Finding[] {
-  const time = property(property(cluster, "last_backup"), "time");
+function checkBackup(cluster: Cluster, now: number): readonly Finding[] {
+  const time = cluster.last_backup?.time;
   // Older nodes don't report backups.
-  if (property(cluster, "last_backup") === undefined) return [];
+  if (cluster.last_backup === undefined) return [];
   const remedy = "folio backup FOLDER --every 24h --keep 7 makes one every day";
   const alert = "FolioBackupOld";
   if (typeof time !== "string")
@@ -200,7 +196,7 @@ function checkBackup(cluster: unknown, now: number): readonly Finding[] {
   ];
 }
 
-function checkCertificates(report: NodeReport, nowSeconds: number) {
+function checkCertificates(report: FullReport, nowSeconds: number) {
   const shown = samplesOf(report.metrics, "tls_certificate_expiry_timestamp_seconds");
   const ending = shown.filter(({ value }) => value - nowSeconds <= CERTIFICATE_SECONDS_MIN);
   return ending.map(({ labels, value }) => {
@@ -214,7 +210,7 @@ function checkCertificates(report: NodeReport, nowSeconds: number) {
   });
 }
 
-function checkMetrics(report: NodeReport): readonly Finding[] {
+function checkMetrics(report: FullReport): readonly Finding[] {
   const { metrics, metricsRefusal } = report;
   const about = describeNode(report);
   if (metricsRefusal !== undefined) {

@@ -1,11 +1,13 @@
+import type { Cluster } from "../responses.js";
+
 /** What one node reports about itself and the cluster. */
 export interface NodeReport {
   /** host:port of its REST listener. */
   readonly address: string;
   /** The response of GET /api/v1/cluster; undefined if the call failed. */
-  readonly cluster: unknown;
+  readonly cluster: Cluster | undefined;
   /** The response of GET /health, which gives a reason if the node isn't serving. */
-  readonly health: unknown;
+  readonly health: { readonly warning?: string } | undefined;
   /** The text of GET /metrics; "" if it is unavailable. */
   readonly metrics: string;
   /** The status it returned instead of metrics; undefined if it sent them or didn't answer. */
@@ -14,4 +16,11 @@ export interface NodeReport {
   readonly failure: string;
   /** The node was discovered through the cluster, not named by the user. */
   readonly isFound: boolean;
+}
+
+/** The report of a node that responded. */
+export type FullReport = NodeReport & { readonly cluster: Cluster };
+
+export function hasCluster(report: NodeReport): report is FullReport {
+  return report.cluster !== undefined;
 }

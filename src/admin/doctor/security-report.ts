@@ -1,5 +1,4 @@
-import { list, property } from "../json.js";
-import type { NodeReport } from "./node-report.js";
+import { hasCluster, type NodeReport } from "./node-report.js";
 
 /** A security warning that one or more nodes report. */
 export interface SafetyLine {
@@ -12,17 +11,17 @@ export interface SafetyLine {
 
 /** Merges the nodes' security warnings. @returns undefined if all nodes are too old to report any */
 export function safetyLines(reports: readonly NodeReport[]): readonly SafetyLine[] | undefined {
-  const reporting = reports.filter(({ cluster }) => Array.isArray(property(cluster, "safety")));
+  const reporting = reports.filter(hasCluster).filter(({ cluster }) => Array.isArray(cluster.safety));
   if (reporting.length === 0) return undefined;
   const lines = new Map<string, SafetyLine & { readonly ids: string[] }>();
   for (const { cluster } of reporting) {
-    for (const note of list(cluster, "safety")) {
+    for (const note of cluster.safety ?? []) {
       // The findings already cover missing and old backups.
-      if (property(note, "about") === "backups") continue;
-      const [problem, remedy] = [String(property(note, "problem")), String(property(note, "remedy"))];
+      if (note.about === "backups") continue;
+      const { problem, remedy } = note;
       const line = lines.get(problem) ?? { nodes: "", problem, remedy, is_exposed: false, ids: [] };
-      line.ids.push(String(property(cluster, "node_id")));
-      lines.set(problem, { ...line, is_exposed: property(note, "is_exposed") === true });
+      line.ids.push(String(cluster.node_id));
+      lines.set(problem, { ...line, is_exposed: note.is_exposed });
     }
   }
   return [...lines.values()].map(({ ids, ...line }) => {

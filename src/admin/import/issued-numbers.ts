@@ -1,7 +1,8 @@
 import { segment } from "../../client/rest/path-segment.js";
-import { auditRecords, eventsWithNumbers, gapsOf, type Reader } from "../audit-reader.js";
-import { list, property } from "../json.js";
+import { auditRecords, eventsWithNumbers, gapsOf, get, type Reader } from "../audit-reader.js";
+import { errorCode } from "../errors.js";
 import { localDayReader } from "../number-lists/date-column.js";
+import type { AuditEntry, Gap } from "../responses.js";
 import type { ImportPlan } from "./plan.js";
 import type { JoinedList, ListedSequence } from "./read-files.js";
 import { type Ended, type Finding, type Issue, Reconciliation } from "./reconcile.js";
@@ -9,14 +10,14 @@ import { type Ended, type Finding, type Issue, Reconciliation } from "./reconcil
 /** Whether any of the sequence's latest draws names a document. false if the caller may not read the audit trail. */
 export async function usesDocuments(client: Reader, prefix: string): Promise<boolean> {
   const query = { kind: "drawn", order: "desc", limit: 100 };
-  const page = await client
-    .call({ method: "GET", path: `/audit/${segment(prefix)}`, query, repeatability: "read" })
-    .catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
-  return list(page, "records").some((record) => property(record, "document_ref"));
+  const page = await get<"listRecords">(client, `/audit/${segment(prefix)}`, query).catch((error: unknown) =>
+    isForbidden(error) ? undefined : Promise.reject(error),
+  );
+  return page?.records.some((record) => record.document_ref) ?? false;
 }
 
 export function isForbidden(error: unknown): boolean {
-  return ["UNAUTHENTICATED", "FORBIDDEN"].includes(String(property(error, "code")));
+  return ["UNAUTHENTICATED", "FORBIDDEN"].includes(errorCode(error));
 }
 
 /**
@@ -30,25 +31,23 @@ export async function addIssuedNumbers(
   asOf?: string,
 ): Promise<void> {
   const localDay = localDayReader(timeZone);
-  const toIssue = (record: object): Issue => {
+  const toIssue = (record: AuditEntry): Issue => {
     const issue = parseIssue(record);
     if (!reconciliation.needsDates) return issue;
-    const date = String(property(record, "document_date") ?? "");
-    const isUndated = date === "" && property(record, "kind") === "takenOver";
+    const date = record.document_date ?? "";
+    const isUndated = date === "" && record.kind === "takenOver";
     return { ...issue, date: date || localDay(Date.parse(issue.time)), isUndated };
   };
   for await (const gap of gapsOf(client, prefix)) {
     const ended = parseEnded(gap);
     const isLater = asOf !== undefined && Date.parse(ended.time) >= Date.parse(asOf);
-    if (property(gap, "state") !== "skipped" && !isLater) reconciliation.end(ended);
+    if (gap.state !== "skipped" && !isLater) reconciliation.end(ended);
   }
   if (reconciliation.needsDates) await addCorrections(client, prefix, reconciliation, asOf);
   // A reservation's audit record doesn't name its numbers, but its event does.
   for (const kind of ["reserved", "confirmed"]) {
     for await (const event of eventsWithNumbers(client, { prefix, kind, to: asOf })) {
-      for (const number of list(event, "numbers")) {
-        const counter = Number(property(number, "counter"));
-        const fullNumber = String(property(number, "full_number"));
+      for (const { counter, full_number: fullNumber } of event.numbers ?? []) {
         const single = {
           ranges: [{ first: counter, last: counter }],
           firstFullNumber: fullNumber,
@@ -66,12 +65,11 @@ export async function addIssuedNumbers(
 async function addCorrections(client: Reader, prefix: string, reconciliation: Reconciliation, asOf?: string) {
   try {
     for await (const record of auditRecords(client, prefix, { kind: "dateCorrected", to: asOf })) {
-      const text = (name: string) => String(property(record, name));
-      reconciliation.correct(text("first_full_number"), { date: text("document_date"), time: text("time") });
+      reconciliation.correct(record.first_full_number ?? "", { date: record.document_date ?? "", time: record.time });
     }
   } catch (error) {
     // An older node doesn't know this kind of record, and so has none.
-    if (property(error, "code") !== "VALIDATION_ERROR") throw error;
+    if (errorCode(error) !== "VALIDATION_ERROR") throw error;
   }
 }
 
@@ -94,31 +92,20 @@ export async function findCorrections(
     .filter(({ kind, firstFullNumber }) => kind === "date" && correctable.has(firstFullNumber));
 }
 
-function parseIssue(record: object): Issue {
-  const text = (name: string) => String(property(record, name) ?? "");
+function parseIssue(record: AuditEntry): Issue {
   return {
-    period: text("period"),
-    scopeKey: text("scope_key"),
-    ranges: list(record, "ranges").map((range) => ({
-      first: Number(property(range, "first_counter")),
-      last: Number(property(range, "last_counter")),
-    })),
-    firstFullNumber: text("first_full_number"),
-    lastFullNumber: text("last_full_number"),
-    count: Number(property(record, "count")),
-    documentRef: text("document_ref"),
-    time: text("time"),
+    period: record.period ?? "",
+    scopeKey: record.scope_key ?? "",
+    ranges: (record.ranges ?? []).map((range) => ({ first: range.first_counter, last: range.last_counter })),
+    firstFullNumber: record.first_full_number ?? "",
+    lastFullNumber: record.last_full_number ?? "",
+    count: record.count ?? 0,
+    documentRef: record.document_ref ?? "",
+    time: record.time,
   };
 }
 
-function parseEnded(gap: object): Ended {
-  const text = (name: string) => String(property(gap, name) ?? "");
-  return {
-    period: text("period"),
-    scopeKey: text("scope_key"),
-    first: Number(property(gap, "first_counter")),
-    last: Number(property(gap, "last_counter")),
-    reason: text("reason") || text("state"),
-    time: text("since"),
-  };
+function parseEnded(gap: Gap): Ended {
+  const { period, scope_key: scopeKey, first_counter: first, last_counter: last } = gap;
+  return { period, scopeKey, first, last, reason: gap.reason || gap.state, time: gap.since ?? "" };
 }

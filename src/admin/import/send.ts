@@ -1,4 +1,5 @@
-import { list, property } from "../json.js";
+import { errorCode } from "../errors.js";
+import type { Body } from "../responses.js";
 import type { ImportRun } from "./plan.js";
 import type { Finding } from "./reconcile.js";
 
@@ -28,14 +29,17 @@ export async function sendRuns(
   let behind: readonly string[] = [];
   for (let from = 0; from < runs.length; from += RUNS_PER_CALL) {
     const batch = runs.slice(from, from + RUNS_PER_CALL);
-    const response = await send({ numbers: batch.map(toJson), ...(isDryRun ? { dry_run: true, behind } : {}) }, batch);
-    done.takenOver += Number(property(response, "taken_over"));
-    done.repeated += Number(property(response, "repeated"));
-    for (const series of list(response, "series")) {
-      const key = `${property(series, "period")}/${property(series, "scope_key")}`;
-      done.missing.set(key, (done.missing.get(key) ?? 0) + Number(property(series, "missing")));
+    const response = (await send(
+      { numbers: batch.map(toJson), ...(isDryRun ? { dry_run: true, behind } : {}) },
+      batch,
+    )) as Body<"takeNumbersOver">;
+    done.takenOver += response.taken_over;
+    done.repeated += response.repeated;
+    for (const series of response.series) {
+      const key = `${series.period}/${series.scope_key}`;
+      done.missing.set(key, (done.missing.get(key) ?? 0) + series.missing);
     }
-    behind = [String(property(list(response, "series").at(-1), "last_full_number"))];
+    behind = response.series.slice(-1).map((series) => series.last_full_number);
   }
   return done;
 }
@@ -67,7 +71,7 @@ export async function sendCorrections(corrections: readonly Finding[], send: Sen
     try {
       await send({ full_number: firstFullNumber, document_date: date });
     } catch (error) {
-      if (property(error, "code") !== "CONFLICT") throw error;
+      if (errorCode(error) !== "CONFLICT") throw error;
       rejected.push(`${firstFullNumber}: ${(error as Error).message}`);
     }
   });

@@ -72,7 +72,7 @@ export interface NumberList {
   readonly sheets: readonly { readonly name: string; readonly isRead: boolean; readonly isHidden: boolean }[];
   /** The encoding, if it had to be assumed. */
   readonly assumedEncoding: string | undefined;
-  /** Why the dates were left out, which is only possible for full numbers. */
+  /** Why a comparison leaves the dates out. */
   readonly dateFault: string | undefined;
   /** Rows that are left out, and anything else that the user should check. */
   readonly notes: readonly string[];
@@ -183,7 +183,7 @@ interface Days {
   readonly dateFault?: string;
 }
 
-/** @throws ListError if the numbers need dates that can't be read; ListQuestion if day and month could be swapped */
+/** @throws ListError if the numbers need dates that can't be read; ListQuestion if the user can settle it */
 function readDays(tables: readonly MappedTable[], options: ListOptions): Days {
   const isNeeded = tables.some(({ hasCounters }) => hasCounters) && options.countersNeedDates;
   if (isNeeded && tables.some(({ date }) => date.chosen === undefined)) {
@@ -205,9 +205,13 @@ function readDays(tables: readonly MappedTable[], options: ListOptions): Days {
   try {
     return { days: dates.days(options.dateOrder, options.timeZone ?? "UTC", fitting) };
   } catch (error) {
-    const isAsked = error instanceof ListQuestion && !options.isComparison;
-    if (isNeeded || isAsked || options.isChronological || !(error instanceof ListError)) throw error;
-    return { dateFault: error.message };
+    if (isNeeded || options.isChronological || !(error instanceof ListError)) throw error;
+    if (options.isComparison) return { dateFault: error.message };
+    if (error instanceof ListQuestion) throw error;
+    throw new ListQuestion(`${error.message}; --no-dates imports the numbers without dates`, {
+      text: `The dates can't be read: ${error.message}`,
+      choices: [{ label: "Leave the dates out", answer: { dates: false } }],
+    });
   }
 }
 

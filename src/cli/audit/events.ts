@@ -1,5 +1,6 @@
 import { Command, Option } from "commander";
-import { list, property } from "../../admin/json.js";
+import { get } from "../../admin/audit-reader.js";
+import { property } from "../../admin/json.js";
 import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
 import type { QueryValue } from "../../client/rest/client.js";
 import { AUDIT_CHOICES } from "../../sequence/audit-trail.js";
@@ -56,12 +57,12 @@ export function eventsCommand(): Command {
     if (options.output === "csv") writeCsv([], AUDIT_COLUMNS);
     for (let after = options.after; ; ) {
       const query = { ...filters, after, wait_seconds };
-      const page = await client.call({ method: "GET", path: "/events", query, repeatability: "read" });
-      const events = list(page, "events");
+      const page = await get<"listEvents">(client, "/events", query);
+      const { events } = page;
       for (const event of events) writeEvent(event, options);
       // An empty page is the end, as of now.
       if (events.length === 0 && !options.follow) return;
-      after = String(property(page, "next"));
+      after = page.next;
     }
   });
 }

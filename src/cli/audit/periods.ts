@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { exitCodeHelp } from "../../admin/exit-code.js";
-import { property } from "../../admin/json.js";
+import type { Body } from "../../admin/responses.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
 import { refuseUnknown } from "../base/unknown-command.js";
@@ -78,6 +78,6 @@ async function change(prefix: string, period: string, mode: string, options: Clo
     body: { period, mode, reason: options.reason, client_id: options.clientId },
     repeatability: "once",
   });
-  if (options.output === "table") writeLine(String(property(body, "message")));
+  if (options.output === "table") writeLine((body as Body<"closePeriod">).message);
   else writeRecord(options.output, body);
 }

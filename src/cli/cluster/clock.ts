@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { exitCodeHelp } from "../../admin/exit-code.js";
-import { property } from "../../admin/json.js";
+import type { Body } from "../../admin/responses.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
 import { refuseUnknown } from "../base/unknown-command.js";
 import { writeLine, writeRecord } from "../output/output.js";
@@ -27,13 +27,13 @@ function setBackCommand(): Command {
   return talksToServer(command, [
     "FOLIO_API_KEY=admin-demo folio clock set-back --reason 'a wrong time server'",
   ]).action(async ({ reason, clientId, ...options }: SetBackOptions) => {
-    const body = await connect(options).call({
+    const body = (await connect(options).call({
       method: "POST",
       path: "/cluster/clock",
       body: { reason, client_id: clientId },
       repeatability: "once",
-    });
-    if (options.output === "table") writeLine(String(property(body, "message")));
+    })) as Body<"setClockBack">;
+    if (options.output === "table") writeLine(body.message);
     else writeRecord(options.output, body);
   });
 }

@@ -1,6 +1,7 @@
 import { Command, Option } from "commander";
+import { get } from "../../admin/audit-reader.js";
 import { exitCodeHelp } from "../../admin/exit-code.js";
-import { property } from "../../admin/json.js";
+import type { Body } from "../../admin/responses.js";
 import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
 import type { RestCall } from "../../client/rest/client.js";
 import { plainList } from "../../node/config/unquote.js";
@@ -136,13 +137,11 @@ function revokeCommand(commandName: string): Command {
 /** The first key below an administrator's locks out every caller that has none. @throws CommandFailure if that is declined */
 async function warnOfLockout(role: string | undefined, options: ConnectionOptions & Allowed): Promise<void> {
   if (role === undefined || role === "administrator") return;
-  const keys = await connect(options)
-    .call({ method: "GET", path: "/keys", query: { with_keyless: true }, repeatability: "read" })
-    .catch((error: unknown) => {
-      if (!isUnknownCall(error)) throw error;
-    });
-  const warning = property(property(keys, "keyless"), "warning");
-  if (typeof warning !== "string") return;
+  const keys = await get<"listKeys">(connect(options), "/keys", { with_keyless: true }).catch((error: unknown) => {
+    if (!isUnknownCall(error)) throw error;
+  });
+  const warning = keys?.keyless?.warning;
+  if (warning === undefined) return;
   process.stderr.write(`Warning: ${warning}.\n`);
   if (isInteractive() && !options.yes) await requireYes("Make keys mandatory?", "nothing was changed");
 }
@@ -167,12 +166,14 @@ function change(options: ConnectionOptions, call: Pick<RestCall, "method" | "pat
 /** Prints only the key to stdout, so that a script can capture it. */
 function writeKey(options: ConnectionOptions, body: unknown): void {
   if (options.output === "table") {
-    process.stderr.write(`The key of ${property(body, "name")} (${property(body, "role")}), shown only once:\n`);
-    writeLine(String(property(body, "key")));
+    const { name, role, key } = body as Body<"makeKey">;
+    process.stderr.write(`The key of ${name} (${role}), shown only once:\n`);
+    writeLine(key);
   } else writeRecord(options.output, body);
 }
 
 function writeHolder(options: ConnectionOptions, body: unknown, what: string): void {
-  if (options.output === "table") writeLine(`${property(body, "name")} (${property(body, "role")}) ${what}.`);
+  const { name, role } = body as Body<"changeKey">;
+  if (options.output === "table") writeLine(`${name} (${role}) ${what}.`);
   else writeRecord(options.output, body);
 }

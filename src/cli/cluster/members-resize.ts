@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { list, property } from "../../admin/json.js";
+import type { Cluster, Member } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
 import type { RestCall } from "../../client/rest/client.js";
 import { type ConnectionOptions, connect } from "../base/connection.js";
@@ -18,17 +18,17 @@ const TRANSIENT: readonly string[] = ["CONFLICT", "NOT_FOUND", "NOT_EXECUTED", "
  * @returns the leader's view of the resized cluster
  * @throws CommandFailure that says what is missing at the deadline
  */
-export async function resize(size: number, options: ConnectionOptions): Promise<unknown> {
+export async function resize(size: number, options: ConnectionOptions): Promise<Cluster> {
   const endsAt = performance.now() + (options.deadline ?? WAIT_MS);
   for (;;) {
     const deadline = Math.max(1, Math.round(endsAt - performance.now()));
     const view = await waitForMembers({ ...options, deadline }, (view) => staying(view, size));
-    const ids = voters(view).map((voter) => Number(property(voter, "id")));
+    const ids = voters(view).map((voter) => voter.id);
     if (ids.length === size) return view;
     const obstacle =
       ids.length < size
         ? `start ${size - ids.length} more with JOIN or AUTO_REJOIN`
-        : await attempt(nextStep(ids, size, Number(property(view, "leader_id"))), options);
+        : await attempt(nextStep(ids, size, view.leader_id ?? 0), options);
     if (obstacle === undefined) continue;
     if (performance.now() + RETRY_PAUSE_MS >= endsAt) {
       throw new CommandFailure(exitCode.notExecuted, `the voters are ${ids.join(", ")}, expected ${size}: ${obstacle}`);
@@ -38,14 +38,14 @@ export async function resize(size: number, options: ConnectionOptions): Promise<
 }
 
 /** In ascending order of id, as the cluster lists them. */
-function voters(view: unknown): readonly unknown[] {
-  return list(view, "nodes").filter((member) => property(member, "kind") === "voter");
+function voters(view: Cluster): readonly Member[] {
+  return view.nodes.filter((member) => member.kind === "voter");
 }
 
 /** Includes learners with lower ids: one that is replacing a lost voter isn't ready until it has its vote back. */
-function staying(view: unknown, size: number): readonly unknown[] {
-  const members = list(view, "nodes");
-  return members.slice(0, members.indexOf(voters(view).slice(0, size).at(-1)) + 1);
+function staying(view: Cluster, size: number): readonly Member[] {
+  const last = voters(view).slice(0, size).at(-1);
+  return last === undefined ? [] : view.nodes.slice(0, view.nodes.indexOf(last) + 1);
 }
 
 type Step = Pick<RestCall, "method" | "path" | "body">;

@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { list, property } from "../../admin/json.js";
+import type { Cluster, Member } from "../../admin/responses.js";
 import type { ConnectionOptions } from "../base/connection.js";
 import { lookAtNodes } from "../doctor/probe-nodes.js";
 
@@ -20,8 +20,8 @@ const ANSWER_MS = 2000;
  */
 export async function waitForMembers(
   options: ConnectionOptions,
-  select = (view: unknown): readonly unknown[] => list(view, "nodes"),
-): Promise<unknown> {
+  select = (view: Cluster): readonly Member[] => view.nodes,
+): Promise<Cluster> {
   const waitMs = options.deadline ?? WAIT_MS;
   const deadline = performance.now() + waitMs;
   // Under load a follower is always a little behind, so it is measured against the previous round.
@@ -29,8 +29,8 @@ export async function waitForMembers(
   for (;;) {
     const looks = await lookAtNodes(options, { isBrief: true, timeoutMs: ANSWER_MS });
     const views = clusterViews(looks);
-    const leader = views.find((view) => property(view, "node_id") === property(view, "leader_id"));
-    const commitIndex = leader === undefined ? undefined : Number(property(leader, "commit_index"));
+    const leader = views.find((view) => view.node_id === view.leader_id);
+    const commitIndex = leader?.commit_index;
     const view = leader ?? views[0];
     const missing =
       view === undefined
@@ -50,7 +50,7 @@ export async function waitForMembers(
 }
 
 /** @throws CommandFailure if no node answers and one rejects the key, since waiting wouldn't help */
-function clusterViews(reports: readonly NodeReport[]): readonly unknown[] {
+function clusterViews(reports: readonly NodeReport[]): readonly Cluster[] {
   const views = reports.flatMap(({ cluster }) => cluster ?? []);
   const refusal = reports.find(({ failure }) => /^it answers 40[13]/.test(failure));
   if (views.length === 0 && refusal !== undefined) throw new CommandFailure(exitCode.forbidden, failureOf(refusal));
@@ -62,30 +62,30 @@ function failureOf({ address, failure }: NodeReport): string {
 }
 
 function unreadyMembers(
-  view: unknown,
-  members: readonly unknown[],
+  view: Cluster,
+  members: readonly Member[],
   looks: readonly NodeReport[],
   committed: number,
 ): readonly string[] {
-  const answers = looks.filter(({ cluster }) => property(cluster, "cluster_id") === property(view, "cluster_id"));
+  const answers = looks.filter(({ cluster }) => cluster?.cluster_id === view.cluster_id);
   return members.flatMap((member) => {
-    const id = property(member, "id");
-    const own = answers.find(({ cluster }) => property(cluster, "node_id") === id)?.cluster;
+    const id = member.id;
+    const own = answers.find(({ cluster }) => cluster?.node_id === id)?.cluster;
     const fault = own === undefined ? whyAbsent(member, looks) : faultOf(own, member, committed);
     return fault === undefined ? [] : [`node ${id} ${fault}`];
   });
 }
 
-function whyAbsent(member: unknown, looks: readonly NodeReport[]): string {
-  const look = looks.find(({ address }) => address === property(member, "rest_address"));
+function whyAbsent(member: Member, looks: readonly NodeReport[]): string {
+  const look = looks.find(({ address }) => address === member.rest_address);
   if (look === undefined) return "does not answer";
   if (look.cluster === undefined) return `does not answer at ${failureOf(look)}`;
-  return `is not the node at ${look.address}. ${property(look.cluster, "reason")}`.trimEnd();
+  return `is not the node at ${look.address}. ${look.cluster.reason}`.trimEnd();
 }
 
-function faultOf(own: unknown, member: unknown, committed: number): string | undefined {
-  if (property(own, "ready") !== true) return `is not ready: ${property(own, "reason")}`;
-  if (property(member, "reachable") !== true) return "is cut off from other nodes";
-  const applied = Number(property(own, "applied_index"));
+function faultOf(own: Cluster, member: Member, committed: number): string | undefined {
+  if (!own.ready) return `is not ready: ${own.reason}`;
+  if (!member.reachable) return "is cut off from other nodes";
+  const applied = own.applied_index;
   return applied >= committed ? undefined : `has applied ${applied} of ${committed} log entries`;
 }

@@ -1,6 +1,7 @@
 import { Command, InvalidArgumentError } from "commander";
+import { get } from "../../admin/audit-reader.js";
 import { exitCodeHelp } from "../../admin/exit-code.js";
-import { property } from "../../admin/json.js";
+import type { Body, Cluster } from "../../admin/responses.js";
 import type { RestCall } from "../../client/rest/client.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
 import { nodeId } from "../base/option-values.js";
@@ -59,26 +60,24 @@ function listCommand(): Command {
     "folio members --wait",
     "folio members -o json | jq .leader_id",
   ]).action(async (options: ConnectionOptions & { readonly wait?: true }) => {
-    const body = options.wait
-      ? await waitForMembers(options)
-      : await connect(options).call({ method: "GET", path: "/cluster", repeatability: "read" });
-    writeListing(options.output, body, { list: "nodes", columns }, (nodes) => writeNodes(body, nodes));
+    const body = options.wait ? await waitForMembers(options) : await get<"getCluster">(connect(options), "/cluster");
+    writeListing(options.output, body, { list: "nodes", columns }, () => writeNodes(body));
   });
 }
 
-function writeNodes(body: unknown, nodes: readonly unknown[]): void {
-  const leader = property(body, "leader_id") ?? "none known";
-  const health = property(body, "healthy") === true ? "healthy" : "not healthy";
-  const level = property(body, "level");
+function writeNodes(body: Cluster): void {
+  const { nodes, level } = body;
+  const leader = body.leader_id ?? "none known";
+  const health = body.healthy ? "healthy" : "not healthy";
   writeLine(
-    `cluster ${property(body, "cluster_id")}: ${health}, leader ${leader}, term ${property(body, "term")}` +
+    `cluster ${body.cluster_id}: ${health}, leader ${leader}, term ${body.term}` +
       (level === undefined ? "" : `, level ${level}`),
   );
   writeRows(nodes, columns);
-  const unreachable = nodes.filter((node) => property(node, "reachable") !== true).map((node) => property(node, "id"));
+  const unreachable = nodes.filter((node) => !node.reachable).map((node) => node.id);
   if (unreachable.length > 0) writeLine(`not reachable: node ${unreachable.join(", node ")}`);
-  if (property(body, "ready") === true) return;
-  writeLine(`node ${property(body, "node_id")} is not ready: ${property(body, "reason")}`);
+  if (body.ready) return;
+  writeLine(`node ${body.node_id} is not ready: ${body.reason}`);
 }
 
 function addCommand(): Command {
@@ -130,7 +129,7 @@ function resizeCommand(): Command {
   return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members resize 3"]).action(
     async (size: number, options: ConnectionOptions) => {
       const body = await resize(size, options);
-      writeListing(options.output, body, { list: "nodes", columns }, (nodes) => writeNodes(body, nodes));
+      writeListing(options.output, body, { list: "nodes", columns }, () => writeNodes(body));
     },
   );
 }
@@ -157,9 +156,9 @@ async function change(
   presetMs?: number,
 ): Promise<void> {
   // Not retried after an unknown outcome: the operator should check the members first.
-  const body = await connect(options, presetMs).call({ ...call, repeatability: "once" });
+  const body = (await connect(options, presetMs).call({ ...call, repeatability: "once" })) as Body<"addMember">;
   writeListing(options.output, body, MEMBERS, (members) => {
-    writeLine(String(property(body, "message")));
+    writeLine(body.message);
     writeRows(members, MEMBERS.columns);
   });
 }

@@ -7,7 +7,6 @@ import { diagnose, lineOf } from "../../admin/doctor/diagnose.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { property } from "../../admin/json.js";
 import { variableNames } from "../../node/config/config.js";
 import { ConfigError } from "../../node/config/parsers.js";
 import { secretVariables, withSecretFiles } from "../../node/config/secret-files.js";
@@ -78,7 +77,7 @@ function folioSettings(env: NodeJS.ProcessEnv): Readonly<Record<string, string>>
 }
 
 function nodeFiles({ address, cluster, health, metrics, failure }: NodeReport): Readonly<Record<string, string>> {
-  const id = property(cluster, "node_id");
+  const id = cluster?.node_id;
   const folder = `nodes/${id === undefined ? address.replace(/[^\w.-]/g, "-") : `node-${id}`}`;
   if (failure !== "") return { [`${folder}/failure.txt`]: `${address}: ${failure}` };
   const impersonal = metrics.split("\n").filter((line) => !line.startsWith("numbers_drawn_by_person_total{"));

@@ -3,7 +3,6 @@ import { diagnose, type Finding, lineOf } from "../../admin/doctor/diagnose.js";
 import { safetyLines, safetyText } from "../../admin/doctor/security-report.js";
 import { readTypos } from "../../admin/doctor/typos.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { property } from "../../admin/json.js";
 import { typoRemedy } from "../../sequence/prefix-typos.js";
 import { connect, talksToServer } from "../base/connection.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
@@ -38,7 +37,7 @@ export function doctorCommand(): Command {
     .action(async ({ dataDir, ...options }: DoctorOptions) => {
       const reports = await lookAtNodes(options);
       const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
-      const serves = reports.some(({ cluster }) => property(cluster, "healthy") === true);
+      const serves = reports.some(({ cluster }) => cluster?.healthy);
       const numberFindings = serves
         ? [...(await numbersIssuedTwice(options)), ...(await mistypedPrefixes(options))]
         : [];

@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
-import { list, property } from "../../admin/json.js";
+import type { Cluster } from "../../admin/responses.js";
 import { originOf } from "../../client/rest/client.js";
 import { trustedFetch } from "../../client/rest/fetch.js";
 import { plainText } from "../../node/config/unquote.js";
@@ -55,13 +55,13 @@ export async function lookAtNodes(
   };
   const named = await Promise.all(origins.map((origin) => probe(origin, false, ask)));
   const known = new Set(named.map(({ address }) => address));
-  const seen = new Set(named.map(({ cluster }) => property(cluster, "node_id")));
-  const members = named.flatMap(({ cluster }) => list(cluster, "nodes"));
+  const seen = new Set(named.map(({ cluster }) => cluster?.node_id));
+  const members = named.flatMap(({ cluster }) => cluster?.nodes ?? []);
   const found = new Map<string, URL>();
   for (const member of members) {
-    const address = String(property(member, "rest_address") ?? "");
+    const address = member.rest_address;
     const url = `${origins[0]?.protocol ?? "http:"}//${address}`;
-    if (address === "" || known.has(address) || seen.has(property(member, "id")) || !URL.canParse(url)) continue;
+    if (address === "" || known.has(address) || seen.has(member.id) || !URL.canParse(url)) continue;
     found.set(address, new URL(url));
   }
   const others = await Promise.all([...found.values()].map((origin) => probe(origin, true, ask)));
@@ -78,10 +78,10 @@ async function probe(
     const cluster = await ask(origin, "/api/v1/cluster");
     const [health, metrics] = await Promise.all([ask(origin, "/health"), ask(origin, "/metrics")]);
     const read = metrics.status === 200 ? { metrics: metrics.text } : { metricsRefusal: metrics.status };
-    const about = { ...nothing, health: parseJson(health.text), ...read };
-    const body = parseJson(cluster.text);
-    if (cluster.status === 200 && body !== undefined) return { ...about, cluster: body, failure: "" };
-    const detail = property(body, "detail") ?? "not a response from Folio";
+    const about = { ...nothing, health: parseJson<NodeReport["health"]>(health.text), ...read };
+    const body = parseJson<Cluster & { readonly detail?: string }>(cluster.text);
+    if (cluster.status === 200 && Array.isArray(body?.nodes)) return { ...about, cluster: body, failure: "" };
+    const detail = body?.detail ?? "not a response from Folio";
     return { ...about, failure: `it answers ${cluster.status}: ${detail}` };
   } catch (error) {
     const { cause, message } = error as Error;
@@ -100,9 +100,9 @@ async function readBody(response: Response): Promise<string> {
   return Buffer.concat(parts).toString("utf8");
 }
 
-function parseJson(text: string): unknown {
+function parseJson<Body>(text: string): Body | undefined {
   try {
-    return JSON.parse(text);
+    return JSON.parse(text) ?? undefined;
   } catch {
     return undefined;
   }

@@ -1,5 +1,5 @@
 import { Argument, Command } from "commander";
-import { list, property } from "../../admin/json.js";
+import type { Body } from "../../admin/responses.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
@@ -14,14 +14,14 @@ export function demoCommand(): Command {
     .addArgument(new Argument("<name>", "which demonstration").choices(DEMOS));
   return talksToServer(command, ["folio demo basic", "FOLIO_API_KEY=admin-demo folio demo failover"]).action(
     async (name: string, options: ConnectionOptions) => {
-      const body = await connect({ deadline: DEADLINE_MS, ...options }).call({
+      const body = (await connect({ deadline: DEADLINE_MS, ...options }).call({
         method: "POST",
         path: `/demo/${name}`,
         repeatability: "once",
-      });
+      })) as Body<"demo">;
       if (options.output !== "table") return writeRecord(options.output, body);
-      for (const step of list(body, "steps")) writeLine(String(step));
-      writeLine(`\n${String(property(body, "summary"))}`);
+      for (const step of body.steps) writeLine(step);
+      writeLine(`\n${body.summary}`);
     },
   );
 }

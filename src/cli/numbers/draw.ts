@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { list, property } from "../../admin/json.js";
+import type { Body, Drawn, Replayable } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
@@ -47,8 +47,8 @@ function drawBody(prefix: string, options: DrawOptions): Record<string, unknown>
 }
 
 /** A replayed number looks like a new one. Say so, in case the user gave two documents the same id. */
-function noteReplay(body: unknown, { documentRef, output, plain }: DrawOptions): void {
-  if (property(body, "replayed") !== true || (!plain && output === "json")) return;
+function noteReplay(body: Replayable<object>, { documentRef, output, plain }: DrawOptions): void {
+  if (body.replayed !== true || (!plain && output === "json")) return;
   const whose = documentRef === undefined ? "this key" : `the document ${documentRef}`;
   process.stderr.write(`not a new number: ${whose} already had it\n`);
 }
@@ -64,16 +64,16 @@ export function nextCommand(): Command {
     "folio next INV --document-date 2026-11-20 --document-ref invoice-4711",
   ]).action(async (prefix: string, options: DrawOptions) => {
     await confirmNewPrefix(prefix, options);
-    const body = await connect(options).call({
+    const body = (await connect(options).call({
       method: "POST",
       path: "/next",
       body: drawBody(prefix, options),
       repeatability: "keyed",
       idempotencyKey: options.idempotencyKey,
-    });
+    })) as Drawn;
     noteReplay(body, options);
     const isAtTerminal = options.output === "table" && command.getOptionValueSource("output") === "default";
-    if (options.plain || isAtTerminal) writeLine(String(property(body, "full_number")));
+    if (options.plain || isAtTerminal) writeLine(body.full_number);
     else writeRecord(options.output, body);
   });
 }
@@ -93,15 +93,15 @@ export function batchCommand(): Command {
       throw new FolioError("VALIDATION_ERROR", `with --plain, count must be an integer from 1 to ${LISTED_MAX}`);
     }
     await confirmNewPrefix(prefix, options);
-    const body = await connect(options).call({
+    const body = (await connect(options).call({
       method: "POST",
       path: "/batch",
       body: { ...drawBody(prefix, options), count: amount, contiguous: options.contiguous, ...expansion(amount) },
       repeatability: "keyed",
       idempotencyKey: options.idempotencyKey,
-    });
+    })) as Replayable<Body<"drawNumbers">>;
     noteReplay(body, options);
-    if (options.plain) for (const number of list(body, "full_numbers")) writeLine(String(number));
+    if (options.plain) for (const number of body.full_numbers ?? []) writeLine(number);
     else writeBatch(options.output, body);
   });
 }
@@ -121,8 +121,8 @@ const rangeColumns = [
 ] as const;
 
 /** Writes a batch. CSV lists every number if the response has them. */
-function writeBatch(output: OutputFormat, body: unknown): void {
-  const numbers = list(body, "full_numbers");
+function writeBatch(output: OutputFormat, body: Body<"drawNumbers">): void {
+  const numbers = body.full_numbers ?? [];
   if (output === "csv" && numbers.length > 0) {
     writeNumbers(numbers);
     return;
@@ -131,7 +131,7 @@ function writeBatch(output: OutputFormat, body: unknown): void {
     const lists = ["full_numbers", "ranges"];
     writeProperties(
       body,
-      Object.keys(Object(body)).filter((name) => !lists.includes(name)),
+      Object.keys(body).filter((name) => !lists.includes(name)),
     );
     writeRows(ranges, rangeColumns);
   });

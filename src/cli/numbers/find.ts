@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { list } from "../../admin/json.js";
+import { get } from "../../admin/audit-reader.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
 import { count } from "../base/option-values.js";
@@ -21,16 +21,16 @@ export function previewCommand(): Command {
   return talksToServer(command, ["folio preview INV", "folio preview INV --count 3"]).action(
     async (prefix: string, options: PreviewOptions) => {
       const { count, site, partition, documentType } = options;
-      const body = await connect(options).call({
-        method: "GET",
-        path: `/preview/${segment(prefix)}`,
-        query: { count, site, partition, document_type: documentType },
-        repeatability: "read",
+      const body = await get<"previewNumbers">(connect(options), `/preview/${segment(prefix)}`, {
+        count,
+        site,
+        partition,
+        document_type: documentType,
       });
-      const numbers = list(body, "full_numbers");
+      const numbers = body.full_numbers;
       if (options.output === "json") writeJson(body);
       else if (options.output === "csv") writeNumbers(numbers);
-      else for (const number of numbers) writeLine(String(number));
+      else for (const number of numbers) writeLine(number);
     },
   );
 }
@@ -46,9 +46,9 @@ export function findCommand(): Command {
       const { documentRef, output } = options;
       const query =
         documentRef === undefined ? { full_number: subject } : { prefix: subject, document_ref: documentRef };
-      const body = await connect(options).call({ method: "GET", path: "/numbers", query, repeatability: "read" });
+      const body = await get<"findNumbers">(connect(options), "/numbers", query);
       if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
-      else if (output === "csv") writeNumbers(list(body, "full_numbers"));
+      else if (output === "csv") writeNumbers(("full_numbers" in body && body.full_numbers) || []);
       else writeRecord(output, body, ["ranges"]);
     },
   );

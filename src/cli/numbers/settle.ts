@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { list } from "../../admin/json.js";
+import type { Body } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
@@ -62,7 +62,7 @@ export function reserveCommand(): Command {
     "folio confirm INV~31-0 --document-ref invoice-4711",
   ]).action(async (prefix: string, options: ReserveOptions) => {
     await confirmNewPrefix(prefix, options);
-    const body = await connect(options).call({
+    const body = (await connect(options).call({
       method: "POST",
       path: "/reservations",
       body: {
@@ -75,9 +75,9 @@ export function reserveCommand(): Command {
         ...author(options),
       },
       repeatability: "once",
-    });
-    if (options.plain) for (const number of list(body, "full_numbers")) writeLine(String(number));
-    else if (options.output === "csv" && !options.late) writeNumbers(list(body, "full_numbers"));
+    })) as Body<"reserve">;
+    if (options.plain) for (const number of body.full_numbers) writeLine(number);
+    else if (options.output === "csv" && !options.late) writeNumbers(body.full_numbers);
     else writeRecord(options.output, body, ["full_numbers"]);
   });
 }

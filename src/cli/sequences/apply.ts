@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
+import type { Body, Planned } from "../../admin/responses.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
 import type { FolioRestClient } from "../../client/rest/client.js";
 import { type FileSequence, readSequencesFile } from "../../node/bootstrap/sequences-file.js";
@@ -13,16 +14,6 @@ import { writeRows } from "../output/tables.js";
 interface ApplyOptions extends ConnectionOptions {
   readonly dryRun?: true;
   readonly clientId?: string;
-}
-
-/** As POST /sequences/plan answers it. */
-interface Planned {
-  readonly prefix: string;
-  readonly outcome: "created" | "changed" | "unchanged" | "refused";
-  readonly version: number;
-  readonly changes: readonly { readonly setting: string; readonly from: unknown; readonly to: unknown }[];
-  readonly code: FolioErrorCode | null;
-  readonly detail: string | null;
 }
 
 /** `folio apply FILE`: updates a running cluster's definitions to match the file. */
@@ -51,7 +42,7 @@ async function apply(path: string, options: ApplyOptions): Promise<void> {
   if (refused === undefined) return;
   const line = sequences.find(({ prefix }) => prefix === refused.prefix)?.line;
   throw new CommandFailure(
-    exitCodeOf(refused.code ?? "CONFLICT"),
+    exitCodeOf((refused.code as FolioErrorCode | null) ?? "CONFLICT"),
     `nothing was changed: ${path}, line ${line}: ${refused.prefix}: ${refused.detail}`,
   );
 }
@@ -67,8 +58,8 @@ async function readSequences(path: string): Promise<readonly FileSequence[]> {
 
 async function planFor(client: FolioRestClient, sequences: readonly FileSequence[]): Promise<readonly Planned[]> {
   const body = { sequences: sequences.map(({ prefix, settings }) => ({ prefix, ...settings })) };
-  const answer = await client.call({ method: "POST", path: "/sequences/plan", body, repeatability: "read" });
-  return (answer as { readonly sequences: readonly Planned[] }).sequences;
+  const response = await client.call({ method: "POST", path: "/sequences/plan", body, repeatability: "read" });
+  return (response as Body<"planSequences">).sequences;
 }
 
 /** Applies each change only to the version that was previewed. */

@@ -1,13 +1,10 @@
 import { Command } from "commander";
-import { list, property } from "../../admin/json.js";
-import type { FolioRestClient } from "../../client/rest/client.js";
+import { allSequences } from "../../admin/audit-reader.js";
+import type { Definition } from "../../admin/responses.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
-
-/** The server's largest page size. */
-const PAGE_LIMIT = 1000;
 
 const RENEWED: Listing = {
   list: "renewed",
@@ -30,18 +27,19 @@ export function refreshZonesCommand(): Command {
   return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(
     async (options: RefreshOptions) => {
       const client = connect(options);
-      const renewed: unknown[] = [];
-      for await (const definition of zonedDefinitions(client)) {
-        const version = property(definition, "version");
-        const body = await client.call({
+      const renewed: Definition[] = [];
+      for await (const definition of allSequences(client)) {
+        if (definition.time_zone === "UTC") continue;
+        const { version } = definition;
+        const body = (await client.call({
           method: "POST",
-          path: `/config/${segment(String(property(definition, "prefix")))}`,
-          body: { time_zone: property(definition, "time_zone"), client_id: options.clientId },
+          path: `/config/${segment(definition.prefix)}`,
+          body: { time_zone: definition.time_zone, client_id: options.clientId },
           // Don't overwrite a zone that another operator has just changed.
           headers: { "if-match": `"${version}"` },
           repeatability: "once",
-        });
-        if (property(body, "version") !== version) renewed.push(body);
+        })) as Definition;
+        if (body.version !== version) renewed.push(body);
       }
       writeListing(options.output, { renewed }, RENEWED, (rows) => {
         if (rows.length > 0) writeRows(rows, RENEWED.columns);
@@ -49,13 +47,4 @@ export function refreshZonesCommand(): Command {
       });
     },
   );
-}
-
-async function* zonedDefinitions(client: FolioRestClient): AsyncGenerator<unknown> {
-  for (let after: unknown = ""; typeof after === "string"; ) {
-    const query = { after: after === "" ? undefined : after, limit: PAGE_LIMIT };
-    const page = await client.call({ method: "GET", path: "/sequences", query, repeatability: "read" });
-    for (const definition of list(page, "sequences")) if (property(definition, "time_zone") !== "UTC") yield definition;
-    after = property(page, "next");
-  }
 }

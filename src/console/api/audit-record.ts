@@ -1,36 +1,5 @@
+import type { AuditEntry } from "../../admin/responses.js";
 import { countOf, span, whoIs, wordOf } from "../format.js";
-
-/** The audit record of one command. */
-export interface TrailRecord {
-  readonly message_id: string;
-  readonly kind: string;
-  readonly prefix: string;
-  readonly time: string;
-  readonly principal: string;
-  readonly generated_by: string;
-  readonly period?: string;
-  readonly ranges?: readonly { readonly first_counter: number; readonly last_counter: number }[];
-  readonly first_full_number?: string;
-  readonly last_full_number?: string;
-  readonly count?: number;
-  readonly site?: string;
-  readonly partition?: string;
-  readonly document_ref?: string;
-  readonly document_date?: string;
-  readonly old_document_date?: string;
-  readonly reason?: string;
-  readonly action?: string;
-  readonly name?: string;
-  readonly node_id?: number;
-  readonly old_value?: number;
-  readonly new_value?: number;
-  readonly mode?: string;
-  readonly first_day?: string;
-  readonly last_day?: string;
-  readonly limit_ms?: number;
-  readonly version?: number;
-  readonly change?: Readonly<Record<string, unknown>>;
-}
 
 const KEY_ACTIONS: Readonly<Record<string, string>> = {
   make: "created",
@@ -54,7 +23,7 @@ const CLOSED: Readonly<Record<string, string>> = {
 };
 
 /** Describes what happened, as a phrase that follows the affected numbers. */
-export function happened(record: TrailRecord): string {
+export function happened(record: AuditEntry): string {
   const { kind, action = "", name, node_id: node, first_day: from, last_day: to, mode = "" } = record;
   switch (kind) {
     case "voided":
@@ -84,14 +53,14 @@ export function happened(record: TrailRecord): string {
   }
 }
 
-function settingsChanged({ change = {}, version }: TrailRecord): string {
+function settingsChanged({ change = {}, version }: AuditEntry): string {
   if (version === 1) return "created";
   const names = Object.keys(change).map(wordOf);
   return names.length === 0 ? "saved without changes" : `settings changed: ${names.join(", ")}`;
 }
 
 /** Names the affected numbers: in full if the record has them, otherwise by their counters. */
-export function numbersOf({ ranges = [], period = "", count = 0, ...record }: TrailRecord): string {
+export function numbersOf({ ranges = [], period = "", count = 0, ...record }: AuditEntry): string {
   const { first_full_number: first, last_full_number: last } = record;
   if (first !== undefined) return count > 1 ? `${first} to ${last} (${countOf(count, "number")})` : first;
   const counters = ranges.map(({ first_counter: from, last_counter: to }) => (from === to ? from : `${from} to ${to}`));
@@ -100,7 +69,7 @@ export function numbersOf({ ranges = [], period = "", count = 0, ...record }: Tr
 }
 
 /** Describes a record in one sentence: what happened, who did it, for which document, and why. */
-export function recordText(record: TrailRecord): string {
+export function recordText(record: AuditEntry): string {
   const { prefix, document_ref: document = "", reason = "" } = record;
   const subject = numbersOf(record) || prefix;
   const done = `${subject} ${happened(record)} by ${whoIs(record)}`.trimStart();

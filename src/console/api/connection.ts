@@ -1,4 +1,4 @@
-import type { Cluster, ProblemAnswer } from "./types.js";
+import type { Cluster } from "../../admin/responses.js";
 
 /** How long to wait for one node before trying the next. */
 const READ_TIMEOUT_MS = 4000;
@@ -9,6 +9,14 @@ const COOLDOWN_MS = 5000;
 
 /** Error codes that call for a key. The user and order endpoints use UNAUTHORIZED. */
 const LOCKED: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "UNAUTHORIZED", "FORBIDDEN"]);
+
+/** An error's body. A proxy's may have none of these fields. */
+interface ProblemAnswer {
+  readonly detail?: string;
+  readonly title?: string;
+  readonly code?: string;
+  readonly errors?: readonly { readonly field: string; readonly message: string }[];
+}
 
 export class CallFailure extends Error {
   readonly code: string;

@@ -1,4 +1,4 @@
-import type { Cluster } from "../api/types.js";
+import type { Cluster } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { count, instant } from "../format.js";
 import { saveAs } from "../save-as.js";

@@ -1,6 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { TrailRecord } from "../api/audit-record.js";
-import type { Cluster, Member } from "../api/types.js";
+import type { Body, Cluster, Member } from "../../admin/responses.js";
 import { Confirm } from "../components/dialog.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
@@ -85,7 +84,7 @@ export function ClusterPage() {
 /** Lists the changes to keys, nodes and the clock from before the page was opened. */
 function EarlierChanges() {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded<{ readonly records: readonly TrailRecord[] }>(
+  const { value, error, reload } = useLoaded<Body<"listRecords">>(
     (signal) =>
       connection.get("api/v1/audit", { query: { kind: "cluster", order: "desc", limit: EVENTS_MAX }, signal }),
     "cluster",
@@ -177,7 +176,7 @@ function AddNode() {
   const { connection, tell } = useShared();
   const add = async ({ id, address }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { id: Number(id), address, voter: true };
-    tell((await connection.post<{ message: string }>("api/v1/cluster/members", { body })).message);
+    tell((await connection.post<Body<"addMember">>("api/v1/cluster/members", { body })).message);
   };
   return (
     <DialogButton label="Add a node" title="Add a node" action="Add it" save={add}>

@@ -1,13 +1,7 @@
 import { useState } from "preact/hooks";
+import type { Body } from "../../admin/responses.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { useShared } from "../state.js";
-
-interface Report {
-  readonly name: string;
-  readonly steps: readonly string[];
-  readonly success: boolean;
-  readonly summary: string;
-}
 
 /** Long enough for any demonstration, even on a slow machine. */
 const TIMEOUT_MS = 60_000;
@@ -57,14 +51,14 @@ export function DemosPage() {
 
 function Demo({ path, title, about }: (typeof DEMOS)[number]) {
   const { connection, withKey } = useShared();
-  const [report, setReport] = useState<Report>();
+  const [report, setReport] = useState<Body<"demo">>();
   const [error, setError] = useState<Error>();
   const [isRunning, setRunning] = useState(false);
   const run = async (): Promise<void> => {
     setRunning(true);
     setError(undefined);
     try {
-      setReport(await withKey(() => connection.post<Report>(`api/v1/demo/${path}`, { timeoutMs: TIMEOUT_MS })));
+      setReport(await withKey(() => connection.post<Body<"demo">>(`api/v1/demo/${path}`, { timeoutMs: TIMEOUT_MS })));
     } catch (failure) {
       setError(failure as Error);
     } finally {

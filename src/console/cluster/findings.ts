@@ -3,8 +3,8 @@ import { diagnose } from "../../admin/doctor/diagnose.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { safetyLines } from "../../admin/doctor/security-report.js";
 import { readTypos } from "../../admin/doctor/typos.js";
+import type { Status } from "../../admin/responses.js";
 import type { Connection } from "../api/connection.js";
-import type { Status } from "../api/types.js";
 
 /** Problems that need attention, as `folio doctor` finds them. */
 export interface Findings {

@@ -1,4 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
+import type { Body } from "../../admin/responses.js";
 import { Dialog } from "../components/dialog.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
@@ -7,18 +8,8 @@ import { type Column, Table } from "../components/table.js";
 import { instant, sentence } from "../format.js";
 import { useLoaded, useShared } from "../state.js";
 
-interface Holder {
-  readonly name: string;
-  readonly role: string;
-  readonly prefixes: readonly string[];
-  readonly keys: readonly { readonly made_at: string; readonly ends_at: string | null }[];
-  readonly changed_by: string;
-}
-
-interface Made {
-  readonly name: string;
-  readonly key: string;
-}
+type Holder = Body<"listKeys">["callers"][number];
+type Made = Body<"makeKey">;
 
 const ROLES = [
   ["drawer", "Draw numbers"],
@@ -33,10 +24,10 @@ const DAY_SECONDS = 86_400;
 export function Keys() {
   const { connection, tell } = useShared();
   const [made, setMade] = useState<Made>();
-  const { value, error, reload } = useLoaded<{
-    readonly callers: readonly Holder[];
-    readonly keyless?: { readonly warning: string };
-  }>((signal) => connection.get("api/v1/keys", { query: { with_keyless: true }, signal }), "keys");
+  const { value, error, reload } = useLoaded<Body<"listKeys">>(
+    (signal) => connection.get("api/v1/keys", { query: { with_keyless: true }, signal }),
+    "keys",
+  );
   useEffect(() => connection.onKey(reload), [connection, reload]);
   const create = async ({ prefixes = "", ...fields }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { ...fields, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) };

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import type { Definition } from "../api/types.js";
+import type { Definition } from "../../admin/responses.js";
 
 interface FieldProps {
   readonly label: string;

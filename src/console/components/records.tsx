@@ -1,8 +1,9 @@
-import { recordText, type TrailRecord } from "../api/audit-record.js";
+import type { AuditEntry } from "../../admin/responses.js";
+import { recordText } from "../api/audit-record.js";
 import { instant } from "../format.js";
 
 /** Lists audit records, one per line. */
-export function Records({ records }: { readonly records: readonly TrailRecord[] }) {
+export function Records({ records }: { readonly records: readonly AuditEntry[] }) {
   return (
     <ol class="log">
       {records.map((record) => (

@@ -1,4 +1,4 @@
-import type { Cluster } from "../api/types.js";
+import type { Cluster } from "../../admin/responses.js";
 import { useShared } from "../state.js";
 
 /** Shows who is signed in, according to the cluster. */
@@ -20,7 +20,7 @@ export function SignedIn() {
   );
 }
 
-function callerText(caller: Cluster["caller"]): string {
+function callerText(caller: Cluster["caller"] | undefined): string {
   if (caller === undefined) return "";
   if (caller.principal === "anonymous") return "Unknown key";
   if (!caller.principal.startsWith("key:")) return `Signed in as ${caller.principal}`;

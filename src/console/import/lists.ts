@@ -14,6 +14,7 @@ import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/
 import { type Counts, sendCorrections, sendRuns, sendVoids } from "../../admin/import/send.js";
 import { localDayReader } from "../../admin/number-lists/date-column.js";
 import type { Answer, Question } from "../../admin/number-lists/question.js";
+import type { Definition } from "../../admin/responses.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { numberRenderer } from "../../sequence/format/render.js";
 import type { Connection } from "../api/connection.js";
@@ -27,7 +28,7 @@ const LIST_BYTES_MAX = 64 * 1024 ** 2;
 
 interface Place {
   /** The response of GET /config. */
-  readonly config: { readonly prefix: string };
+  readonly config: Definition;
   readonly site?: string;
   readonly partition?: string;
   readonly document_type?: string;

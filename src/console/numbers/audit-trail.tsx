@@ -1,4 +1,5 @@
-import { happened, numbersOf, type TrailRecord } from "../api/audit-record.js";
+import type { AuditEntry, Body } from "../../admin/responses.js";
+import { happened, numbersOf } from "../api/audit-record.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
 import { type Column, Table } from "../components/table.js";
@@ -7,11 +8,6 @@ import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 
 const PAGE = 50;
-
-interface TrailAnswer {
-  readonly records: readonly TrailRecord[];
-  readonly next: string | null;
-}
 
 const FIELDS = [
   ["prefix", "Sequence", "search"],
@@ -38,7 +34,7 @@ const KINDS: readonly (readonly [string, string])[] = [
   ["cluster", "keys, nodes and the clock"],
 ];
 
-const COLUMNS: readonly Column<TrailRecord>[] = [
+const COLUMNS: readonly Column<AuditEntry>[] = [
   {
     title: "When",
     cell: ({ time }) => <time dateTime={time}>{instant(time)}</time>,
@@ -60,7 +56,7 @@ const COLUMNS: readonly Column<TrailRecord>[] = [
   { title: "Why", cell: ({ reason = "" }) => reason, by: ({ reason = "" }) => reason },
 ];
 
-function NumbersCell(record: TrailRecord) {
+function NumbersCell(record: AuditEntry) {
   const { prefix, first_full_number: first, last_full_number: last, count = 0 } = record;
   if (first === undefined) return [prefix, numbersOf(record)].filter(Boolean).join(" ");
   return (
@@ -104,7 +100,7 @@ export function Trail({ query }: { readonly query: URLSearchParams }) {
     to: startOfDay(given("to"), 1),
   };
   const after = given("after");
-  const { value, error, reload } = useLoaded<TrailAnswer>(
+  const { value, error, reload } = useLoaded<Body<"listRecords">>(
     (signal) =>
       connection.get(prefix === "" ? "api/v1/audit" : `api/v1/audit/${encodeURIComponent(prefix)}`, {
         query: { ...filters, after, order: "desc", limit: PAGE },

@@ -1,3 +1,4 @@
+import type { Body } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { ReasonField } from "../components/field.js";
 import { useShared } from "../state.js";
@@ -31,7 +32,7 @@ export function NumberAction({ kind, prefix, fullNumber, messageId, onDone }: Nu
   const { action, about, done } = ACTIONS[kind];
   const settle = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { prefix, full_number: fullNumber, message_id: messageId, reason };
-    const { note } = await connection.post<{ note?: string }>(`api/v1/${kind}`, { body });
+    const { note } = await connection.post<Body<"release" | "void">>(`api/v1/${kind}`, { body });
     tell(`${fullNumber} ${done}${note === undefined ? "" : `: ${note}`}`);
     onDone();
   };

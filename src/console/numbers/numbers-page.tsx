@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { TrailRecord } from "../api/audit-record.js";
+import type { Body, FoundNumbers } from "../../admin/responses.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Records } from "../components/records.js";
@@ -10,19 +10,7 @@ import { Trail } from "./audit-trail.js";
 import { Explain } from "./explain.js";
 import { NumberAction } from "./number-actions.js";
 
-interface Found {
-  readonly full_number: string;
-  readonly prefix: string;
-  readonly period: string;
-  readonly generated_at: string;
-  readonly message_id: string;
-  readonly count: number;
-  readonly document_ref: string;
-  readonly principal: string;
-  readonly generated_by: string;
-  readonly state: string;
-  readonly changes: readonly TrailRecord[];
-}
+type Found = FoundNumbers["numbers"][number];
 
 const ACTIONS = ["release", "void"] as const;
 
@@ -66,7 +54,7 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
 /** A search that finds no number is tried as a document. */
 function DocumentRecords({ documentRef, hasNumbers }: { readonly documentRef: string; readonly hasNumbers: boolean }) {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded<{ readonly records: readonly TrailRecord[] }>(
+  const { value, error, reload } = useLoaded<Body<"listRecords">>(
     (signal) => connection.get("api/v1/audit", { query: { document_ref: documentRef, order: "desc" }, signal }),
     documentRef,
   );
@@ -94,7 +82,7 @@ async function find(connection: Connection, { term, prefix }: Search, signal: Ab
   const counters = /^\d{1,15}$/.test(term) ? [{ counter: Number(term), prefix }] : [];
   for (const query of [...spellings.map((text) => ({ full_number: text })), ...counters]) {
     try {
-      return (await connection.get<{ numbers: Found[] }>("api/v1/numbers", { query, signal })).numbers;
+      return (await connection.get<FoundNumbers>("api/v1/numbers", { query, signal })).numbers;
     } catch (failure) {
       if (!(failure instanceof CallFailure) || failure.status !== 404) throw failure;
     }

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import type { TrailRecord } from "../api/audit-record.js";
+import type { AuditEntry, Body } from "../../admin/responses.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 
 /** The long poll must end before the connection's read timeout. */
@@ -8,16 +8,11 @@ const PAGE = 500;
 const SHOWN_MAX = 40;
 const RETRY_MS = 1000;
 
-interface EventsAnswer {
-  readonly events: readonly TrailRecord[];
-  readonly next: string;
-}
-
 export interface RecentDraws {
   /** Every draw from now on will show up. */
   readonly isFollowing: boolean;
   /** Newest first. */
-  readonly draws: readonly TrailRecord[];
+  readonly draws: readonly AuditEntry[];
   /** How many numbers each site and partition has drawn since the page was opened. */
   readonly places: ReadonlyMap<string, number>;
   /** The page fell behind the draws, so `places` is only a sample. */
@@ -56,11 +51,11 @@ export function useRecentDraws(connection: Connection): RecentDraws {
   return recent;
 }
 
-function eventsAfter(after: string, connection: Connection, signal: AbortSignal): Promise<EventsAnswer> {
+function eventsAfter(after: string, connection: Connection, signal: AbortSignal): Promise<Body<"listEvents">> {
   // The call with `latest` only fetches the cursor to start from, so it needn't wait.
   const wait = after === "latest" ? {} : { wait_seconds: WAIT_SECONDS };
   const query = { kind: "drawn", after, limit: PAGE, ...wait };
-  return connection.get<EventsAnswer>("api/v1/events", { query, signal });
+  return connection.get<Body<"listEvents">>("api/v1/events", { query, signal });
 }
 
 /** A cluster that has since been restored may reject the cursor. */
@@ -68,7 +63,7 @@ function cursorAfterError(error: unknown, after: string): string {
   return error instanceof CallFailure && error.status === 400 ? "latest" : after;
 }
 
-function withMore(before: RecentDraws, events: readonly TrailRecord[], isBehind: boolean): RecentDraws {
+function withMore(before: RecentDraws, events: readonly AuditEntry[], isBehind: boolean): RecentDraws {
   const isSample = before.isSample || isBehind;
   const following = { isFollowing: true, isSample, error: undefined };
   if (events.length === 0) return { ...before, ...following };

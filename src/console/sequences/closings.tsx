@@ -1,14 +1,9 @@
+import type { Body } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field, ReasonField } from "../components/field.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
-
-interface Closing {
-  readonly first_day: string;
-  readonly last_day: string;
-  readonly mode: string;
-}
 
 const MODES = [
   ["soft", "Only administrators draw numbers for it"],
@@ -22,12 +17,12 @@ const MONTHS_SHOWN = 12;
 export function Closings({ prefix }: { readonly prefix: string }) {
   const { connection, tell } = useShared();
   const path = `api/v1/periods/${encodeURIComponent(prefix)}`;
-  const { value, error, reload } = useLoaded<{ readonly closings: readonly Closing[] }>(
+  const { value, error, reload } = useLoaded<Body<"listClosings">>(
     (signal) => connection.get(path, { signal }),
     prefix,
   );
   const close = async (body: Readonly<Record<string, string>>): Promise<void> => {
-    const { message } = await connection.post<{ message: string }>(`${path}/close`, { body });
+    const { message } = await connection.post<Body<"closePeriod">>(`${path}/close`, { body });
     tell(message);
     reload();
   };

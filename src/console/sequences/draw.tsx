@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { Definition, Drawn } from "../api/types.js";
+import type { Definition, Drawn } from "../../admin/responses.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ScopeFields } from "../components/field.js";
 import { instant } from "../format.js";

@@ -1,3 +1,4 @@
+import type { Body, Gap } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ReasonField } from "../components/field.js";
@@ -5,27 +6,6 @@ import { type Column, Table } from "../components/table.js";
 import { capitalised, countOf, instant, whoIs } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
-
-interface Gap {
-  readonly state: string;
-  readonly period: string;
-  readonly count: number;
-  readonly first_full_number: string | null;
-  readonly last_full_number: string | null;
-  readonly first_counter: number;
-  readonly last_counter: number;
-  readonly since: string | null;
-  readonly reason: string;
-  readonly message_id: string;
-  readonly principal: string;
-  readonly generated_by: string;
-  readonly document_ref: string;
-}
-
-interface GapsAnswer {
-  readonly gaps: readonly Gap[];
-  readonly next: string | null;
-}
 
 interface GapsProps {
   readonly prefix: string;
@@ -39,7 +19,7 @@ const SHOWN = 20;
 /** Numbers that no document carries, and why. */
 export function Gaps({ prefix, round, onSettled }: GapsProps) {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded<GapsAnswer>(
+  const { value, error, reload } = useLoaded<Body<"listGaps">>(
     (signal) => connection.get(`api/v1/gaps/${encodeURIComponent(prefix)}`, { query: { limit: SHOWN }, signal }),
     `${prefix} ${round}`,
   );

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { Definition, Status } from "../api/types.js";
+import type { Definition, Status } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ReasonField } from "../components/field.js";

@@ -1,4 +1,4 @@
-import type { Status } from "../api/types.js";
+import type { Body, Status } from "../../admin/responses.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { type Column, Table } from "../components/table.js";
 import { capitalised, wordOf } from "../format.js";
@@ -25,10 +25,10 @@ interface NextNumbersProps {
 export function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded(async (signal) => {
-    const { series } = await connection.get<{ readonly series: readonly { readonly scope_key: string }[] }>(
-      "api/v1/validate",
-      { query: { prefix, limit: SERIES_MAX }, signal },
-    );
+    const { series } = await connection.get<Body<"validateNumbers">>("api/v1/validate", {
+      query: { prefix, limit: SERIES_MAX },
+      signal,
+    });
     const begin = `${scope}=`;
     const keys = series.map(({ scope_key: key }) => key).filter((key) => key.startsWith(begin));
     const names = [...new Set(keys)].map((key) => key.slice(begin.length)).sort();

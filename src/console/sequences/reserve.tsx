@@ -1,4 +1,4 @@
-import type { Definition } from "../api/types.js";
+import type { Body, Definition } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { ChoiceField, Field, ScopeFields } from "../components/field.js";
 import { span } from "../format.js";
@@ -12,17 +12,13 @@ interface ReserveProps {
   readonly onDone: () => void;
 }
 
-interface Reservation {
-  readonly full_numbers: readonly string[];
-}
-
 /** Holds numbers until it is certain that a document needs them. */
 export function Reserve({ definition, onDone }: ReserveProps) {
   const { prefix } = definition;
   const { connection, tell } = useShared();
   const reserve = async ({ count, ttl_seconds: ttl, ...place }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...place };
-    const { full_numbers: numbers } = await connection.post<Reservation>("api/v1/reservations", { body });
+    const { full_numbers: numbers } = await connection.post<Body<"reserve">>("api/v1/reservations", { body });
     const held = numbers.length === 1 ? `${numbers[0]} is` : `${numbers[0]} to ${numbers.at(-1)} are`;
     tell(`${held} reserved for ${span(Number(ttl))}`);
     onDone();

@@ -1,6 +1,6 @@
 import { useRef, useState } from "preact/hooks";
+import type { Body, Definition, Planned } from "../../admin/responses.js";
 import { CallFailure } from "../api/connection.js";
-import type { Definition } from "../api/types.js";
 import { Dialog } from "../components/dialog.js";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
@@ -26,12 +26,6 @@ interface Fields {
   readonly start: string;
   readonly maximum: string;
   readonly is_active: boolean;
-}
-
-interface Planned {
-  readonly outcome: "created" | "changed" | "unchanged" | "refused";
-  readonly detail: string | null;
-  readonly next_full_numbers: readonly string[];
 }
 
 const RULES: readonly (readonly [string, string])[] = [
@@ -212,7 +206,7 @@ function Preview({ fields }: { readonly fields: Fields }) {
   const { value, error } = useLoaded<Planned | undefined>(async (signal) => {
     if (settled.prefix === "") return undefined;
     const body = { sequences: [toSettings(settled)] };
-    return (await connection.post<{ sequences: Planned[] }>("api/v1/sequences/plan?preview=true", { body, signal }))
+    return (await connection.post<Body<"planSequences">>("api/v1/sequences/plan?preview=true", { body, signal }))
       .sequences[0];
   }, subject);
   // Don't interrupt typing: saving asks for the key.

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { Definition, Status } from "../api/types.js";
+import type { Definition, Status } from "../../admin/responses.js";
 import { Failure } from "../components/feedback.js";
 import { count, instant, wordOf } from "../format.js";
 import { CompareList } from "../import/compare-list.js";

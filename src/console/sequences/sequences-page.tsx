@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { Definition, Status } from "../api/types.js";
+import type { Body } from "../../admin/responses.js";
 import { Dialog } from "../components/dialog.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Spark } from "../components/sparkline.js";
@@ -15,16 +15,11 @@ const PAGE = 25;
 const EVERY_MS = 3000;
 const ACTIVITY_EVERY_MS = 5000;
 
-interface Listed extends Definition {
-  readonly status?: Pick<Status, "next_full_number" | "total_generated">;
-}
+type SequencePage = Body<"listSequences">;
+type Listed = SequencePage["sequences"][number];
+type Activity = Body<"listActivity">["sequences"][number];
 
-interface SequencesAnswer {
-  readonly sequences: readonly Listed[];
-  readonly next: string | null;
-}
-
-interface Found extends SequencesAnswer {
+interface Found extends SequencePage {
   /** The query that selected this page. */
   readonly page: Readonly<Record<string, string | number>>;
 }
@@ -43,7 +38,7 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
       const find = async (start: string): Promise<Found> => {
         const page = { after, starts_with: start, limit: PAGE };
         const query = { ...page, with_status: "true" };
-        return { ...(await connection.get<SequencesAnswer>("api/v1/sequences", { query, signal })), page };
+        return { ...(await connection.get<SequencePage>("api/v1/sequences", { query, signal })), page };
       };
       const found = await find(wanted);
       // Most prefixes are uppercase, but few people type them that way.
@@ -83,16 +78,6 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
   );
 }
 
-interface Activity {
-  readonly prefix: string;
-  readonly drawn_today: number;
-  readonly drawn_by_hour: readonly number[];
-}
-
-interface ActivityAnswer {
-  readonly sequences: readonly Activity[];
-}
-
 interface TableProps {
   readonly sequences: readonly Listed[];
   readonly page: Found["page"];
@@ -103,7 +88,7 @@ interface TableProps {
 function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
   const { connection } = useShared();
   // Loaded after the sequences, because the first call may have to count a whole day of draws.
-  const { value: lately } = useLoaded<ActivityAnswer>(
+  const { value: lately } = useLoaded<Body<"listActivity">>(
     (signal) => connection.get("api/v1/sequences/activity", { query: page, signal }),
     JSON.stringify(page),
     ACTIVITY_EVERY_MS,

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { Drawn } from "../api/types.js";
+import type { Drawn } from "../../admin/responses.js";
 import { useShared } from "../state.js";
 
 export interface DrawRequest {

@@ -169,7 +169,7 @@ export const DEFINITION_SETTINGS = {
   },
 } as const satisfies Readonly<Record<string, SettingRule>>;
 
-type SnakeCase<Name extends string> = Name extends `${infer First}${infer Others}`
+export type SnakeCase<Name extends string> = Name extends `${infer First}${infer Others}`
   ? `${First extends Lowercase<First> ? First : `_${Lowercase<First>}`}${SnakeCase<Others>}`
   : "";
 

@@ -36,7 +36,8 @@ const well = {
   nodes: [member(1), member(2), member(3)],
 };
 
-function look(cluster: object | undefined, rest: Partial<NodeReport> = {}): NodeReport {
+function look(fields: object | undefined, rest: Partial<NodeReport> = {}): NodeReport {
+  const cluster = fields as NodeReport["cluster"];
   return { address: "10.0.0.1:8080", cluster, health: {}, metrics: "", failure: "", isFound: false, ...rest };
 }
 

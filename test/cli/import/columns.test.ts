@@ -55,6 +55,8 @@ t.test("an import proposes, and a person decides", async (t) => {
     const due = "Invoice,Due Date\nD-1,2026-04-01";
     t.match(await run("import", "D", file(due), ...WRITE), { code: 2, stderr: /Due Date.*--date-column.*--no-dates/ });
     t.match(await type("2\n", "import", "D", file(due), ...WRITE), { code: 0, stderr: /add --no-dates/ });
+    const serial = await run("import", "D", file("Invoice,Date\nD-2,45992"), ...WRITE);
+    t.match(serial, { code: 2, stderr: /format the column as a date.*--no-dates/ });
     const swappable = file("Invoice,Date\nD-2,01/02/2026");
     t.match(await run("import", "D", swappable, ...WRITE), { code: 2, stderr: /--date-order dmy/ });
     await type("2\n", "import", "D", swappable, ...WRITE);

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { TrailRecord } from "../../../console/api/audit-record.js";
+import type { FoundNumbers } from "../../../admin/responses.js";
 import { CallFailure } from "../../../console/api/connection.js";
 import { Failure } from "../../../console/components/feedback.js";
 import { FormDialog } from "../../../console/components/form-dialog.js";
@@ -218,18 +218,10 @@ function History({ order: { id, updated_at: version } }: { readonly order: Order
   );
 }
 
-interface Life {
-  readonly generated_at: string;
-  readonly message_id: string;
-  readonly principal: string;
-  readonly generated_by: string;
-  readonly changes: readonly TrailRecord[];
-}
-
 /** Shows the history of the order's invoice number. */
 function NumberLife({ order: { id, invoice_number: invoice, updated_at: version } }: { readonly order: Order }) {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded<{ readonly numbers: readonly Life[] }>(
+  const { value, error, reload } = useLoaded<FoundNumbers>(
     (signal) => connection.get("api/v1/numbers", { query: { full_number: invoice }, signal }),
     `${invoice} ${version}`,
   );
