@@ -106,6 +106,6 @@ t.test("a route that has no access rule stops the start", async (t) => {
 
 t.test("so does an RPC", (t) => {
   const forgotten = { run: async () => ({}) };
-  t.throws(() => toHandlers([["forgotten", forgotten as never]], undefined as never), /forgotten does not say who may/);
+  t.throws(() => toHandlers([["forgotten", forgotten as never]], undefined as never), /forgotten has no access rule/);
   t.end();
 });

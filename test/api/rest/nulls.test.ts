@@ -28,6 +28,7 @@ const LEAST: Readonly<Record<string, object>> = {
   "/api/v1/release": { prefix: "SG", counter: 1, reason: "cancelled" },
   "/api/v1/void": { prefix: "SG", counter: 1, reason: "spoilt" },
   "/api/v1/import/{prefix}": { numbers: [{ full_number: "SG000001" }], reason: "old system" },
+  "/api/v1/dates/{prefix}": { full_number: "SG000001", document_date: "2026-11-30", reason: "misdated" },
 };
 
 const FOUND: FoundNumber = {
@@ -47,7 +48,7 @@ t.test("null means absent, for every field that a body may leave out", async (t)
   backend.result = async () => ({ kind: "refused", code: "CONFLICT", field: "", detail: "enough was seen" });
   backend.answer = async ({ kind }) => {
     if (kind === "definition") return { kind, definition: defaultDefinition("SG", 0) };
-    return kind === "counter" ? { kind: "number", numbers: [FOUND] } : { kind: "absent" };
+    return kind === "counter" || kind === "number" ? { kind: "number", numbers: [FOUND] } : { kind: "absent" };
   };
   const { body } = await call(app, { url: "/openapi.json" });
   const paths = body["paths"] as Readonly<Record<string, { readonly post?: Operation }>>;
