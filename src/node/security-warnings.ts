@@ -5,7 +5,7 @@ import type { Config } from "./config/config.js";
 import { isLoopback, plainPeersDoubt } from "./join/tls.js";
 import type { Exposure, Plugin, Risk } from "./plugins/plugin.js";
 
-/** Local clusters and the documentation use it. */
+/** The administrator key of local clusters and of the manual. */
 const KNOWN_ADMIN_KEY = "admin-demo";
 
 interface Facts {
@@ -16,8 +16,8 @@ interface Facts {
 }
 
 /**
- * Who may do what at this node without a secret of their own, and what else is missing before others rely on it. `folio doctor`, the
- * console and the log at the start all show this list.
+ * Lists what this node allows without a private key, and what else is missing for production. `folio doctor`, the
+ * console and the startup log all show this list.
  */
 export function securityWarnings({ config, access, plugins, lastBackup }: Facts): readonly SecurityWarning[] {
   const { host } = config;
@@ -61,7 +61,7 @@ function withoutKey({ adminApiKeys }: Config, { isOpen, anyone }: Exposure): rea
   ];
 }
 
-/** Risks limited to this machine aren't warnings. */
+/** Logs the list. Risks that are limited to this machine aren't logged as warnings. */
 export function logSafety(notes: readonly SecurityWarning[], { host }: Pick<Config, "host">, logger: Logger): void {
   if (isLoopback(host)) logger.info("only this machine can reach this node (HOST)");
   for (const { problem, remedy, isExposed } of notes) {

@@ -13,7 +13,7 @@ import { errorsOf, until } from "./harness/wait.js";
 
 const HOST = "127.0.0.1";
 
-/** A cluster of one node, whose folder is there already; it may grow. */
+/** Starts a one-node cluster on an existing folder. It can grow. */
 async function clusterOf(t: Test, dataDir: string, ports: Awaited<ReturnType<typeof freePorts>>) {
   const env = { ADMIN_API_KEYS: ADMIN_KEY };
   const cluster = new LocalCluster({ nodes: 1, dataDir, ports, env, run: NodeHere.start, readyMs: 60_000 });

@@ -6,7 +6,7 @@ import { faultsOf, startLoad } from "./harness/load.js";
 import { ADMIN_KEY, agreedLeader, clusterHere, statusOf } from "./harness/real-cluster.js";
 import { errorsOf, until } from "./harness/wait.js";
 
-/** Real nodes, real sockets: what a hostile or sloppy caller does, and what an integrator relies on while nodes stop. */
+/** Tests real nodes over real sockets against hostile or sloppy callers, and during shutdown. */
 
 interface Answer {
   readonly status: number;
@@ -91,7 +91,7 @@ const wrongSettings: readonly object[] = [
   { time_zone: "Mars/Olympus" },
   { maximum: 0 },
 ];
-/** Messages of GetNext: field 1 is the prefix. Status by its number in google.rpc.Code. */
+/** Malformed GetNext messages, where field 1 is the prefix. Statuses are numbers of google.rpc.Code. */
 const wrongMessages: readonly (readonly [string, Buffer, string])[] = [
   ["an empty prefix", framed([]), "3"],
   ["text that is not UTF-8", framed([0x0a, 2, 0xc3, 0x28]), "3"],
@@ -129,7 +129,7 @@ t.test("callers and stopping nodes", async (t) => {
 
   await t.test("whatever is wrong is refused by every node; no counter moves and every node stays up", async (t) => {
     for (const id of cluster.ids) {
-      // Half a request, kept open meanwhile.
+      // Keeps half a request open meanwhile.
       const slow = connectSocket({ host: "127.0.0.1", port: Number(new URL(cluster.rest(id)).port) });
       slow.write(
         "POST /api/v1/next HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 99\r\n\r\n{",

@@ -127,7 +127,7 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
 
 t.test("a disk that is full ends the node; every acknowledged number is there when it has room again", async (t) => {
   const dataDir = t.testdir();
-  // Founded without the wait of a lone founder.
+  // Prepares the folder, to skip a single node's wait before it creates a cluster.
   await leave(dataDir, { SG: 1 });
   const { origin, ended } = await nodeWithoutRoom(t, dataDir);
   const drawn: Draw[] = [];
@@ -181,7 +181,7 @@ async function nodeWithoutRoom(t: Test, dataDir: string) {
   return { origin: `http://${host}:${ports.rest}`, ended };
 }
 
-/** 600 bytes: the log is full before the first checkpoint is due. */
+/** With 600 bytes per draw, the log is full before the first checkpoint is due. */
 const LONG = "€".repeat(200);
 
 interface Draw {

@@ -4,7 +4,7 @@ import { startClientLoad } from "./harness/client-load.js";
 import { agreedLeader, getJson, realCluster } from "./harness/real-cluster.js";
 import { until } from "./harness/wait.js";
 
-/** What a reader has seen; it goes on until it is stopped. */
+/** A reader of events, which runs until it is stopped. */
 interface Reader {
   readonly name: string;
   readonly counters: number[];
@@ -20,7 +20,9 @@ interface DrawEvent {
 const counterOf = ({ ranges: [range] }: DrawEvent) => range?.first_counter ?? 0;
 const PREFIX = "EVENT";
 
-/** Streams of server-sent events as a browser reads them: when one ends or breaks, the next node is told the last id. */
+/**
+ * Reads server-sent events like a browser: when a stream ends or breaks, it resumes at the next node with the last id.
+ */
 function streamReader(origins: readonly string[], signal: AbortSignal): Reader {
   const [counters, nodes] = [[] as number[], new Set<string>()];
   let lastId = "";
@@ -58,14 +60,14 @@ function pollingReader(origins: readonly string[], signal: AbortSignal): Reader 
   return { name: "long poll", counters, nodes, ended: atOneAfterTheOther(origins, signal, read) };
 }
 
-/** At the same node until it fails, then at the next one. */
+/** Reads from one node until it fails, then from the next. */
 async function atOneAfterTheOther(
   origins: readonly string[],
   signal: AbortSignal,
   read: (origin: string) => Promise<void>,
 ): Promise<void> {
   for (let place = 0; !signal.aborted; place++) {
-    // Nodes die here, at any moment.
+    // Nodes are killed at any moment.
     await read(origins[place % origins.length] ?? "").catch(() => undefined);
   }
 }
@@ -88,7 +90,7 @@ t.test("a reader of the events misses none and sees none twice when leaders are 
   );
   await until(() => load.drawn > 20);
   const first = await agreedLeader(cluster);
-  // All begin at the node that is killed.
+  // All readers start at the node that is killed.
   const ids = [first, ...cluster.ids.filter((id) => id !== first)];
   const stopping = new AbortController();
   const folio = new FolioClient({ addresses: ids.map((id) => cluster.grpc(id)) });

@@ -45,7 +45,7 @@ async function waitForNode(child: NodeProcess, question: Parameters<typeof poll>
   if (obstacle !== undefined) throw new Error([obstacle, ...child.lastLines()].join("\n"));
 }
 
-/** So much that a snapshot takes a second or two. */
+/** Draws enough that a snapshot takes a second or two. */
 async function drawLong(address: string): Promise<void> {
   const client = new FolioClient({ addresses: [address] });
   const text = "€".repeat(200);
@@ -57,7 +57,8 @@ async function drawLong(address: string): Promise<void> {
 }
 
 t.test("nodes that come to a running cluster", async (t) => {
-  // Slow enough that kills hit every step: before it is let in, in the middle of the snapshot, before it has a vote.
+  // Snapshots are slow enough that kills hit every step: before the node is added, during the snapshot, and before it
+  // votes.
   const { cluster, dataDir, ports } = await realClusterIn(t, {
     run: NodeHere.start,
     env: { SNAPSHOT_BYTES_PER_SECOND: "1048576" },

@@ -9,8 +9,8 @@ import { NodeHere } from "./harness/in-process-node.js";
 import { ADMIN_KEY, HOST as host } from "./harness/real-cluster.js";
 import { until } from "./harness/wait.js";
 
-// What docs/operations.md tells operators to do, step by step, with nodes of this process in the place of containers: there, PEERS stay in the
-// environment of every founder.
+// Follows the steps of docs/operations.md, with in-process nodes instead of containers. As in containers, PEERS stays
+// in every initial member's environment.
 
 type PortsOf = (place: number) => NodePorts;
 
@@ -80,7 +80,7 @@ class Machines {
     return folio(`members ${line}`, { FOLIO_SERVER: this.#origin(at), FOLIO_API_KEY: ADMIN_KEY });
   }
 
-  /** id, kind and address of everybody who is reached. */
+  /** The id, kind and address of every reachable member. */
   async reached(at = 1): Promise<readonly string[]> {
     const response = await fetch(`${this.#origin(at)}/api/v1/cluster`);
     const { nodes } = (await response.json()) as {

@@ -69,7 +69,7 @@ t.test("a node with a damaged file refuses to start; repair --rejoin lets it beg
   t.same(faultsOf([...load.attempts, ...after.attempts], 1), []);
   t.equal((await statusOf(cluster, victim, "SG")).total_generated, 230);
 
-  // A founder whose folder was emptied while nothing ran: the others start, and can be told to let it go.
+  // An initial member's folder is emptied while the cluster is down. The others start, and can remove it.
   await cluster.stop();
   rmSync(join(dataDir, `node-${leader}`), { recursive: true });
   t.match(await cluster.startMajority(), [{ id: leader, why: /does not serve: .*it was wiped or replaced/s }]);

@@ -10,7 +10,7 @@ import { until } from "./harness/wait.js";
 
 t.test("a node that waits to be let in lives, says why it is not ready, and serves once it is let in", async (t) => {
   const { cluster, dataDir, ports } = await realClusterIn(t, { run: NodeHere.start });
-  // Nobody can let it in.
+  // Without a majority, the node can't join.
   for (const id of [2, 3]) await cluster.kill(id, "SIGTERM");
   const own = (await freePorts(1, host))(1);
   for (const NODE_ID of ["4", "auto"]) {

@@ -15,7 +15,7 @@ t.test("a trace goes on from the caller over the node that it called to the lead
     body: JSON.stringify({ prefix: "INV" }),
   });
   t.equal(answer.status, 200);
-  // What is left is sent when a node stops.
+  // A node sends its remaining spans when it stops.
   await cluster.stop();
   const [called, committed, ...others] = spans()
     .filter((span) => span.traceId === traceId)

@@ -14,7 +14,7 @@ import { serves, until } from "./harness/wait.js";
 const HOST = "127.0.0.1";
 const KEYS = { API_KEYS: "erp: key-of-erp", ADMIN_API_KEYS: "ops: key-of-ops" };
 
-/** A lone node that is reached by way of two front processes. */
+/** Starts a single node with two worker processes. */
 async function nodeWithWorkers(t: Test) {
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const folder = await mkdtemp(join(tmpdir(), "folio-workers-"));
@@ -49,7 +49,7 @@ async function nodeWithWorkers(t: Test) {
   return { node, origin, grpcAddress: `${HOST}:${grpc}`, asked, lines };
 }
 
-/** What a server answers to these very bytes, until it ends the connection. */
+/** Sends raw bytes, and returns everything that the server sends until it closes the connection. */
 async function said(origin: string, request: string): Promise<string> {
   const socket = connect(Number(new URL(origin).port), HOST);
   socket.write(request);
@@ -122,7 +122,7 @@ t.test("a node with front processes answers as one without, and stops in order",
     const front = lines().find((line) => line["msg"] === "answered" && line["pid"] !== node.pid)?.["pid"];
     process.kill(Number(front), "SIGKILL");
     await until(() => lines().some((line) => String(line["msg"]).startsWith("a worker process exited")));
-    // Those who were connected with it connect anew.
+    // The worker's clients reconnect.
     await until(() => serves(origin));
     t.match(await asked("/api/v1/next/SG"), { body: { full_number: "SG000008" } });
   });

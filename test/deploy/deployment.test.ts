@@ -20,7 +20,7 @@ import {
 const three = compose({});
 const five = compose(parseEnv(read("cluster/five.env")) as NodeJS.ProcessEnv);
 
-/** Without --scale. */
+/** The services that a profile starts, without --scale. */
 function startedBy(file: Compose, profile: string | undefined): [string, ComposeNode][] {
   return Object.entries(file.services).filter(
     ([, { profiles, deploy }]) =>

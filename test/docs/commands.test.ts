@@ -27,13 +27,13 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "clients/go/", line: /^go mod /, test: "test/clients/go.ts", word: "GOPATH" },
   { page: "clients/python/", line: /^pip install /, test: "test/clients/python.ts", word: '"pip", "install"' },
   { page: "test/simulation/", line: /^npm run simulate/, test: "test/simulation/mutants.test.ts", word: "README.md" },
-  // Page by page, with what stands between them.
+  // These form one story across two pages.
   { page: "docs/taking-over.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/taking-over.md" },
   { page: "docs/audit.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/audit.md" },
-  // Without an end, or lsof, which not every system has.
+  // These never end, or need lsof, which not every system has.
   { page: "docs/api.md", line: /^curl -N /, test: "test/api/events/routes.test.ts", word: "text/event-stream" },
   { page: "docs/start.md", line: /^kill /, test: "test/cluster/launcher/command.test.ts", word: "SIGKILL" },
-  // Several machines, containers, and disks and clocks that fail.
+  // These need several machines, containers, or failing disks and clocks.
   { page: "", line: /^[A-Z_]+=.* folio node$/, ...STEPS },
   {
     page: "docs/operations/containers.md",

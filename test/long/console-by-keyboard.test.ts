@@ -9,7 +9,7 @@ import { close, open, press, reach, requireAccessible, write } from "../console/
 const HOST = "127.0.0.1";
 const ADMIN_KEY = "a-key-of-administrators";
 
-/** One node in this process, and a page of it whose reader has no mouse. */
+/** Starts an in-process node, and opens its console in a browser without a mouse. */
 async function openConsole(t: Test): Promise<Page> {
   const { rest, peer } = (await freePorts(1, HOST))(1);
   const settings = {

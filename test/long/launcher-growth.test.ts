@@ -11,7 +11,7 @@ import { damageLog } from "../cluster/harness/corrupt-log.js";
 import { folioCluster, freeOffset, host, next } from "../cluster/harness/folio-cluster.js";
 import { until } from "../cluster/harness/wait.js";
 
-/** With what `folio certs --joiners` makes for it, at the ports of node 5. */
+/** Starts a learner at node 5's ports, with a certificate from `folio certs --joiners`. */
 async function startLearner(dataDir: string, offset: number): Promise<NodeProcess> {
   const certs = join(dataDir, "certs");
   await certifyNodes(certs, { nodes: [{ id: "auto", hosts: [host] }], days: 1, now: Date.now() });

@@ -27,7 +27,7 @@ t.test(
     const samples = await folio(`stock import --samples --server http://${host}:${stock} --api-key admin-demo`);
     t.match(samples.stdout, "100 of 100");
 
-    // As the old store's page does.
+    // Calls the store as its old page does.
     const call = async (port: number, path: string, body?: object) => {
       const request = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
       const answer = await fetch(`http://${host}:${port}${path}`, { ...request, headers: { "x-api-key": "demo" } });

@@ -30,7 +30,7 @@ t.test("a node that the others do not remove after all is started again", async 
     name: "LaunchError",
     message: /^the others do not remove node 1: .* It runs again$/,
   });
-  // All was well when it was stopped; then, and before anybody can be asked, the others die.
+  // Node 1 stopped in a healthy cluster. The others die before it can ask them anything.
   while (cluster.pid(1) !== undefined) await nextTurn();
   await Promise.all([cluster.kill(2), cluster.kill(3)]);
   await until(() => cluster.pid(1) !== undefined);
@@ -40,7 +40,7 @@ t.test("a node that the others do not remove after all is started again", async 
   t.same(cluster.ids, [1, 2, 3]);
   t.equal(await next(cluster.rest(1), "SG"), "SG000001");
 
-  // Without a quorum no node is added, and that is said at once.
+  // Without a quorum, adding a node fails at once.
   for (const id of [2, 3]) await cluster.kill(id);
   await t.rejects(cluster.addNode(), { name: "LaunchError", message: /^no node can be added now: no / });
   t.notOk(existsSync(cluster.logPath(4)), "nothing was started");
@@ -54,7 +54,7 @@ t.test("a node that is not let in any more is stopped and counts for nothing at 
     readyMs: 12_000,
     onMembers: (members) => {
       noted = members;
-      // The quorum is lost the moment it has begun.
+      // The quorum is lost as soon as the change has started.
       killed ??= Promise.all([cluster.kill(2), cluster.kill(3)]);
     },
   });

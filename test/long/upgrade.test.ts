@@ -14,7 +14,7 @@ import { ADMIN_KEY, getJson, realClusterIn } from "../cluster/harness/real-clust
 import { errorsOf, until } from "../cluster/harness/wait.js";
 
 interface ClusterBody {
-  /** Versions before levels do not tell any. */
+  /** Absent in versions from before levels. */
   readonly level?: number;
   readonly nodes: readonly { readonly id: number; readonly reachable: boolean }[];
 }
@@ -33,7 +33,7 @@ async function post(cluster: LocalCluster, path: string, body: object, key?: str
   return (await response.json()) as Record<string, unknown>;
 }
 
-/** What a customer has by then: numbers for documents, a reset, a definition of its own. */
+/** Creates typical data: numbers for documents, a batch and a reset. */
 async function use(cluster: LocalCluster): Promise<void> {
   for (let place = 1; place <= 5; place++)
     await post(cluster, "next", { prefix: "BILL", document_ref: `bill-${place}` });

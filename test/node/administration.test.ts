@@ -29,7 +29,7 @@ const nobody = new PeerCallFailure("unreachable", "10.0.0.4:7070 cannot be reach
 function administration(
   options: {
     readonly found?: Description | PeerCallFailure;
-    /** How often nobody answers at the address before. */
+    /** How many attempts at the address get no response first. */
     readonly silences?: number;
     readonly answers?: readonly ChangeMembersReply[];
     readonly snapshot?: SnapshotAnswer;
@@ -193,7 +193,7 @@ t.test("whoever waits for less is answered within that, and nobody for longer th
   t.same(describing.described, [200]);
 });
 
-/** So many chunks, and how often it was closed. */
+/** A snapshot source with these chunks, which counts how often it is closed. */
 function source(chunks: readonly string[], failure?: Error) {
   const left = chunks.map((text) => Buffer.from(text));
   const seen = { closed: 0 };

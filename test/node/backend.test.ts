@@ -11,7 +11,7 @@ import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
 import { VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
 
-/** What the edges of a node of the virtual cluster see of it. */
+/** Builds the API's backend over a node of the virtual cluster. */
 function backendOf({ id, replica, time }: VirtualNode, isDiskFull = () => false): NodeBackend {
   if (replica === undefined) throw new Error(`node ${id} does not run`);
   const state = openMemoryStateStore({ disk: new MemoryDisk(), nodeId: id, storeId: "0".repeat(32) });
@@ -53,16 +53,16 @@ t.test("a node that is out of reach has no known role, whatever it was when it w
   const backend = backendOf(asked);
   cluster.time.until(() => roleOf(backend, leader.id) === "leader" && roleOf(backend, other.id) === "follower");
   t.equal(roleOf(backend, asked.id), "follower", "itself");
-  // Its process is gone, and so is the stream; the others go on with a leader of their own.
+  // The leader's process and its streams are gone, and the others elect a new one.
   await leader.crash();
   cluster.time.until(() => backend.cluster().nodes.some(({ id, reachable }) => id === leader.id && !reachable));
   t.equal(roleOf(backend, leader.id), "unknown");
   cluster.time.until(() => [asked, other].some((node) => roleOf(backend, node.id) === "leader"));
   t.equal(backend.cluster().nodes.filter(({ role }) => role === "leader").length, 1, "there are no two leaders");
-  // The network is cut, both live: each is out of reach of the other.
+  // Both nodes run, but can't reach each other.
   cluster.network.cut(asked.id, other.id);
   cluster.time.until(() => roleOf(backend, other.id) === "unknown");
-  // Back again, each says anew what it is.
+  // Once reconnected, each reports its role again.
   cluster.network.heal(asked.id, other.id);
   await leader.start();
   const rolesOf = () => backend.cluster().nodes.map(({ role }) => role);

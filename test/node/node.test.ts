@@ -51,7 +51,7 @@ function start(config: NodeConfig, loneFounderMs = 0): Promise<RunningNode> {
   });
 }
 
-/** A port that somebody else listens on while the test lasts. */
+/** A port that another server holds until the test ends. */
 async function takenPort(t: Test): Promise<number> {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, HOST, resolve));
@@ -225,7 +225,7 @@ t.test("a node has a port for stock where it is told to", async (t) => {
     return { status: answer.status, ...((await answer.json()) as object) };
   };
   const products = [{ productId: "A", name: "a", available: 3, price: 1 }];
-  // The cluster has to find out first that all of its members know stock.
+  // Stock is refused until the cluster's level has risen.
   while ((await call("admin/products/create", "admin-key", { products })).status === 503) await pause(20);
   const update = { productId: "A", delta: -1, version: 1, idempotencyKey: "1", numberSequence: "DN" };
   const first = await call("inventory/updates", "demo", update);

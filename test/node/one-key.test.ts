@@ -14,7 +14,7 @@ interface Asked {
   readonly numberSequence: string;
 }
 
-/** The version after it; undefined: the key was refused. */
+/** Makes a sale, and returns the new version; undefined if the key was refused. */
 type Sell = (asked: Asked, key: string, version: number) => Promise<number | undefined>;
 
 /** Three ports of one cluster, and a way to sell at each of them for store s1. */

@@ -12,8 +12,8 @@ import { type RunningNode, startNode } from "../../src/node/node.js";
 import { until } from "../cluster/harness/wait.js";
 import { StallingProxy } from "../support/stalling-proxy.js";
 
-// How a node ends with calls under way. A grace of an hour stands for "as long as it takes": what
-// uses it up runs into the limit of its test.
+// Tests how a node stops with requests in flight. A grace period of an hour means "unlimited": a test that used it up
+// would time out.
 
 const HOST = "127.0.0.1";
 const IDS = [1, 2, 3] as const;
@@ -25,7 +25,7 @@ interface Life {
   readonly grpcAddress: string;
 }
 
-/** Some of three founders; the higher id of two dials the lower one, through a proxy of its own. */
+/** Up to three initial members. In each pair the higher id dials the lower one, through its own proxy. */
 class Trio {
   readonly lives = new Map<number, Life>();
   readonly #proxies = new Map<string, StallingProxy>();
@@ -78,7 +78,7 @@ class Trio {
     return life;
   }
 
-  /** The leader, once all nodes are ready and hold, as it knows, the whole of its log. */
+  /** Waits until all nodes are ready and the leader knows that they have its whole log. Returns the leader. */
   async settledLeader(): Promise<number> {
     const leaderOf = () => {
       const views = [...this.lives.values()].map(({ node }) => node.backend.cluster());
@@ -94,7 +94,7 @@ class Trio {
     return leader;
   }
 
-  /** What `from` says to `to` does not arrive any more; what `to` says does, and their stream stays open. */
+  /** Blocks messages from `from` to `to`. The other direction and the stream stay open. */
   stall(from: number, to: number): void {
     const proxy = this.#proxies.get(`${Math.max(from, to)}-${Math.min(from, to)}`);
     proxy?.stall(from > to ? "dialler" : "acceptor");
@@ -115,7 +115,7 @@ t.test(
     const provenance = { principal: "test", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
     const leader = await trio.settledLeader();
     const { backend, stop } = trio.life(leader).node;
-    // All hold the same, so the first one is chosen; it will not hear that it is to stand.
+    // All logs are equal, so the first follower is chosen as the successor. It won't get the request to stand.
     trio.stall(leader, IDS.find((id) => id !== leader) ?? 0);
     const stopped = stop(HOUR_MS);
     const underWay = backend.propose({
@@ -145,7 +145,7 @@ t.test(
     const trio = await Trio.start(t, [1], { REQUEST_DEADLINE_MS: String(HOUR_MS) });
     const { node, restUrl } = trio.life(1);
     const underWay = [draw(restUrl), draw(restUrl), fetch(`${restUrl}/api/v1/status/SG`)];
-    // What was sent after them has been answered, so they have arrived.
+    // A later request has been answered, so the earlier ones have arrived.
     t.equal((await draw(restUrl, { prefer: "wait=0.1" })).status, 503);
     await node.stop(0);
     for (const response of await Promise.all(underWay)) {
@@ -215,7 +215,7 @@ t.test("who calls over gRPC is sent away, and no call is refused that was let in
   );
 });
 
-/** Status and what is said of the connection, or the system's word. */
+/** A request's status and Connection header, or the system's error code. */
 function outcomeOnce(url: string, agent: Agent): Promise<string> {
   return new Promise((resolve) => {
     const call = request(`${url}/api/v1/next/SG`, { agent }, (response) => {

@@ -28,28 +28,28 @@ import { KeySweep, type Swept } from "./tables/idempotency-sweep.js";
 import { KnownNumbers } from "./tables/overlap-cache.js";
 import { SEQUENCES_KEPT, SequenceTables } from "./tables/tables.js";
 
-/** Tags the domain's commands in the log, for ever. */
+/** Tags sequence commands in the log. It must never change. */
 export const SEQUENCE_MACHINE_ID = 1;
 
-/** Where a command stands in the log, and when its entry was made. */
+/** A command's position in the log, and its entry's time. */
 export type TracedPlace = Pick<CommandContext, "index" | "ordinal" | "time">;
 
 interface AppliedCommand extends Applied {
   readonly result: CommandResult;
 }
 
-/** The domain of numbers as a machine that can be mounted; its state has the keys of codec/row-keys.ts. */
+/** The state machine for sequences. codec/row-keys.ts lists its rows. */
 export class SequenceMachine implements Machine {
   readonly id = SEQUENCE_MACHINE_ID;
   readonly name = "sequence";
-  /** When an expired idempotency key is deleted is every node's own affair (`sweep`). */
+  /** Each node deletes expired idempotency keys in its own time (`sweep`). */
   readonly localRanges = [allKeyedDraws];
-  /** For queries: always the newest applied state. */
+  /** The newest applied state, for queries. */
   readonly tables: SequenceTables;
   readonly chain: AuditChain;
-  /** For queries. */
+  /** The formats of all sequences, for queries about overlaps. */
   readonly knownNumbers: KnownNumbers;
-  /** For reading the journal. */
+  /** Looks up earlier definitions while the journal is read. */
   readonly history: History;
   /** Called after each traced command is applied. No result depends on it. */
   onTraced: ((command: Command, place: TracedPlace) => void) | undefined;
@@ -57,12 +57,12 @@ export class SequenceMachine implements Machine {
   onFailure: ((failure: CommandFailure, error: Error) => void) | undefined;
   readonly #state: StateStore;
   readonly #sweep: KeySweep;
-  /** Used again and again: empty between two records. */
+  /** Reused for every record. */
   readonly #writer = new WireWriter();
-  /** Of the newest command, by the clock that never goes back. */
+  /** The steady time of the newest command. */
   #steadyTime = 0;
 
-  /** @param sequencesKept so many stay decoded in memory; a draw from any other reads their rows first */
+  /** @param sequencesKept how many sequences stay decoded in memory; a draw from any other reads its rows first */
   constructor(state: StateStore, sequencesKept = SEQUENCES_KEPT) {
     this.#state = state;
     this.knownNumbers = new KnownNumbers(state);
@@ -75,22 +75,22 @@ export class SequenceMachine implements Machine {
     this.#sweep = new KeySweep(state);
   }
 
-  /** A SeedSettings command has been applied. */
+  /** Whether a SeedSettings command has been applied. */
   get isSeeded(): boolean {
     return this.tables.settings() !== undefined;
   }
 
-  /** The default for sequences without a time zone; "": none was chosen, so UTC. */
+  /** The default time zone of sequences; "" if none was chosen, which means UTC. */
   get timeZone(): string {
     return this.tables.settings()?.timeZone ?? "";
   }
 
-  /** undefined if none was reported. */
+  /** The newest verified backup; undefined if none was reported. */
   get lastBackup(): LastBackup | undefined {
     return this.tables.lastBackup();
   }
 
-  /** @param now by the wall clock, ms: keys also expire while nothing is applied */
+  /** Counts the idempotency keys in use. @param now the wall clock, ms: keys also expire while nothing is applied */
   idempotencyKeys(now: number): { readonly count: number; readonly max: number } {
     const count = keysAt(this.tables.keyUsage(), Math.max(now, this.#steadyTime));
     return { count, max: (this.tables.settings() ?? DEFAULT_SETTINGS).idempotencyKeysMax };
@@ -104,7 +104,7 @@ export class SequenceMachine implements Machine {
     const kept = recordOf(result, command);
     const record = encodeResult(kept, this.#writer);
     const audited = context.level < CHAIN_LEVEL ? undefined : auditEntryOf(command, kept, context, this.history);
-    // What concerns no sequence stands in the chain of all entries only.
+    // Records about the cluster are in no sequence's chain, only in the journal's.
     const linked = audited === undefined || audited.prefix === CLUSTER ? undefined : audited;
     const touchedDays = this.tables.dates.takeTouched();
     if (linked !== undefined) this.chain.add(linked, context, touchedDays);
@@ -166,9 +166,8 @@ export class SequenceMachine implements Machine {
   }
 
   /**
-   * Deletes rows of idempotency keys whose time has passed, looking at no more than `rowsMax` rows
-   * and going on from there the next time. No result depends on it: apply takes such rows for
-   * absent, deleted or not. One at a time; not while the state store is closed.
+   * Deletes expired idempotency keys, examining at most `rowsMax` rows and resuming there next time. No result depends
+   * on it, since apply ignores expired rows. Calls must not overlap, or run while the state store is closed.
    */
   sweep(rowsMax: number): Promise<Swept> {
     return this.#sweep.run(rowsMax, this.#steadyTime);

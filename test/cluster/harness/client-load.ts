@@ -3,19 +3,19 @@ import { FolioError } from "../../../src/client/error.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { type Attempt, THINK_MS } from "./load.js";
 
-/** Callers as they should be: each has all addresses, and its calls go elsewhere when a node fails. */
+/** A load of well-behaved clients: each knows all addresses, and fails over. */
 export interface ClientLoad {
   readonly attempts: readonly Attempt[];
   readonly drawn: number;
-  /** The longest that an answered draw took, ms. */
+  /** The duration of the slowest successful draw, ms. */
   readonly longestMs: number;
-  /** More callers, beginning at this address (host:port). */
+  /** Adds clients that start at this address (host:port). */
   join(address: string, others: readonly string[]): void;
-  /** Ends after the calls under way. */
+  /** Stops once the calls in flight have finished. */
   stop(): Promise<void>;
 }
 
-/** @param addresses gRPC, host:port: each has callers of its own that begin there */
+/** @param addresses the nodes' gRPC addresses; each gets its own clients */
 export function startClientLoad(prefix: string, addresses: readonly string[], callersPerNode = 2): ClientLoad {
   const attempts: Attempt[] = [];
   const running: Promise<void>[] = [];

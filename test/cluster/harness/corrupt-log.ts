@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** One bit of the newest write-ahead log of a node that does not run, early enough that the rest of it follows. */
+/** Flips one bit in a stopped node's newest write-ahead log, early enough that valid records follow it. */
 export function damageLog(dataDir: string): void {
   const folder = join(dataDir, "log");
   const name = readdirSync(folder)

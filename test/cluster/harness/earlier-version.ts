@@ -8,7 +8,7 @@ const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 /** The first commit whose callers and data every later version keeps. */
 export const FIRST_FORMAT = "a36ec03";
 
-/** The last commit of each level that others may run, with the first one's. */
+/** The last released commit of each level. */
 export const EARLIER_LEVELS = [
   { commit: FIRST_FORMAT, level: 1 },
   { commit: "602bab5", level: 2 },
@@ -22,7 +22,7 @@ function inRoot(command: string, parameters: readonly string[]): void {
   execFileSync(command, parameters, { cwd: ROOT, stdio: ["ignore", "ignore", "pipe"] });
 }
 
-/** A clone without history, or an archive, has nothing to build it from. */
+/** Whether the checkout has this commit. A shallow clone or an archive doesn't. */
 export function hasCommit(commit: string): boolean {
   try {
     inRoot("git", ["cat-file", "-e", `${commit}^{commit}`]);
@@ -32,16 +32,16 @@ export function hasCommit(commit: string): boolean {
   }
 }
 
-/** What runs a node of an earlier version: built from the history of this checkout, once. */
+/** The command that runs a node of an earlier version. It is built once, from this checkout's history. */
 export function commandOfVersion(commit: string): readonly string[] {
   const folder = `dist/earlier/${commit}`;
-  // As deep as the present one is: it looks for its package.json three folders above.
+  // The bundle looks for its package.json three folders up, so it needs the usual depth.
   const program = `${folder}/dist/bin/folio`;
   if (!existsSync(join(ROOT, program, "main.js"))) {
     mkdirSync(join(ROOT, folder), { recursive: true });
     inRoot("git", ["archive", "--output", `${folder}/source.tar`, commit, "package.json", "src", "cluster"]);
     inRoot("tar", ["-xf", `${folder}/source.tar`, "-C", folder]);
-    // It reads its pages when it starts; what they show is none of this.
+    // The old node reads the console's files at startup. Their content doesn't matter here.
     cpSync(join(ROOT, "dist/bin/console"), join(ROOT, folder, "dist/bin/console"), { recursive: true });
     inRoot(process.execPath, ["scripts/bundle.mjs", `${folder}/src/cli/main.ts`, program]);
   }

@@ -5,7 +5,7 @@ import { THINK_MS } from "./load.js";
 
 const CALLERS = { clients: 8, thinkMs: THINK_MS };
 
-/** A short run of a long one: what it finds wrong, not how long it takes. */
+/** Runs a short version of an endurance test, and checks its findings but not its timing. */
 export async function endures(
   t: Test,
   scenario: Scenario,

@@ -9,7 +9,7 @@ import { trustedFetch } from "../../../src/client/rest/fetch.js";
 export const cliEntry = fileURLToPath(import.meta.resolve("#folio"));
 export const host = "127.0.0.1";
 
-/** An offset at which the ports of this many nodes are free, and no other test takes them. */
+/** Reserves a port offset with room for this many nodes. */
 export async function freeOffset(
   nodes = 3,
   morePorts: (offset: number) => readonly number[] = () => [],
@@ -30,7 +30,7 @@ export interface Run {
   shows(text: string): Promise<void>;
 }
 
-/** `folio cluster` with these parameters; ended with the test. */
+/** Runs `folio cluster` with these arguments until the test ends. */
 export function folioCluster(t: Test, ...parameters: string[]): Run {
   const child = spawn(process.execPath, [cliEntry, "cluster", ...parameters], { stdio: ["ignore", "pipe", "pipe"] });
   t.teardown(() => child.kill("SIGTERM"));
@@ -51,7 +51,7 @@ export function folioCluster(t: Test, ...parameters: string[]): Run {
   return { child, exited, output: () => output, shows };
 }
 
-/** @param ca of nodes that speak TLS, in PEM */
+/** Draws one number. @param ca the authority of nodes that use TLS, in PEM */
 export async function next(origin: string, prefix: string, ca?: string): Promise<string> {
   const signal = AbortSignal.timeout(15_000);
   const response = await trustedFetch(ca)(`${origin}/api/v1/next/${prefix}`, { signal });

@@ -7,13 +7,13 @@ import { claimNodeIdentity } from "../../../src/node/join/membership.js";
 import { startNode } from "../../../src/node/node.js";
 import { createLogger } from "../../../src/node/telemetry/logger.js";
 
-/** Calls under way are answered for this long, as `folio node` has it. */
+/** The shutdown grace period of `folio node`. */
 const GRACE_MS = 10_000;
 const LAST_LINES_MAX = 20;
 
 /**
- * What `folio node` runs, in this process: for tests that are not about the death of one. It takes a third of the time and less, because
- * most of it goes into the start of a process.
+ * Runs a node in this process, for tests that don't kill it. That takes a third of the time or less, since starting a
+ * process is most of the cost.
  */
 export class NodeHere implements NodeRun {
   readonly id: number;
@@ -45,7 +45,7 @@ export class NodeHere implements NodeRun {
     return this.#lines.slice(-LAST_LINES_MAX);
   }
 
-  /** Stops it in order. */
+  /** Stops the node gracefully. */
   signal(signal: NodeJS.Signals): void {
     if (!this.running || signal === "SIGCONT") return;
     if (signal !== "SIGTERM") throw new Error(`${signal} is for processes: take a cluster of those`);

@@ -12,7 +12,7 @@ import { cliEntry } from "./folio-cluster.js";
 import { NodeHere } from "./in-process-node.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "./real-cluster.js";
 
-/** What a container of the service has in its environment; names and addresses are this machine's. */
+/** The environment of Compose's learner service, with this machine's names and addresses. */
 const composed = parse(
   readFileSync(fileURLToPath(new URL("../../../../docker-compose.yml", import.meta.url)), "utf8"),
   {
@@ -32,11 +32,11 @@ interface Scale {
   readonly cluster: LocalCluster;
   start(place: number): Promise<Learner>;
   restart(learner: Learner): Promise<void>;
-  /** Waits for nothing but the process. */
+  /** Starts a learner's process, without waiting until it is ready. */
   spawn(learner: Learner): Promise<NodeProcess>;
 }
 
-/** A cluster of three, and learners beside it as `--scale` starts them. */
+/** Starts a cluster of three, to which learners can be added as `--scale` does. */
 export async function scale(t: Test): Promise<Scale> {
   const { cluster, dataDir, ports } = await realClusterIn(t, { run: NodeHere.start });
   const free = await freePorts(2, "127.0.0.1");

@@ -5,11 +5,11 @@ import type { DrawAttempt } from "../../../bench/history/history.js";
 import { judge } from "../../../bench/history/judge.js";
 import type { LocalCluster } from "../../../cluster/launcher.js";
 
-/** Longer than a node makes anybody wait. */
+/** Longer than a node's deadline. */
 const TIMEOUT_MS = 30_000;
 /**
- * Between an answer and the next call. Clients that call at once keep both cores busy, and whatever else a test waits for takes
- * several times as long. A node that is down refuses at once: there, too, nobody has to spin.
+ * The pause between a response and the next request. Without it, clients would keep both cores busy and slow everything
+ * else down, and would spin on a node that is down.
  */
 export const THINK_MS = 50;
 
@@ -20,23 +20,20 @@ export interface Attempt {
   readonly returnedAt: number;
   /** The number drawn; undefined if the call failed. */
   readonly counter: number | undefined;
-  /** HTTP status, or what became of the connection. */
+  /** The HTTP status, or the connection's error. */
   readonly outcome: number | string;
 }
 
 export interface Load {
   readonly attempts: readonly Attempt[];
-  /** Answered draws so far. */
+  /** The number of successful draws so far. */
   readonly drawn: number;
   /** Resolves when all clients have ended. */
   readonly ended: Promise<void>;
   stop(): void;
 }
 
-/**
- * Closed-loop clients that draw from one sequence, one number per call, spread over the nodes.
- * They never repeat a call: what a node answers is what counts.
- */
+/** Starts closed-loop clients that draw single numbers from one sequence, spread over the nodes. They never retry. */
 export function startLoad(
   cluster: LocalCluster,
   options: {
@@ -44,7 +41,7 @@ export function startLoad(
     readonly clients: number;
     readonly nodes: readonly number[];
     readonly draws: number;
-    /** Default: THINK_MS after each answer. */
+    /** The pause after each response; default THINK_MS. */
     readonly thinkMs?: number;
   },
 ): Load {
@@ -88,11 +85,7 @@ async function draw(url: URL, agent: Agent, node: number): Promise<Attempt> {
   return { node, invokedAt, returnedAt: performance.now(), counter, outcome };
 }
 
-/**
- * What is wrong with a history of single draws from one series: see bench/history.
- *
- * @returns sentences; none if all is well
- */
+/** Checks a history of single draws from one series (bench/history). @returns a sentence for each fault */
 export function faultsOf(attempts: readonly Attempt[], first: number): string[] {
   const operations = attempts.map(({ invokedAt: invoked, returnedAt, counter, outcome }, place): DrawAttempt => {
     const attempt = { kind: "draw", id: String(place), count: 1, invoked, returned: returnedAt } as const;

@@ -14,14 +14,14 @@ const POLL_MS = 50;
 export const ADMIN_KEY = "test-admin";
 
 /**
- * A running cluster of real processes in a directory of its own; both end with the test.
- * @param options nodesMax: how many it may grow to
+ * Starts a cluster of real processes in its own directory, until the test ends.
+ * @param options `nodesMax`: how many nodes it may grow to
  */
 export async function realCluster(t: Test, options: RealClusterOptions = {}): Promise<LocalCluster> {
   return (await realClusterIn(t, options)).cluster;
 }
 
-/** The same with nodes in this process, for tests that are not about the death of one: SIGTERM is the only signal that they take. */
+/** Starts a cluster whose nodes run in this process. They can't be killed: they only take SIGTERM. */
 export async function clusterHere(t: Test, options: RealClusterOptions = {}): Promise<LocalCluster> {
   return realCluster(t, { ...options, run: NodeHere.start });
 }
@@ -30,13 +30,13 @@ interface RealClusterOptions extends Pick<LocalClusterOptions, "run"> {
   readonly nodes?: number;
   readonly nodesMax?: number;
   readonly env?: NodeJS.ProcessEnv;
-  /** What each node that is started from now on runs; default: this very version. */
+  /** The command that each node started from now on runs; default: this version. */
   readonly command?: () => readonly string[];
-  /** Where a node is meant to end by itself. */
+  /** For tests in which a node is meant to end by itself. */
   readonly onUnexpectedExit?: (exit: NodeExit) => void;
 }
 
-/** The same, for tests that look into its folder or come by its ports. */
+/** Like `realCluster`, but also returns its folder and ports. */
 export async function realClusterIn(t: Test, options: RealClusterOptions = {}) {
   const nodes = options.nodes ?? 3;
   const dataDir = await mkdtemp(join(tmpdir(), "folio-test-"));
@@ -68,7 +68,7 @@ export async function getJson<Body>(url: string): Promise<Body> {
   return (await response.json()) as Body;
 }
 
-/** The leader that all given nodes agree on; waits until they do. */
+/** Waits until all given nodes agree on a leader, and returns it. */
 export async function agreedLeader(cluster: LocalCluster, among: readonly number[] = cluster.ids): Promise<number> {
   for (;;) {
     const views = await Promise.all(

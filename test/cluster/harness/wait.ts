@@ -1,7 +1,7 @@
-/** Often enough, and seldom enough to leave the processor to those who are waited for. */
+/** Polling this slowly leaves the processor to the nodes. */
 const POLL_MS = 50;
 
-/** Polls until the condition holds; the test runner's own limit ends what never does. */
+/** Polls until the condition holds. If it never does, the runner's time limit ends the test. */
 export async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
   while (!(await holds())) await new Promise((resolve) => setTimeout(resolve, POLL_MS));
 }

@@ -11,7 +11,7 @@ async function take(): Promise<number[]> {
   return Array.from({ length: NODES }, (_, place) => Object.values(ports(place + 1))).flat();
 }
 
-/** Another process takes as many, and keeps them for as long as it lives. */
+/** Reserves the same number of ports in another process, which keeps them while it runs. */
 async function takeElsewhere(): Promise<number[]> {
   const module = new URL("../../../cluster/free-ports.js", import.meta.url).href;
   const script = `

@@ -152,7 +152,7 @@ t.test("a majority goes on without a node that dies or is late, if all were ther
     [true, false, true],
   );
   await dead.stop();
-  // On a busy machine it might not even listen when the others serve: they wait for that.
+  // On a busy machine this node might not even listen when the others serve, so they wait for it.
   const ports = await freePorts(3, host);
   const late = await fakeCluster(t, {
     ports,

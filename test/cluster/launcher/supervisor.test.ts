@@ -4,7 +4,7 @@ import { LaunchError } from "../../../cluster/launch-error.js";
 import { Supervisor } from "../../../cluster/supervisor.js";
 import { until } from "../harness/wait.js";
 
-/** A node 3 that ends at its next starts, so often, and what is told of it. */
+/** Supervises a node 3 that exits at its next `endsAtStarts` starts, and records the messages. */
 function supervised({ endsAtStarts, pausesMs = [0, 0, 0] }: { endsAtStarts: number; pausesMs?: readonly number[] }) {
   const told: string[] = [];
   let ends = endsAtStarts;

@@ -6,11 +6,11 @@ import type { Test } from "tap";
 import { localPorts, whyPortIsTaken } from "../../../cluster/ports.js";
 import { root } from "../../docs/page.js";
 
-/** As docker-compose.yml names it. */
+/** The project's name in docker-compose.yml. */
 const PROJECT = "folio";
 const LABEL = `label=com.docker.compose.project=${PROJECT}`;
 
-/** @returns what it printed, without blanks around it */
+/** Runs docker. @returns its trimmed output */
 function docker(...parameters: readonly string[]) {
   const { status, stdout } = spawnSync("docker", parameters, { encoding: "utf8", timeout: 30_000 });
   return { ok: status === 0, text: stdout?.trim() ?? "" };

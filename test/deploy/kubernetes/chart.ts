@@ -174,7 +174,7 @@ t.test("with TLS a node sees its own key alone, and gets a renewed one without a
     writeFileSync(join(folder, `certificates/node-${id}/tls.key`), `key ${id}`);
   }
   mkdirSync(join(folder, "tls"));
-  /** What the container runs, on folders of this machine, and with less patience. */
+  /** The container's script, with local folders and shorter waits. */
   const script = (container: Container | undefined) =>
     (container?.command?.at(-1) ?? "").replace("20", "0.1").replaceAll(/(?<= )\/(?=certificates|tls)/g, `${folder}/`);
   const env = { ...process.env, NODE_ID: "2" };

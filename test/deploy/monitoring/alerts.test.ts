@@ -9,14 +9,14 @@ type Series = Readonly<Record<string, string>>;
 
 interface Situation {
   readonly series: Series;
-  /** Between two values, and two looks at them. */
+  /** The interval between two samples, and between two evaluations. */
   readonly every?: string;
 }
 
 const LOOKS = 40;
 const SLOW = 'sequential_id_generation_duration_seconds_bucket{job="folio",instance="a",prefix="INV",le=';
 
-/** Two nodes of a cluster that is well; a minute between two values. */
+/** The series of two healthy nodes, with one sample a minute. */
 const WELL: Series = {
   'up{job="folio",instance="a"}': `1x${LOOKS}`,
   'up{job="folio",instance="b"}': `1x${LOOKS}`,
@@ -117,7 +117,7 @@ async function alertRules(): Promise<readonly Rule[]> {
   return groups.flatMap(({ rules }) => rules);
 }
 
-/** A file for promtool: in the end exactly these alerts fire. */
+/** Builds a promtool test in which exactly these alerts fire at the end. */
 function testOf({ series, every = "1m" }: Situation, firing: readonly string[]): string {
   const last = Number.parseInt(every, 10) * LOOKS;
   return stringify({

@@ -22,7 +22,7 @@ const monitoring = Object.entries(compose.services).filter(([, { profiles }]) =>
 
 t.test("what is mounted exists, images have a version, and ports are on loopback and free", async (t) => {
   t.equal(monitoring.length, 4);
-  // Stores have an environment of their own, in which the nodes are elsewhere.
+  // Stores have their own environment, with other addresses for the nodes.
   const beside = Object.values(compose.services).filter(({ profiles }) => !profiles?.includes("stores"));
   const published = beside.flatMap(({ ports = [] }) =>
     ports.map((port) => port.replace(/\$\{\w+:-(\d+)\}/, "$1").split(":")[1]),

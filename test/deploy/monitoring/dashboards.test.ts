@@ -18,7 +18,7 @@ interface Dashboard {
   readonly panels: readonly { readonly title: string; readonly targets: readonly { readonly expr: string }[] }[];
 }
 
-/** Grafana puts in how much of the time one sees. */
+/** Values for the variables that Grafana derives from the time range. */
 const VARIABLES: readonly (readonly [string, string])[] = [
   ["$__rate_interval", "10s"],
   ["$__range", "1m"],
@@ -41,7 +41,7 @@ function queriesOf(all: readonly Dashboard[]): readonly { readonly name: string;
   );
 }
 
-/** The rules as they are, without the patience that they have with a cluster. */
+/** The alert rules without their waiting times. */
 async function impatientRules(t: Test): Promise<string> {
   const rules = await readFile(join(MONITORING, "alerts.yml"), "utf8");
   const file = join(await temporaryFolder(t), "alerts.yml");
@@ -49,10 +49,10 @@ async function impatientRules(t: Test): Promise<string> {
   return file;
 }
 
-/** A port for stock, as nodes have it. */
+/** Starts an inventory port with its metrics. */
 async function measuredStock(t: Test): Promise<{ readonly target: string; use(): Promise<void> }> {
   const registry = new Registry();
-  // The nodes here speak without TLS.
+  // The test's nodes have no TLS, so the gauge gets a sample value.
   registerCertificateGauge(registry, () => [{ to: "peers", expiresAt: Date.now() + 365 * 86_400_000 }]);
   const edge = await startStockServer(t, { metrics: new StockMetrics(registry) });
   const app = buildMetricsApp(registry, undefined, undefined);
@@ -71,7 +71,10 @@ async function measuredStock(t: Test): Promise<{ readonly target: string; use():
   };
 }
 
-/** What the panels of "who uses it" add up. Callers choose most of the labels, so no series can be there before its first call. */
+/**
+ * The series that the "who uses it" panels add up. Callers choose most labels, so a series doesn't exist before its
+ * first call.
+ */
 const FIRST_VALUES: readonly string[] = [
   'sequential_ids_generated_total{job="folio",status="success",prefix="INV"}',
   'numbers_drawn_by_site_total{job="folio",site="Lyon",partition=""}',
@@ -114,7 +117,7 @@ t.test("every panel shows something, and alerts come when nodes are gone", { ski
       headers: { "content-type": "application/json", "x-api-key": ADMIN_KEY },
       body: JSON.stringify(body),
     });
-  /** A little of everything that is counted. */
+  /** Causes at least one sample of every metric. */
   const use = async (): Promise<void> => {
     await folio.next("INV", { site: "Lyon", generatedBy: "anna" });
     await post("next", { prefix: "INV", document_ref: "order-1" });

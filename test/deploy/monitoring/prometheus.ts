@@ -12,10 +12,10 @@ import { freePorts } from "../../../cluster/free-ports.js";
 const { PATH = "", FOLIO_TEST_ALL: all } = process.env;
 const hasPrometheus = PATH.split(delimiter).some((folder) => existsSync(join(folder, "promtool")));
 
-/** For the option `skip` of a test. Where FOLIO_TEST_ALL is 1 nothing may be left out. */
+/** The `skip` option for tests that need Prometheus. With FOLIO_TEST_ALL=1 nothing is skipped. */
 export const noPrometheus = hasPrometheus || all === "1" ? false : "left out: there is no Prometheus here";
 
-/** What compose gives to its containers. */
+/** The folder that Compose mounts into the monitoring containers. */
 export const MONITORING = fileURLToPath(new URL("../../../../cluster/monitoring/", import.meta.url));
 
 export async function temporaryFolder(t: Test): Promise<string> {
@@ -24,7 +24,7 @@ export async function temporaryFolder(t: Test): Promise<string> {
   return folder;
 }
 
-/** @throws Error with what promtool says is wrong */
+/** Runs promtool. @throws Error with its message */
 export async function promtool(...parameters: string[]): Promise<string> {
   const { stdout } = await promisify(execFile)("promtool", parameters).catch((error: Error & { stdout?: string }) => {
     throw new Error(`${error.message}\n${error.stdout ?? ""}`);
@@ -41,7 +41,7 @@ export interface Prometheus {
   query(expression: string): Promise<readonly Sample[]>;
 }
 
-/** A Prometheus that looks at the targets every second; it ends with the test. */
+/** Starts a Prometheus that scrapes the targets every second, until the test ends. */
 export async function startPrometheus(
   t: Test,
   { targets, rules }: { readonly targets: readonly string[]; readonly rules: string },

@@ -49,7 +49,7 @@ function start(config: NodeConfig): Promise<RunningNode> {
   return startNode({ loneFounderMs: 0, config, version: "test", logger: pino({ level: "silent" }), fatal });
 }
 
-/** As an eager caller draws: from the first moment, and again at once while nothing happens. */
+/** Draws from the first moment on, and retries at once until a draw is executed. */
 async function drawEagerly({ backend }: RunningNode): Promise<CommandResult> {
   for (;;) {
     try {
@@ -65,9 +65,9 @@ const YEARLY = `sequences:\n  INV:\n    format_template: "{PREFIX}{YYYY}-{SEQ:4}
 const RESETS = { kind: "definition", definition: { resetRule: "yearly", version: 1, explicit: true } };
 
 t.test("a new cluster has the sequences of its file before the first draw", async (t) => {
-  // A setting that the cluster knows only from a later level on than it begins with,
+  // This setting needs a higher level than a new cluster starts with.
   const file = `${YEARLY}    any_date: true\n`;
-  // and a longer retention than it takes: both keep nobody waiting for ever.
+  // The retention is longer than the cluster allows. Neither may block seeding.
   const node = await start(await configOf(t, file, { IDEMPOTENCY_RETENTION_HOURS: "87840" }));
   t.match(await drawEagerly(node), { kind: "drawn", period: /^\d{4}$/, ranges: [{ first: 1, last: 1 }] });
   const { answer } = await node.backend.query({ kind: "definition", prefix: "INV" }, "linearizable");
@@ -103,7 +103,7 @@ t.test("a founder that is let into a cluster later brings it none of its sequenc
   });
   t.equal(added.status, 200, await added.text());
   t.match(await drawEagerly(late), { kind: "drawn", ranges: [{ first: 2, last: 2 }] });
-  // What it proposed before this draw has its place in the log before it.
+  // The node's earlier proposals precede this draw in the log.
   const { answer } = await late.backend.query({ kind: "definition", prefix: "QUO" }, "linearizable");
   t.match(answer, { kind: "absent" });
   await late.stop(1000);

@@ -1,7 +1,7 @@
 import { loadConfig } from "../../../src/node/config/config.js";
 import { ConfigError } from "../../../src/node/config/parsers.js";
 
-/** What a wrong variable leads to: which one is named, and the sentence. */
+/** The variable and the message of the error that an environment causes. */
 export function fault(env: NodeJS.ProcessEnv): { variable: string; message: string } {
   try {
     loadConfig(env);

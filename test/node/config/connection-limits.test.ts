@@ -41,7 +41,7 @@ t.test("connections take a share of a small limit, and never more than a fixed n
   t.end();
 });
 
-/** A node that may hold few descriptors; stopped with the test. */
+/** Starts a node with a low limit of file descriptors, until the test ends. */
 async function limitedNode(t: Test) {
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const run = `ulimit -n ${DESCRIPTORS} && exec "$0" "$@"`;
@@ -61,13 +61,13 @@ async function limitedNode(t: Test) {
   return { child, rest, grpc, descriptors: () => readdirSync(`/proc/${child.pid}/fd`).length };
 }
 
-/** Many connections that say nothing; ended with the test. @returns how many the other side has closed */
+/** Opens many silent connections, until the test ends. @returns a function that counts those the server has closed */
 function idleConnections(t: Test, port: number): () => number {
   let closed = 0;
   const sockets: Socket[] = [];
   for (let count = 0; count < IDLE_CONNECTIONS; count += 1) {
     const socket = connect({ host: HOST, port });
-    // Closed before it was noticed that it is open.
+    // The server may close a connection before it is reported as open.
     socket
       .on("error", () => undefined)
       .on("close", () => {

@@ -13,7 +13,7 @@ interface Program {
   readonly dataDir: string;
 }
 
-/** A program that has `startNode` and `dataDir`. */
+/** Runs a program in which `startNode` and `dataDir` are defined. */
 async function program(t: Test, text: string): Promise<Program> {
   const folder = t.testdir();
   const [path, dataDir] = [join(folder, "program.mjs"), join(folder, "numbers")];
@@ -64,7 +64,7 @@ t.test("a program that is killed at any moment loses and repeats nothing, whatev
     });
     await once(child, "close");
     const counters = output.split("\n").slice(0, -1).map(Number);
-    // One more may have been drawn, and not said.
+    // One more number may have been drawn but not printed.
     t.ok([drawn + 1, drawn + 2].includes(counters[0] ?? 0), `${counters[0]} follows ${drawn}`);
     t.same(
       counters,

@@ -13,7 +13,7 @@ function reply(outcome: ChangeMembersReply["outcome"], extra: Partial<ChangeMemb
   return { outcome, reason: outcome === "done" ? "" : `it is ${outcome}`, leaderAddress: "", nodeId: 4, ...extra };
 }
 
-/** Nodes by address: what each answers, in turn; the last answer stands. */
+/** Fake nodes by address. Each gives its responses in turn, and repeats the last. */
 function nodes(script: Readonly<Record<string, readonly (ChangeMembersReply | PeerCallFailure)[]>>) {
   const asked: string[] = [];
   const ask: AskNode = async (address) => {

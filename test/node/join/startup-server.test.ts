@@ -12,7 +12,7 @@ t.test("the port is free again though somebody is about to shake hands", async (
   const caller = connect(at);
   const ended = once(caller, "close");
   await once(caller, "connect");
-  // The node has taken the first connection once it answers the second.
+  // Once the node responds on the second connection, it has accepted the first.
   const plain = connect(at);
   plain.end("GET /livez HTTP/1.1\r\n\r\n");
   const [answer] = (await once(plain, "data")) as [Buffer];

@@ -13,7 +13,7 @@ import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.
 
 const NODE_ID = 1;
 
-/** The stores of one life. */
+/** The stores of one run of a node. */
 export interface OpenStores {
   readonly log: LogStore;
   readonly state: StateStore;
@@ -21,7 +21,7 @@ export interface OpenStores {
 
 /** A node's data directory, in memory. */
 export class Directory {
-  /** What lies beside the stores while they are recovered; it outlives a crash. */
+  /** The recovery plan, which is stored beside the stores and survives a crash. */
   plan: RecoveryPlan | undefined;
   readonly logDisk = new MemoryDisk("log");
   readonly stateDisks = new MemoryStateDisks("state");
@@ -35,7 +35,7 @@ export class Directory {
     return this.#open(setImmediate);
   }
 
-  /** For a process that dies after so many pieces of its disks' work. */
+  /** Opens the stores for a process that dies after this many disk operations. */
   openUntil(work: number): { readonly stores: OpenStores; readonly death: Promise<"died"> } {
     let left = work;
     let die: (how: "died") => void = () => undefined;
@@ -80,7 +80,7 @@ export async function close({ log, state }: OpenStores): Promise<void> {
   await log.close();
 }
 
-/** What a node leaves that holds these entries and has applied the first ones of them. */
+/** Prepares the directory of a node that holds these entries, and has applied the first of them. */
 export async function leave(
   directory: Directory,
   history: { readonly founding: Configuration; readonly entries: readonly Entry[]; readonly applied: number },
@@ -97,7 +97,7 @@ export async function leave(
   await close(stores);
 }
 
-/** The replicated state over the stores; nobody's own outcomes are looked for. */
+/** Builds the replicated state over the stores, without a session. */
 export function replicatedOf({ state }: OpenStores) {
   const machine = new SequenceMachine(state);
   const replicated = new ReplicatedState(state, [machine]);
@@ -115,10 +115,7 @@ export function replicatedOf({ state }: OpenStores) {
   };
 }
 
-/**
- * The node's next life, as far as its core is concerned: it hears nobody. Returns the core once it leads and has
- * committed an entry of its own term.
- */
+/** Restarts the node's core without any peer. Returns it once it leads and has committed an entry of its own term. */
 export async function leadAlone({ log, state }: OpenStores): Promise<RaftCore> {
   const { hardState, base, baseConfiguration, terms, sizes, configurations } = log.recovery;
   if (baseConfiguration === undefined) throw new Error("the node was never in a cluster");

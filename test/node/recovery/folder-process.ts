@@ -2,19 +2,19 @@ import { fillStores } from "../../../src/node/data-dir/fill-stores.js";
 import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
 import { writeLog } from "../../../src/node/recovery/stores.js";
 
-/** What another process is told to do with a folder: fill new stores in it, as a restore does, or open them, as a node does. */
+/** Tells another process to fill new stores in a folder, as a restore does, or to open them, as a node does. */
 export interface Order {
   readonly kind: "fill" | "open";
   readonly dataDir: string;
 }
 
-/** What became of it; stores that are open, or still filled, stay so until the next message. */
+/** The other process's result. Its stores stay open until the next message. */
 export type Report =
   | { readonly kind: "holds"; readonly storeId: string }
   | { readonly kind: "done"; readonly storeId: string }
   | { readonly kind: "failed"; readonly message: string };
 
-/** What a store has that was filled. */
+/** The term in a filled store. */
 export const FILLED_TERM = 7;
 
 function report(told: Report): void {

@@ -44,7 +44,7 @@ async function rowsOf(state: StateStore): Promise<readonly StateRow[]> {
   return all;
 }
 
-/** A node of the old cluster, and what a backup of it is made of. */
+/** Prepares a node of the old cluster, and returns the parts of its backup. */
 async function backedUp(directory: string): Promise<SnapshotPart[]> {
   const stores = await openStores(directory);
   const log = new LogWriter();
@@ -112,7 +112,7 @@ t.test("on LevelDB: restored, started, lost again and recovered, the numbers go 
   await close(lost);
 });
 
-/** What may become of a log by mistake, and be taken for a log that is still to be made. */
+/** Accidents that make a log look as if it had never been created. */
 const LOSSES: Readonly<Record<string, (log: string) => Promise<void>>> = {
   "the folder is removed": (log) => rm(log, { recursive: true }),
   "the folder is emptied": async (log) => {
@@ -225,7 +225,7 @@ t.test(
     };
     const interrupted = join(folder, "interrupted");
     const dataDir = join(folder, "new");
-    // As kill -9 leaves it: the log is in force already, and the skipping may be half done.
+    // The state after kill -9: the log is already in use, and the skipping may be half done.
     const first = filled(dataDir, () => cp(dataDir, interrupted, { recursive: true }));
     await first.end;
     await close(await openStores(dataDir));

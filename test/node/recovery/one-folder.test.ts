@@ -10,7 +10,7 @@ import { FILLED_TERM, type Order, type Report } from "./folder-process.js";
 
 const ROUNDS = 25;
 
-/** LevelDB's lock is one between processes. */
+/** A second process, because LevelDB's lock only works between processes. */
 class OtherProcess {
   readonly #child: ChildProcess;
 
@@ -19,7 +19,7 @@ class OtherProcess {
     t.teardown(() => this.#child.kill("SIGKILL"));
   }
 
-  /** @returns the next that it reports */
+  /** Sends a message. @returns the next report */
   tell(message: Order | "go on"): Promise<Report> {
     const next = new Promise<Report>((resolve) => {
       this.#child.once("message", (told) => resolve(told as Report));

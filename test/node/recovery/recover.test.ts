@@ -119,7 +119,7 @@ t.test("the survivor of a lost quorum goes on alone: all of its log counts, and 
   await close(next);
 });
 
-/** Up to where a day was skipped that lies between the newest entry and the first run, and what was known before. */
+/** How far two days were skipped: one between the newest entry and the first run, and one that already had numbers. */
 function skippedIn(stores: OpenStores): { readonly between: number; readonly known: number } {
   const { tables } = replicatedOf(stores).machine;
   const counterOf = (prefix: string, period: string) => tables.series(prefix, period, "")?.current ?? 0;
@@ -144,7 +144,7 @@ t.test("killed at any moment, the node is as it was, or alone; and another attem
     seen.add(`${outcome} ${configuration.clusterId}`);
     const isMarked = directory.plan !== undefined;
     t.equal(isMarked, outcome === "died", "nothing starts on what an interrupted run left");
-    // The operator waits a day, and asks for less: what the first run knew and wanted counts.
+    // The operator waits a day and asks for a smaller distance. The first run's plan still applies.
     const later = { ...CLUSTER, now: first.now + DAY_MS, clusterId: "decade", safetyDistance: 3 };
     const report = await recoverNewCluster(again, later, directory.planKeeper());
     t.equal(report.configuration.clusterId, "decade");

@@ -78,7 +78,7 @@ function partsOf(bytes: Buffer) {
   return readSnapshotFile(piecesOf(bytes));
 }
 
-/** The new cluster draws: one command in an entry of its own, under a session of its own. */
+/** Applies commands in the new cluster, each in its own entry, under a new session. */
 async function goOn(stores: OpenStores, commands: readonly Command[]): Promise<CommandResult[]> {
   const { log } = stores;
   const node = replicatedOf(stores);
@@ -100,7 +100,7 @@ async function goOn(stores: OpenStores, commands: readonly Command[]): Promise<C
   return results;
 }
 
-/** What can be drawn and compared in tests, briefly. */
+/** Summarizes a skipped series as one line. */
 function brief({ prefix, period, scopeKey, isKnown, outcome }: SkippedSeries): string {
   const name = `${prefix} ${period} ${scopeKey}${isKnown ? "" : " (new)"}:`;
   if (outcome.kind !== "skipped") return `${name} ${outcome.kind}`;

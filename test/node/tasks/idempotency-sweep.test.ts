@@ -4,7 +4,7 @@ import { startUpkeep } from "../../../src/node/tasks/idempotency-sweep.js";
 
 t.test("keys are looked through again once there is a new entry, and not before", async (t) => {
   let looks = 0;
-  // Three looks belong to the first round, the fourth finds nothing new.
+  // The first round takes three sweeps, and the fourth finds nothing new.
   const replica = {
     get appliedIndex() {
       looks += 1;

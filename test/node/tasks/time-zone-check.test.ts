@@ -9,10 +9,10 @@ import { folio } from "../../cli/harness/command-line.js";
 import { configure, World } from "../../sequence/world.js";
 
 const BERLIN = expandZone("Europe/Berlin");
-/** As if summer time had been given up since it was configured. */
+/** A definition from before a change of the zone's rules. */
 const OUTDATED = { timeZone: "Europe/Berlin", zoneTransitions: BERLIN.zoneTransitions.slice(0, -20) };
 
-/** What a node that starts finds, and says. */
+/** Runs the startup check, and returns its findings and log lines. */
 async function compared(backend: Backend) {
   const lines: string[] = [];
   const logger = pino({}, { write: (line: string) => lines.push(line) });

@@ -9,7 +9,7 @@ interface Attribute {
 }
 interface Span {
   readonly name: string;
-  /** 2: an error. */
+  /** Status code 2 is an error. */
   readonly status: { readonly code: number; readonly message?: string };
   readonly traceId: string;
   readonly spanId: string;
@@ -25,7 +25,7 @@ interface Sent {
   }[];
 }
 
-/** Takes OTLP over HTTP, as JSON. */
+/** Starts a collector that accepts OTLP over HTTP, as JSON. */
 export async function collector(t: Test, port = 0) {
   const sent: Sent[] = [];
   const server = createServer(async (request, response) => {
@@ -53,7 +53,7 @@ export async function collector(t: Test, port = 0) {
         scopeMetrics.flatMap((scope) => scope.metrics.map(({ name }) => name)),
       ),
     );
-  /** Of the first spans that came. */
+  /** The resource attributes of the first spans. */
   const resource = () => {
     const [first] = sent.flatMap(({ resourceSpans = [] }) => resourceSpans);
     return Object.fromEntries(first?.resource.attributes.map(({ key, value }) => [key, value.stringValue]) ?? []);

@@ -7,7 +7,7 @@ import { namedPipe } from "./pipe.js";
 
 const { O_NONBLOCK, O_WRONLY } = constants;
 
-/** Open until the process ends: an output goes on trying. */
+/** Opens a file and never closes it, because the log writer keeps retrying. */
 function opened(path: string, flags: string | number, isSlow: boolean): LineDescriptor {
   return { fd: openSync(path, flags), isSlow };
 }

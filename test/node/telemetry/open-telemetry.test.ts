@@ -9,7 +9,7 @@ import { openTelemetrySettings } from "../../../src/node/telemetry/open-telemetr
 import { until } from "../../cluster/harness/wait.js";
 import { collector } from "./collector.js";
 
-/** With variables in the environment, where OpenTelemetry's libraries look for them. */
+/** Starts tracing with these variables in the environment, where OpenTelemetry's libraries read them. */
 function started(t: Test, endpoint: string, env: Readonly<Record<string, string>> = {}) {
   const variables = { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint, ...env };
   Object.assign(process.env, variables);

@@ -6,9 +6,9 @@ import type { Test } from "tap";
 /** A named pipe with a reader that reads only when it is told to. */
 export interface Pipe {
   readonly path: string;
-  /** Fills it to the last byte. @returns how many that were */
+  /** Fills the pipe to the last byte. @returns how many bytes that took */
   fill(): number;
-  /** What is in it now. */
+  /** Reads the pipe's current content. */
   read(): string;
   closeReader(): void;
 }
@@ -48,7 +48,7 @@ export function namedPipe(t: Test): Pipe {
   };
 }
 
-/** Repeats a step until it says that there is no more, or the pipe does. */
+/** Repeats a step until it returns false or the pipe would block. */
 function untilRefused(step: () => boolean): void {
   try {
     while (step());

@@ -17,7 +17,7 @@ const TOKENS = {
   bearer: async (token: string) => ({ principal: `token:${token}`, role: "drawer" }) as const,
 };
 
-/** Both sides, and what came to the backend. What they tell each other is copied, as between processes. */
+/** Connects a forwarder to a recording backend. Messages are copied, as between processes. */
 function joined() {
   const proposed: Draw[] = [];
   const backend: DrawBackend & { isLeader: boolean } = {
