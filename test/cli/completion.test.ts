@@ -46,7 +46,7 @@ t.test("fish completes commands, options and choices", { skip: missing("fish") }
 });
 
 t.test("zsh completes commands, options and choices", { skip: missing("zsh") }, async (t) => {
-  // Only a line editor completes there: one types, and the command that it then runs says what the line had become.
+  // zsh only completes in its line editor, so type the line and let the command print what it became.
   const program = `
 zmodload zsh/zpty
 zpty editor zsh -f -i

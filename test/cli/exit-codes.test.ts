@@ -11,7 +11,7 @@ import { cliEntry } from "../cluster/harness/folio-cluster.js";
 import { folio, restNode } from "./harness/command-line.js";
 import { folioProcess } from "./harness/subprocess.js";
 
-/** A server that is not Folio, or not well. */
+/** Starts a server that isn't Folio, or is broken. */
 async function oddServer(t: Test, listener: RequestListener): Promise<string> {
   const server = createServer(listener);
   await new Promise<void>((resolve) => {
@@ -233,7 +233,7 @@ t.test("where nobody reads what is said, as before `head`, it ends well", async 
     let complaint = "";
     child.stderr.on("data", (chunk: Buffer) => (complaint += chunk.toString()));
     const code = await new Promise((resolve) => child.once("close", resolve));
-    // On a slow machine the simulator tells how far it is.
+    // On a slow machine the simulator prints its progress.
     t.equal(complaint.replace(/\r\d+ seeds, [^\r\n]*\n?/g, ""), "");
     t.equal(code, 0);
   }

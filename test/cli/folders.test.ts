@@ -9,11 +9,11 @@ import { makeFolders } from "../../src/raft/storage/durable-directory.js";
 import { cliEntry } from "../cluster/harness/folio-cluster.js";
 import { backUp, leave } from "./harness/single-node.js";
 
-/** Below it mkdir says that there is no such folder, though there is one. */
+/** Under /proc, mkdir fails with ENOENT although the parent exists. */
 const noPlace = "/proc/folio-test/node-1";
 const skip = existsSync("/proc/self") ? false : "this system has no /proc";
 
-/** A command that spins hears nothing but SIGKILL. */
+/** Runs a shell script. A command that spins can only be stopped by SIGKILL. */
 async function run(t: Test, cwd: string, script: string, env: NodeJS.ProcessEnv = {}) {
   const child = spawn("sh", ["-c", script], {
     cwd,
@@ -28,7 +28,7 @@ async function run(t: Test, cwd: string, script: string, env: NodeJS.ProcessEnv 
   return { code, output };
 }
 
-/** Without what the test runner would load into it: that needs a working directory. */
+/** Unsets the test runner's preloads, which need a working directory. */
 const folio = `unset NODE_OPTIONS; exec '${process.execPath}' '${cliEntry}'`;
 
 t.test("folders are made one by one, and what cannot be made ends with the reason", { skip }, async (t) => {
@@ -88,7 +88,7 @@ t.test("what a repair sets aside takes the mark of stores that are not whole wit
   t.same(readdirSync(folder), [basename(aside ?? "")]);
 });
 
-/** As on a volume of its own: a name that is no node's, which whoever runs the node cannot look into. */
+/** Imitates the root of a volume, with a lost+found that the node's user can't read. */
 async function volume(t: Test, names: readonly string[]): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "folio-volume-"));
   t.teardown(() => rm(folder, { recursive: true }));

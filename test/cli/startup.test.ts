@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
 
-/** What is loaded with a file before anything runs. */
+/** Collects a file's static imports, transitively. */
 function loadedWith(file: URL, seen = new Map<string, string>()): ReadonlyMap<string, string> {
   if (seen.has(file.href)) return seen;
   const source = readFileSync(file, "utf8");

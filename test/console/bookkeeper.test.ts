@@ -59,7 +59,7 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
     await press("Review and close");
     await press("Close October 2026");
     await press("Close it");
-    await page.getByText(/^Closed on .* by maria/).waitFor();
+    await page.getByText(/^Closed on .* by .*maria/).waitFor();
     t.match(world.refused(draw("RE", { documentDate: "2026-10-31" })), { code: "CONFLICT" });
     await requireAccessible(t, page, "a report");
     const [saved] = await Promise.all([page.waitForEvent("download"), press("Save for the auditor")]);

@@ -14,7 +14,7 @@ const PLACES = [
 
 const executablePath = PLACES.find((path) => path !== undefined && existsSync(path));
 
-/** Why there is nothing to see; false: there is a browser, or there must be one. */
+/** The reason to skip browser tests; false if a browser is installed or required. */
 export const noBrowser: string | false =
   executablePath !== undefined || process.env["FOLIO_TEST_ALL"] === "1"
     ? false

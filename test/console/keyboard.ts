@@ -8,7 +8,7 @@ function isFocused(wanted: Locator): Promise<boolean> {
   return wanted.evaluate((element) => element.matches(":focus"));
 }
 
-/** Tab by Tab, as whoever has no mouse; what cannot be reached fails. */
+/** Moves the focus to an element with Tab alone, and fails if it can't be reached. */
 export async function reach(page: Page, wanted: Locator): Promise<void> {
   await wanted.first().waitFor();
   for (let stop = 0; stop < STOPS_MAX; stop++) {
@@ -18,7 +18,7 @@ export async function reach(page: Page, wanted: Locator): Promise<void> {
   throw new Error(`${wanted} cannot be reached by Tab`);
 }
 
-/** What is behind an open dialog is out of reach. */
+/** The open dialog, or the page if there is none. */
 async function front(page: Page): Promise<Page | Locator> {
   const dialogs = page.locator("dialog[open]");
   return (await dialogs.count()) === 0 ? page : dialogs.last();

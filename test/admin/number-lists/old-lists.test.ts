@@ -200,7 +200,7 @@ t.test("a workbook is read piece by piece, and one that unpacks to gigabytes is 
   t.ok(list.numbers.every(({ documentRef }) => documentRef === "Ü€"));
   t.match(list.numbers.at(-1), { fullNumber: "INV2025-20000", line: 20_001 });
   const file = workbook({ List: [["Invoice"], ["INV2025-0001"]] });
-  // What each file inside says of its size, in the directory at the end.
+  // Forge each file's uncompressed size in the zip's central directory.
   for (let at = file.indexOf("PK\x01\x02"); at !== -1; at = file.indexOf("PK\x01\x02", at + 4)) {
     file.writeUInt32LE(0x7fffffff, at + 24);
   }

@@ -44,7 +44,7 @@ export function summary({ numbers }: { readonly numbers: readonly PlacedNumber[]
   return numbers.map(({ fullNumber, documentRef }) => `${fullNumber} ${documentRef}`.trim());
 }
 
-/** Why a list is not read; "" if it is. */
+/** The error that reading a list fails with; "" if it succeeds. */
 export async function errorMessage(definition: Definition, file: string | Buffer, options: Partial<ListOptions> = {}) {
   try {
     await placed(definition, file, options);

@@ -1,6 +1,6 @@
 import { strToU8, zipSync } from "fflate";
 
-/** What a formula gives is kept beside it, but not by every program; a format is written as spreadsheets do: 0000. */
+/** A cell. A formula may lack its cached result, and a format uses spreadsheet notation, such as 0000. */
 type Value =
   | string
   | number
@@ -13,7 +13,7 @@ export interface WorkbookOptions {
   readonly hidden?: readonly string[];
   /** Days are counted from 1904 on, as old Macs did. */
   readonly date1904?: boolean;
-  /** Whose way to write files; Excel's if absent. */
+  /** The program whose output to imitate. Defaults to Excel. */
   readonly program?: "LibreOffice";
 }
 
@@ -55,7 +55,7 @@ export function workbook(
 class SheetWriter {
   readonly #options: WorkbookOptions;
   readonly #texts: string[] = [];
-  /** By style: the first is the general one, the second shows a day. */
+  /** The formats by style index: general, then a date. */
   readonly #formats = ["General", "yyyy\\-mm\\-dd"];
 
   constructor(options: WorkbookOptions) {

@@ -196,7 +196,7 @@ t.test("folio doctor says that it needs a key for monitoring, and takes one", as
   t.match(await folio(doctor, { FOLIO_MONITORING_KEY: "watch-key" }), { code: 0, stdout: /^everything is fine/ });
 });
 
-/** Name, identity, time of the last change, and content of each. */
+/** Lists each file's name, inode, modification time and content. */
 function filesIn(folder: string): readonly (readonly unknown[])[] {
   const names = readdirSync(folder, { recursive: true, encoding: "utf8" }).sort();
   return names.map((name) => {
@@ -215,7 +215,7 @@ t.test("folio doctor reads the data of a node that does not run, and changes not
     const { findings } = JSON.parse(stdout) as { readonly findings: readonly { about: string; problem: string }[] };
     return findings.filter(({ about, problem }) => about === dataDir && !problem.includes("MiB free"));
   };
-  // A start would remove it.
+  // A leftover store, which a starting node would delete.
   cpSync(join(dataDir, "state"), join(dataDir, "state-7"), { recursive: true });
   const before = filesIn(dataDir);
   t.same(await doctor(), []);
@@ -245,7 +245,7 @@ t.test("a debug bundle has what a maintainer needs, and no secret", async (t) =>
   ];
   writeFileSync(join(folder, "data", "node-1.log"), lines.join("\n"));
   const file = join(folder, "fault.zip");
-  // Whatever else a node may have that is nobody's to see.
+  // Any other setting that may hold a secret.
   const others = variableNames.filter(
     (name) => /KEYS$|SECRET|PASSWORD/.test(name) && !/^(ADMIN_)?API_KEYS$/.test(name),
   );

@@ -22,7 +22,7 @@ export interface RestNode {
   readonly url: string;
 }
 
-/** The real REST edge over a scripted backend. */
+/** The real REST server over a scripted backend. */
 export async function restNode(t: Test, port = 0, monitoringKeys: readonly string[] = []): Promise<RestNode> {
   const backend = new ScriptedBackend();
   const administration = new ScriptedAdministration();

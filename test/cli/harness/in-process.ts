@@ -56,7 +56,7 @@ async function run(parameters: readonly string[], env: NodeJS.ProcessEnv, typed:
   }
 }
 
-/** @returns what puts the process's own streams back */
+/** Fakes a terminal. @returns functions that restore the process's streams */
 function openTerminal(typed: string): readonly (() => void)[] {
   const replaced = [
     [process, "stdin", Object.assign(Readable.from([typed]), { isTTY: true })],
@@ -71,7 +71,7 @@ function openTerminal(typed: string): readonly (() => void)[] {
   });
 }
 
-/** From now on commands write into their outcomes. */
+/** Redirects each command's output into its outcome. */
 function hear(): void {
   if (isHeard) return;
   isHeard = true;
@@ -89,12 +89,12 @@ function hear(): void {
   }
 }
 
-/** A command line's words, which none of them has spaces in unless they come as a list. */
+/** Splits a command line at spaces. Pass an array if a word contains one. */
 export function wordsOf(line: string | readonly string[]): readonly string[] {
   return typeof line === "string" ? line.split(" ") : line;
 }
 
-/** What a command finds in its environment: nothing of the nodes that whoever runs the tests may have named there. */
+/** A command's environment, without the developer's own FOLIO_SERVER and FOLIO_API_KEY. */
 export function commandEnvironment(env: Readonly<Record<string, string>>): NodeJS.ProcessEnv {
   const { FOLIO_SERVER: _server, FOLIO_API_KEY: _key, ...inherited } = process.env;
   return { ...inherited, ...env };

@@ -1,6 +1,6 @@
 import { Level } from "level";
 
-/** Loaded into a command before its own code: it dies, as by kill -9, when so many batches have been written. */
+/** A preload that kills the command, like kill -9, after this many batches have been written. */
 export const WRITES_VARIABLE = "FOLIO_TEST_WRITES";
 
 let left = Number(process.env[WRITES_VARIABLE]);

@@ -84,7 +84,7 @@ export async function leave(dataDir: string, draws: Readonly<Record<string, numb
   await node.stop(1000);
 }
 
-/** The state of a node that does not run, as a backup. */
+/** Writes a stopped node's state to a backup file. */
 export async function backUp(dataDir: string, file: string): Promise<void> {
   const stores = await openStores({ dataDir, nodeId: 1, notice: () => undefined });
   try {

@@ -5,7 +5,7 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
-/** The real edge over the real domain, and a way to apply what a file says. */
+/** Starts the real API over the real domain, and returns a way to apply a file. */
 async function cluster(t: Test) {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
