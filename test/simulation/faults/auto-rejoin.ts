@@ -22,3 +22,22 @@ export const DUPLICATE_ID: FaultKind = {
     if (node !== undefined) world.operators.claimId(node);
   },
 };
+
+/** A learner joins and then crashes, usually for long enough to expire. When it restarts, it asks to rejoin. */
+export const DEAD_LEARNER: FaultKind = {
+  name: "deadLearner",
+  weight: 4,
+  plan: (random) => ({ upMs: random.between(100, 1500), downMs: random.between(1000, 5000) }),
+  strike: (world, settings) => {
+    world.operators.grow({ isVoter: false, reusesId: false, assignsId: false });
+    const node = world.nodes.at(-1);
+    world.later(numberOf(settings, "upMs"), () => {
+      if (!world.isChaos || node?.status !== "running") return;
+      node.crash({ log: "lost", state: "lost" });
+      world.later(numberOf(settings, "downMs"), () => world.start(node));
+      world.later(numberOf(settings, "downMs") + 500, () => {
+        if (node.core !== undefined && node.integrity === "sound") world.operators.readmit(node);
+      });
+    });
+  },
+};

@@ -1,5 +1,5 @@
 import { ALL_CLOCKS_LEAP } from "./all-clocks-leap.js";
-import { DUPLICATE_ID, LOST_VOLUME } from "./auto-rejoin.js";
+import { DEAD_LEARNER, DUPLICATE_ID, LOST_VOLUME } from "./auto-rejoin.js";
 import { CLOCK_JUMP } from "./clock-jump.js";
 import { CRASH } from "./crash.js";
 import { CRASH_ALL } from "./crash-all.js";
@@ -47,6 +47,7 @@ export const FAULTS: readonly FaultKind[] = [
   READMIT,
   LOST_VOLUME,
   DUPLICATE_ID,
+  DEAD_LEARNER,
 ];
 
 export function faultNamed(name: string): FaultKind {
