@@ -18,7 +18,7 @@ import { caughtUp, proposed } from "./replica-calls.js";
 /** A node reads its journal for one caller at a time; more than this in line only wait in vain. */
 const AUDITS_WAITING_MAX = 64;
 /** Queries that read much of the journal, or many rows. */
-const LONG_READS: ReadonlySet<Query["kind"]> = new Set(["audit", "export", "gaps", "validation"]);
+const LONG_READS: ReadonlySet<Query["kind"]> = new Set(["audit", "export", "gaps", "validation", "periodReport"]);
 const BEGINNING = "The sequences that this cluster begins with are not defined yet.";
 const DISK_FULL = "The node's disk is almost full, and the node stops once it can't write.";
 

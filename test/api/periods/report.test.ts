@@ -1,7 +1,10 @@
 import t from "tap";
 import type { Backend } from "../../../src/api/backend.js";
 import type { PeriodReport } from "../../../src/api/periods/report-schema.js";
+import { isJournalKey } from "../../../src/raft/state-machine/journal.js";
+import type { Days } from "../../../src/sequence/definition/closed-periods.js";
 import { LISTED_MAX } from "../../../src/sequence/report/period-records.js";
+import type { PeriodAnswer, PeriodReportAnswer } from "../../../src/sequence/report/query.js";
 import {
   batch,
   closePeriod,
@@ -109,4 +112,56 @@ t.test("the report of a period", async (t) => {
     const open = [{ last_full_number: "R000002", expires_at: new Date(world.time + DAY_MS).toISOString() }];
     t.has(await report("R", day), { is_over: false, reserved: 2, in_use: 0, open });
   });
+});
+
+t.test("a report reads its own month, and skips the middle of a run of draws", async (t) => {
+  const world = new World();
+  t.teardown(() => world.state.close());
+  const drawMany = (count: number, documentDate: string) => {
+    for (let drawn = 0; drawn < count; drawn++) world.apply(draw("I", { documentDate }));
+  };
+  let blocks = 0;
+  const get = world.state.get.bind(world.state);
+  world.state.get = (key) => {
+    if (isJournalKey(key)) blocks++;
+    return get(key);
+  };
+  const report = async (period: string) => {
+    const { days, calendars } = (await world.query({ kind: "period", prefix: "I", period })) as PeriodAnswer & {
+      days: Days;
+    };
+    blocks = 0;
+    const query = {
+      kind: "periodReport",
+      prefix: "I",
+      days,
+      calendars,
+      record: world.index - 1,
+      time: world.time,
+    } as const;
+    const {
+      total,
+      void: voids,
+      after_close: afterClose,
+    } = ((await queries.run(query, world.time)) as PeriodReportAnswer).lists;
+    return { total, voids, listed: afterClose.length, isCheap: blocks < 20 };
+  };
+  const queries = world.queries(() => Promise.resolve());
+  world.level = 6;
+  drawMany(100, "2026-08-31");
+  drawMany(3, "2026-09-30");
+  world.level = 7;
+  drawMany(100, "2026-10-30");
+  world.apply(voided("I", 101, { date: "2026-09-30" }));
+  drawMany(100, "2026-10-31");
+  await world.checkpoint();
+  drawMany(100, "2026-11-01");
+  t.has(await report("2026-09"), { total: 3, voids: 1, isCheap: false }, "older entries are read once");
+  t.has(await report("2026-09"), { total: 3, voids: 1, isCheap: true });
+  t.has(await report("2026-10"), { total: 200, voids: 0, isCheap: true });
+  t.has(await report("2026-11"), { total: 99, isCheap: true }, "the run ends at the checkpoint");
+  world.apply(closePeriod("I", "2026-10", "soft"));
+  const late = draw("I", { documentDate: "2026-10-31", provenance: { ...NOBODY, isAdministrator: true } });
+  for (let drawn = 0; drawn < 5; drawn++) world.apply(late);
+  t.has(await report("2026-10"), { total: 204, listed: 4 });
 });

@@ -6,26 +6,28 @@ import { Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { CommandContext } from "../../apply-context.js";
 import { type AuditEntry, canonicalAuditLine, instantText } from "../../audit-line.js";
-import { FREEZE_LEVEL } from "../../definition/closed-periods.js";
+import { dayText, FREEZE_LEVEL } from "../../definition/closed-periods.js";
 import type { ChainHead } from "../../query.js";
 import { monthText } from "../../report/records.js";
 import { auditHeadKey, auditHeadRange, auditKey, monthKey, prefixOfKey } from "../codec/row-keys.js";
 import { nextLink } from "./hash-link.js";
 
-/** The newest link of a prefix, and the entry that it stands for. */
+/** The newest link of a sequence's chain, and the entry that added it. */
 export interface AuditHead {
   readonly index: number;
-  /** In hexadecimal digits: thousands are in memory, and bytes would take five times as much there. */
+  /** In hexadecimal. Thousands are in memory, where a buffer would take five times the space. */
   readonly link: string;
-  /** How many the chain has. */
+  /** The number of records in the chain. */
   readonly records: number;
   /** The open month of the month index; "" if there is none yet. */
   readonly month: string;
+  /** Names the day and scope of the newest record if that is a draw of new numbers; otherwise "". */
+  readonly run: string;
 }
 
-/** What an entry tells of a prefix. */
+/** The link that the current entry is adding to a sequence's chain. */
 interface OpenLink {
-  /** "": before the first link. */
+  /** The previous link; "" for the first. */
   readonly previous: string;
   lines: string;
   records: number;
@@ -33,6 +35,9 @@ interface OpenLink {
   readonly monthBefore: string;
   month: string;
   endedMonths: Set<string> | undefined;
+  run: string;
+  /** All records so far belong to the run that the previous entry ended with. */
+  continuesRun: boolean;
 }
 
 /** The month index lists an entry under this name if it may affect any month. It sorts after all months. */
@@ -40,7 +45,7 @@ export const EVERY_MONTH = "any";
 const [ENDS, CONTINUES] = [new Uint8Array(0), Uint8Array.of(1)];
 const UNKNOWN_DAY = [undefined];
 
-/** From this level on there are chains. */
+/** From this level on, records are chained. */
 export const CHAIN_LEVEL = 3;
 
 /**
@@ -48,23 +53,24 @@ export const CHAIN_LEVEL = 3;
  * records of the sequence adds one link, which is stored in its audit row.
  *
  * It also writes the month index, by which a report finds its entries. Consecutive entries mostly affect the same month, so that month
- * stays open, and rows are only written when it changes.
+ * stays open, and rows are only written when it changes. Entries that only continue a run of draws are marked, so that a report can
+ * read just the last of them.
  */
 export class AuditChain {
   readonly #state: StateStore;
   readonly #heads: Table<AuditHead>;
-  /** Used again and again: empty between two rows. */
+  /** Reused for every row. */
   readonly #writer = new WireWriter();
   /**
-   * What the entry that is being applied tells of each prefix. Another map for each entry: a cleared one leaves its old tables
-   * to the garbage collector as a chain that holds all that came later, until the next whole collection.
+   * The current entry's links, by prefix. Each entry gets a new map: a cleared one keeps its old tables chained
+   * together until the next full garbage collection.
    */
   #openLinks = new Map<string, OpenLink>();
   #entry = { index: 0, level: 0, instant: "" };
   /** Most draws are for the same day as the previous one. */
-  #lastDay = { day: 0, month: monthText(0) };
+  #lastDay = describeDay(0);
 
-  /** @param sequencesKept of so many the heads stay in memory */
+  /** @param sequencesKept how many heads stay in memory */
   constructor(state: StateStore, sequencesKept: number) {
     this.#state = state;
     this.#heads = new Table({
@@ -82,7 +88,7 @@ export class AuditChain {
     return this.#heads.get(prefix);
   }
 
-  /** By prefix, ascending, those after it; also of sequences that were deleted. */
+  /** Lists the heads of the prefixes after `after`, ascending, including those of deleted sequences. */
   async heads(after: string, limit: number): Promise<readonly ChainHead[]> {
     // The newest records only become rows when they are flushed.
     this.flush();
@@ -100,32 +106,52 @@ export class AuditChain {
     const { prefix } = command;
     let open = this.#openLinks.get(prefix);
     if (open === undefined) {
-      const { link = "", records = 0, month = "" } = this.#heads.get(prefix) ?? {};
-      open = { previous: link, lines: "", records, monthBefore: month, month, endedMonths: undefined };
+      const { link = "", records = 0, month = "", run = "" } = this.#heads.get(prefix) ?? {};
+      open = {
+        previous: link,
+        lines: "",
+        records,
+        monthBefore: month,
+        month,
+        endedMonths: undefined,
+        run,
+        continuesRun: level >= FREEZE_LEVEL,
+      };
       this.#openLinks.set(prefix, open);
     }
     open.records++;
     open.lines += `${canonicalAuditLine(command, { record: open.records, instant: this.#entry.instant })}\n`;
-    if (level < FREEZE_LEVEL) return;
+    if (level >= FREEZE_LEVEL) this.#index(open, command, days);
+  }
+
+  #index(open: OpenLink, command: AuditEntry, days: readonly (number | undefined)[]): void {
     // Resets, closings and settings change no dated slot, but may matter to any month. A late reservation matters to none.
     for (const day of days.length > 0 || command.kind === "reserved" ? days : UNKNOWN_DAY) {
-      if (day !== undefined && day !== this.#lastDay.day) this.#lastDay = { day, month: monthText(day) };
+      if (day !== undefined && day !== this.#lastDay.day) this.#lastDay = describeDay(day);
       const month = day === undefined ? EVERY_MONTH : this.#lastDay.month;
       if (month === open.month) continue;
       if (open.month !== "") open.endedMonths = (open.endedMonths ?? new Set()).add(open.month);
       open.month = month;
     }
+    const { reused, scopeKey } = command.fields;
+    const run = command.kind === "drawn" && reused === undefined ? this.#lastDay.text + scopeKey : "";
+    open.continuesRun &&= run !== "" && run === open.run;
+    open.run = run;
   }
 
   /** Called after the entry's last record. */
   endEntry(): void {
     if (this.#openLinks.size === 0) return;
     const { index, level } = this.#entry;
-    for (const [prefix, { previous, lines, records, monthBefore, month, endedMonths = [] }] of this.#openLinks) {
+    for (const [prefix, open] of this.#openLinks) {
+      const { previous, lines, records, monthBefore, month, endedMonths = [], run, continuesRun } = open;
       const link = nextLink(previous, lines);
-      const row = StoredAuditLink.encode({ link: Buffer.from(link, "hex"), level, records }, this.#writer).finish();
+      const row = StoredAuditLink.encode(
+        { link: Buffer.from(link, "hex"), level, records, continuesRun },
+        this.#writer,
+      ).finish();
       this.#state.put(auditKey(prefix, index), row);
-      this.#heads.put(prefix, { index, link, records, month });
+      this.#heads.put(prefix, { index, link, records, month, run });
       for (const ended of endedMonths) if (ended !== month) this.#state.put(monthKey(prefix, ended, index), ENDS);
       if (month !== monthBefore) this.#state.put(monthKey(prefix, month, index), CONTINUES);
     }
@@ -136,22 +162,26 @@ export class AuditChain {
     this.#heads.flush();
   }
 
-  /** The store's content was replaced. */
+  /** Forgets everything in memory, after the store's content was replaced. */
   reload(): void {
     this.#heads.clear();
     this.#openLinks = new Map();
   }
 }
 
+function describeDay(day: number) {
+  return { day, month: monthText(day), text: dayText(day) };
+}
+
 export function chainHead(prefix: string, { link, records }: AuditHead): ChainHead {
   return { prefix, record: records, link };
 }
 
-function encodeHead({ index, link, records, month }: AuditHead, writer: BinaryWriter): Uint8Array {
-  return StoredAuditHead.encode({ index, link: Buffer.from(link, "hex"), records, month }, writer).finish();
+function encodeHead({ index, link, records, month, run }: AuditHead, writer: BinaryWriter): Uint8Array {
+  return StoredAuditHead.encode({ index, link: Buffer.from(link, "hex"), records, month, run }, writer).finish();
 }
 
 function decodeHead(bytes: Uint8Array): AuditHead {
-  const { index, link, records, month } = StoredAuditHead.decode(bytes);
-  return { index, link: Buffer.from(link.buffer, link.byteOffset, link.length).toString("hex"), records, month };
+  const { index, link, records, month, run } = StoredAuditHead.decode(bytes);
+  return { index, link: Buffer.from(link.buffer, link.byteOffset, link.length).toString("hex"), records, month, run };
 }

@@ -1,8 +1,9 @@
+import { invariant } from "../../../lib/assert.js";
 import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
 import { FREEZE_LEVEL } from "../../definition/closed-periods.js";
 import { NumbersByDate } from "../../report/numbers-by-date.js";
-import { type ExportedRecord, monthText, readDay } from "../../report/records.js";
+import { type ExportedRecord, monthText, readDay, readRanges } from "../../report/records.js";
 import { auditIndexOf, auditKey, auditRange, monthOfKey, monthRange } from "../codec/row-keys.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { EVERY_MONTH } from "./chain.js";
@@ -16,6 +17,15 @@ const SHORT_SPAN = 32;
 /** The records that are read without a pause: about a millisecond. */
 const RECORDS_PER_SLICE = 64;
 const DAY_MS = 86_400_000;
+
+interface Selection {
+  /** YYYY-MM, both included; absent: only the entries that affect every month. */
+  readonly months?: { readonly first: string; readonly last: string };
+  /** The last record of the last entry to read. */
+  readonly lastRecord?: number;
+  /** While this is true, consecutive draws for one day and counter may arrive as one record. */
+  readonly mayMergeDraws?: () => boolean;
+}
 
 /** The entries of each month, ascending. */
 type SpansByMonth = ReadonlyMap<string, readonly Span[]>;
@@ -36,23 +46,36 @@ export class MonthIndex {
     this.#node = node;
   }
 
-  /**
-   * Reads the entries that affect these months or every month, oldest first. Some others may be among them.
-   * @param months YYYY-MM, both included; undefined: only the entries that affect every month
-   */
+  /** Reads the entries that affect the selected months or every month, oldest first. Some others may be among them. */
   async read(
     prefix: string,
-    months: { readonly first: string; readonly last: string } | undefined,
+    selection: Selection,
     visit: (records: readonly ExportedRecord[]) => void,
     pause: Pause,
   ): Promise<void> {
-    const spans: (readonly Span[])[] = [];
-    const older = await this.#readUnindexed(prefix, pause);
-    for (const { first, last } of [{ first: EVERY_MONTH, last: EVERY_MONTH }, ...(months ? [months] : [])]) {
-      for (const [month, found] of older) if (month >= first && month <= last) spans.push(found);
-      spans.push(await this.#indexedSpans(prefix, first, last, pause));
+    const { months, lastRecord = Number.POSITIVE_INFINITY, mayMergeDraws = () => false } = selection;
+    const read = this.#entryReader(prefix, pause);
+    let previous: readonly ExportedRecord[] = [];
+    /** The last of the entries that continue the run of `previous`. */
+    let runEnd: StateRow | undefined;
+    const endRun = async () => {
+      if (runEnd !== undefined) visit(extendRun(previous, await read(runEnd)));
+      runEnd = undefined;
+    };
+    scan: for await (const rows of this.#auditRows(prefix, await this.#spans(prefix, months, pause))) {
+      for (const row of rows) {
+        const { records, continuesRun } = decodeAuditRow(row);
+        if (records > lastRecord) break scan;
+        if (continuesRun && mayMergeDraws()) {
+          runEnd = row;
+          continue;
+        }
+        await endRun();
+        previous = await read(row);
+        visit(previous);
+      }
     }
-    await this.#visit(prefix, merge(spans.flat()), (_row, records) => visit(records), pause);
+    await endRun();
   }
 
   /** The latest month before the given one that has records. */
@@ -64,6 +87,16 @@ export class MonthIndex {
       .filter((one) => one < month)
       .sort()
       .at(-1);
+  }
+
+  async #spans(prefix: string, months: Selection["months"], pause: Pause): Promise<readonly Span[]> {
+    const spans: (readonly Span[])[] = [];
+    const older = await this.#readUnindexed(prefix, pause);
+    for (const { first, last } of [{ first: EVERY_MONTH, last: EVERY_MONTH }, ...(months ? [months] : [])]) {
+      for (const [month, found] of older) if (month >= first && month <= last) spans.push(found);
+      spans.push(await this.#indexedSpans(prefix, first, last, pause));
+    }
+    return merge(spans.flat());
   }
 
   async #indexedSpans(prefix: string, from: string, to: string, pause: Pause): Promise<readonly Span[]> {
@@ -91,62 +124,71 @@ export class MonthIndex {
     const months = new Map<string, Span[]>();
     const numbers = new NumbersByDate((record) => possibleMonths(record).join());
     let previous = 0;
-    const visit = (row: StateRow, records: readonly ExportedRecord[]) => {
-      const index = auditIndexOf(row.key);
-      for (const month of new Set(records.flatMap((record) => affectedMonths(record, numbers)))) {
-        const spans = months.get(month) ?? [];
-        const first = (spans.at(-1)?.last === previous ? spans.pop()?.first : undefined) ?? index;
-        spans.push({ first, last: index });
-        months.set(month, spans);
+    let until = newest;
+    const read = this.#entryReader(prefix, pause);
+    scan: for await (const rows of this.#auditRows(prefix, [{ first: 1, last: newest }])) {
+      for (const row of rows) {
+        if (decodeAuditRow(row).level >= FREEZE_LEVEL) {
+          until = Number.POSITIVE_INFINITY;
+          break scan;
+        }
+        const index = auditIndexOf(row.key);
+        const affected = (await read(row)).flatMap((record) => affectedMonths(record, numbers));
+        for (const month of new Set(affected)) months.set(month, extend(months.get(month) ?? [], previous, index));
+        previous = index;
       }
-      previous = index;
-    };
-    const isOver = await this.#visit(prefix, [{ first: 1, last: newest }], visit, pause, FREEZE_LEVEL);
-    this.#unindexed.set(prefix, { until: isOver ? Number.POSITIVE_INFINITY : newest, months });
+    }
+    this.#unindexed.set(prefix, { until, months });
     return months;
   }
 
-  /** @returns whether it stopped at an entry of `untilLevel` */
-  async #visit(
-    prefix: string,
-    spans: readonly Span[],
-    visit: (row: StateRow, records: readonly ExportedRecord[]) => void,
-    pause: Pause,
-    untilLevel = Number.POSITIVE_INFINITY,
-  ): Promise<boolean> {
+  /** Returns a function that reads an entry's records, and pauses now and then. */
+  #entryReader(prefix: string, pause: Pause): (row: StateRow) => Promise<readonly ExportedRecord[]> {
     let sincePause = 0;
-    for (const span of spans) {
-      for await (const rows of this.#auditRows(prefix, span)) {
-        for (const row of rows) {
-          if (decodeAuditRow(row).level >= untilLevel) return true;
-          const lines = await entryLines(this.#state, this.#machine, { prefix, row }, pause);
-          visit(
-            row,
-            lines.map((line) => JSON.parse(line)),
-          );
-          sincePause += lines.length;
-          if (sincePause < RECORDS_PER_SLICE) continue;
-          sincePause = 0;
-          await pause();
-        }
+    return async (row) => {
+      if (sincePause >= RECORDS_PER_SLICE) {
+        sincePause = 0;
+        await pause();
       }
-    }
-    return false;
+      const lines = await entryLines(this.#state, this.#machine, { prefix, row }, pause);
+      sincePause += lines.length;
+      return lines.map((line) => JSON.parse(line));
+    };
   }
 
-  async *#auditRows(prefix: string, { first, last }: Span): AsyncGenerator<readonly StateRow[]> {
-    if (last - first < SHORT_SPAN) {
-      const keys = Array.from({ length: last - first + 1 }, (_, place) => auditKey(prefix, first + place));
+  async *#auditRows(prefix: string, spans: readonly Span[]): AsyncGenerator<readonly StateRow[]> {
+    for (const { first, last } of spans) {
+      let from = first;
+      while (last - from >= SHORT_SPAN) {
+        const rows = await scanRows(this.#state, {
+          ...auditRange(prefix, { first: from, last }),
+          limit: ROWS_PER_SCAN,
+        });
+        yield rows;
+        const end = rows[ROWS_PER_SCAN - 1];
+        from = (end === undefined ? last : auditIndexOf(end.key)) + 1;
+      }
+      const keys = Array.from({ length: last - from + 1 }, (_, place) => auditKey(prefix, from + place));
       yield keys.flatMap((key) => [this.#state.get(key)].flatMap((value) => (value ? [{ key, value }] : [])));
-      return;
-    }
-    for (let from = first; from <= last; ) {
-      const rows = await scanRows(this.#state, { ...auditRange(prefix, { first: from, last }), limit: ROWS_PER_SCAN });
-      yield rows;
-      const end = rows.at(-1);
-      from = end === undefined || rows.length < ROWS_PER_SCAN ? last + 1 : auditIndexOf(end.key) + 1;
     }
   }
+}
+
+/** Stretches the first draw of a run's last entry back over the entries that weren't read. */
+function extendRun(
+  before: readonly ExportedRecord[],
+  [draw = {}, ...rest]: readonly ExportedRecord[],
+): readonly ExportedRecord[] {
+  const [start, end] = [before.at(-1) ?? {}, draw].map((record) => readRanges(record).at(-1));
+  invariant(start !== undefined && end !== undefined, "a run of draws has numbers at both ends");
+  return [{ ...draw, ranges: [{ first_counter: start.last + start.step, last_counter: end.last }] }, ...rest];
+}
+
+/** Adds an entry to a month's spans. @param previous the sequence's entry before it */
+function extend(spans: Span[], previous: number, index: number): Span[] {
+  const first = (spans.at(-1)?.last === previous ? spans.pop()?.first : undefined) ?? index;
+  spans.push({ first, last: index });
+  return spans;
 }
 
 /** Without a document date, the month depends on the time zone. Both candidates are indexed. */

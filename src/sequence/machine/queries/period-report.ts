@@ -37,7 +37,7 @@ export class PeriodQueries {
     const { prefix } = definition;
     const changed = this.#calendarChanges(definition);
     const records: ExportedRecord[] = [];
-    if (changed.length > 1) await this.#index.read(prefix, undefined, (read) => records.push(...read), pause);
+    if (changed.length > 1) await this.#index.read(prefix, {}, (read) => records.push(...read), pause);
     const calendars = changed.map((one) => {
       const isStart = ({ kind, version }: ExportedRecord) =>
         (kind === "configured" && version === one.version) || (kind === "deleted" && version === one.version - 1);
@@ -78,10 +78,12 @@ export class PeriodQueries {
     const records = new PeriodRecords(dates, days);
     let first: ExportedRecord | undefined;
     const visit = (entry: readonly ExportedRecord[]) => {
-      for (const record of entry)
-        if (Number(record["record"]) <= query.record && records.read(record)) first ??= entry[0];
+      for (const record of entry) if (records.read(record)) first ??= entry[0];
     };
-    await this.#index.read(prefix, { first: monthText(days.first), last: monthText(days.last) }, visit, pause);
+    const months = { first: monthText(days.first), last: monthText(days.last) };
+    // Draws after the close are listed one by one.
+    const mayMergeDraws = () => records.closed === undefined;
+    await this.#index.read(prefix, { months, lastRecord: query.record, mayMergeDraws }, visit, pause);
     const lists = await new ReportWriter(records, this.#lookups(prefix, dates, pause), time).write();
     // Records from before the audit chain can only be proved all together.
     const since = first?.["record"] === 0 ? 0 : first === undefined ? time : Date.parse(String(first["time"]));

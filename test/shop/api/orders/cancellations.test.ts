@@ -1,4 +1,5 @@
 import t from "tap";
+import { formatCivilDate } from "../../../../src/sequence/definition/civil-date.js";
 import { EMPTY_SCOPE } from "../../../../src/sequence/definition/template/template.js";
 import { CART, openShop, SINGLE } from "../whole-shop.js";
 
@@ -66,4 +67,22 @@ t.test("below level 6 a cancelled invoice can be reopened, and the order keeps n
   t.match((await setStatus(1, "confirmed")).body, { data: { invoice_number: "INV000002" } });
   operate(RESET);
   t.strictSame([(await setStatus(1, "cancelled")).status, lamps()], [200, 10]);
+});
+
+t.test("an order of a hard-closed month can't be cancelled, and the error names the credit note", async (t) => {
+  const { place, setStatus, lamps, operate, numbers } = await openShop(t);
+  await place(SINGLE);
+  const before = lamps();
+  const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, 0);
+  operate({
+    kind: "closePeriod",
+    period: formatCivilDate(Object(found).numbers[0].date),
+    mode: "hard",
+    reason: "audited",
+  });
+  t.match(await setStatus(1, "cancelled"), {
+    status: 409,
+    body: { error: { message: /INV000001 can't be voided.*credit note/ } },
+  });
+  t.equal(lamps(), before);
 });

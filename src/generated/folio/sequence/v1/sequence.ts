@@ -847,6 +847,8 @@ export interface StoredAuditLink {
   level: number;
   /** How many the chain has with those of the entry. */
   records: number;
+  /** From level 7 on: the entry only continues the run of draws that the previous one ended with. */
+  continuesRun: boolean;
 }
 
 /** The newest link of a prefix. */
@@ -856,6 +858,8 @@ export interface StoredAuditHead {
   records: number;
   /** The month that is open in the month index, YYYY-MM. */
   month: string;
+  /** The day and scope of the newest record, if that is a draw of new numbers. */
+  run: string;
 }
 
 /** The last backup that was found whole. */
@@ -8540,7 +8544,7 @@ export const StoredSlotIndex: MessageFns<StoredSlotIndex> = {
 };
 
 function createBaseStoredAuditLink(): StoredAuditLink {
-  return { link: new Uint8Array(0), level: 0, records: 0 };
+  return { link: new Uint8Array(0), level: 0, records: 0, continuesRun: false };
 }
 
 export const StoredAuditLink: MessageFns<StoredAuditLink> = {
@@ -8553,6 +8557,9 @@ export const StoredAuditLink: MessageFns<StoredAuditLink> = {
     }
     if (message.records !== 0) {
       writer.uint32(24).uint64(message.records);
+    }
+    if (message.continuesRun !== false) {
+      writer.uint32(32).bool(message.continuesRun);
     }
     return writer;
   },
@@ -8594,6 +8601,14 @@ export const StoredAuditLink: MessageFns<StoredAuditLink> = {
             message.records = longToNumber(reader.uint64());
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.continuesRun = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8608,7 +8623,7 @@ export const StoredAuditLink: MessageFns<StoredAuditLink> = {
 };
 
 function createBaseStoredAuditHead(): StoredAuditHead {
-  return { index: 0, link: new Uint8Array(0), records: 0, month: "" };
+  return { index: 0, link: new Uint8Array(0), records: 0, month: "", run: "" };
 }
 
 export const StoredAuditHead: MessageFns<StoredAuditHead> = {
@@ -8624,6 +8639,9 @@ export const StoredAuditHead: MessageFns<StoredAuditHead> = {
     }
     if (message.month !== "") {
       writer.uint32(34).string(message.month);
+    }
+    if (message.run !== "") {
+      writer.uint32(42).string(message.run);
     }
     return writer;
   },
@@ -8671,6 +8689,14 @@ export const StoredAuditHead: MessageFns<StoredAuditHead> = {
             }
 
             message.month = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.run = reader.string();
             continue;
           }
         }
