@@ -6,14 +6,14 @@ export interface JournalReport {
   readonly last: number | undefined;
   /** The newest entry that a checkpoint proves. */
   readonly provenTo: number | undefined;
-  /** Sentences. */
+  /** One sentence for each fault. */
   readonly faults: readonly string[];
 }
 
-/** A journal that was changed all over needs no longer list than this. */
+/** Limits the list of faults for a journal that was changed throughout. */
 const FAULTS_MAX = 100;
 
-/** Goes through the rows of a backup: each entry of the journal names the one before it by its hash. */
+/** Checks the rows of a backup: each journal entry holds the hash of the previous one. */
 export class JournalCheck {
   readonly #checkpoints: readonly SignedCheckpoint[];
   readonly #compared = new Set<SignedCheckpoint>();
@@ -23,7 +23,7 @@ export class JournalCheck {
   #link = "";
   #provenTo: number | undefined;
 
-  /** @param checkpoints those of sequences are passed over */
+  /** @param checkpoints only those of the whole journal are used */
   constructor(checkpoints: readonly SignedCheckpoint[]) {
     this.#checkpoints = checkpoints.filter(({ prefix }) => prefix === "");
   }

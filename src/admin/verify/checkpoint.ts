@@ -3,11 +3,11 @@ import { type Checkpoint, checkpointText, sealText } from "../../sequence/checkp
 
 export interface SignedCheckpoint extends Checkpoint {
   readonly publicKey: string;
-  /** Of before there were chains: how many records, and the link over them. undefined: an older version signed it. */
+  /** The count and hash of the records from before the chain; undefined if an older version signed the checkpoint. */
   readonly earlier?: Pick<Checkpoint, "record" | "link"> | undefined;
 }
 
-/** A file holds no checkpoints, or not those that a node signed. */
+/** A file holds no checkpoints, or their signatures are invalid. */
 export class CheckpointFault extends Error {
   override readonly name = "CheckpointFault";
 }
@@ -15,8 +15,9 @@ export class CheckpointFault extends Error {
 const TEXTS = ["cluster_id", "prefix", "link", "time", "public_key", "signature"] as const;
 
 /**
- * @param text an answer of GET /checkpoints, or one checkpoint of it
- * @param trustedKey the only key that counts; undefined: whichever each one names
+ * Parses checkpoints and checks their signatures.
+ * @param text a response of GET /checkpoints, or one of its checkpoints
+ * @param trustedKey the only key to accept; undefined: the key that each checkpoint names
  * @throws CheckpointFault
  */
 export function readCheckpoints(text: string, trustedKey: string | undefined): readonly SignedCheckpoint[] {

@@ -5,7 +5,7 @@ import { type Account, NumberAccounts } from "./completeness.js";
 
 export interface Fault {
   readonly kind: "altered" | "missing" | "inserted" | "moved" | "checkpoint" | "figure";
-  /** Of the file; undefined where it concerns none. */
+  /** The line in the file; undefined if the fault has none. */
   readonly line: number | undefined;
   readonly detail: string;
 }
@@ -20,7 +20,7 @@ export interface ExportReport {
   readonly unproven: number;
   /** Records from before chains existed that a checkpoint proves. */
   readonly earlier: number;
-  /** Whether a checkpoint shows that no such record is missing either; older ones do not tell of them. */
+  /** Whether a checkpoint shows that no record from before the chain is missing. Older checkpoints don't cover them. */
   readonly isBeginningProven: boolean;
   /** The newest record that a checkpoint proves. */
   readonly provenTo: number | undefined;
@@ -34,16 +34,16 @@ interface Line {
   readonly text: string;
 }
 
-/** A file that was changed all over needs no longer list than this. */
+/** Limits the list of faults for a file that was changed throughout. */
 const FAULTS_MAX = 100;
 
-/** Goes through an export line by line. Without a checkpoint only what does not fit together is found. */
+/** Checks an export line by line. Without a checkpoint, it can only find inconsistencies. */
 export class ExportCheck {
   readonly #checkpoints: readonly SignedCheckpoint[];
   readonly #isPart: boolean;
   readonly #faults: Fault[] = [];
   readonly #accounts = new NumberAccounts();
-  /** Records that did not come where they should have. */
+  /** Records that were missing at their position, and may still appear later. */
   readonly #missing: { readonly first: number; readonly last: number; fault: Fault | undefined }[] = [];
   readonly #compared = new Set<SignedCheckpoint>();
   #entry: Line[] = [];
@@ -51,7 +51,7 @@ export class ExportCheck {
   #prefix = "";
   #records = 0;
   readonly #earlier = new EarlierRecords();
-  /** The message id of the newest of them. */
+  /** The message id of the newest record from before the chain. */
   #earlierId: readonly number[] = [];
   #first: number | undefined;
   #next: number | undefined;
@@ -59,7 +59,7 @@ export class ExportCheck {
   #provenTo: number | undefined;
 
   /**
-   * @param checkpoints of any sequences: those of others are passed over
+   * @param checkpoints those of other sequences are ignored
    * @param isPart the file need not begin with the first record
    */
   constructor(checkpoints: readonly SignedCheckpoint[], isPart = false) {
@@ -67,7 +67,7 @@ export class ExportCheck {
     this.#isPart = isPart;
   }
 
-  /** @returns the line's record; undefined if it is none of this sequence */
+  /** @returns the line's record; undefined if it isn't a record of this sequence */
   read(line: string): ExportedRecord | undefined {
     this.#line++;
     const { record: text, links } = withoutLinks(line);
@@ -120,7 +120,7 @@ export class ExportCheck {
     };
   }
 
-  /** Such records come first, and the chain begins behind them. */
+  /** Reads a record from before the chain. All of those must precede the chain's first record. */
   #readEarlier(record: ExportedRecord, text: string): void {
     if (this.#next !== undefined || this.#entry.length > 0) {
       this.#fault("inserted", this.#line, "this record is in no chain, though there was one when it was written");
@@ -131,7 +131,7 @@ export class ExportCheck {
     this.#accounts.read(record);
   }
 
-  /** Message ids ascend, so that a record which was copied to the front shows. */
+  /** Checks that message ids ascend, which exposes a record that was copied to the front. */
   #followEarlier(record: ExportedRecord): void {
     const id = String(record["message_id"]).split("-").map(Number);
     const [index = 0, ordinal = 0] = id;
@@ -142,7 +142,7 @@ export class ExportCheck {
     this.#earlierId = id;
   }
 
-  /** @returns whether a checkpoint proves the records of before there were chains */
+  /** @returns whether a checkpoint proves the records from before the chain */
   #compareEarlier(): boolean {
     const { records } = this.#earlier;
     const link = this.#earlier.link();
@@ -183,7 +183,7 @@ export class ExportCheck {
     this.#compare(end, link);
   }
 
-  /** Where the record stands by its number, after those before it. */
+  /** Compares a record's number with the one that is expected next. */
   #placeOf({ record, line }: Line): "next" | "ahead" | "behind" {
     const next = this.#next ?? (this.#isPart && this.#earlier.records === 0 ? record : 1);
     this.#first ??= record;
@@ -203,7 +203,7 @@ export class ExportCheck {
       this.#fault("inserted", line, `record ${record} does not belong here, behind record ${next - 1}`);
       return "behind";
     }
-    // It was not missing after all.
+    // The record was moved, so it no longer counts as missing.
     const place = missed.fault === undefined ? -1 : this.#faults.indexOf(missed.fault);
     if (place >= 0) this.#faults.splice(place, 1);
     missed.fault = undefined;

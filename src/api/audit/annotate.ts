@@ -3,7 +3,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { prefixField, reasonField, textField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";
 
-/** Adds what readers of the records should know, such as why a number is missing. */
+/** Adds an explanation to the audit trail, such as why a number is missing. */
 export const EXPLAIN = defineEndpoint({
   name: "explain",
   rpc: "explain",
@@ -12,7 +12,7 @@ export const EXPLAIN = defineEndpoint({
   tag: "audit",
   summary: "Add an explanation to the records of a sequence, or of one of its documents",
   request: { prefix: prefixField, reason: reasonField, document_ref: Type.Optional(textField), ...authorProperties },
-  response: Type.Object({ message_id: Type.String({ description: "Of the record" }) }),
+  response: Type.Object({ message_id: Type.String({ description: "The id of the new record" }) }),
   example: {
     request: { reason: "printed twice; the customer has the first copy", document_ref: "invoice-4711" },
     response: { message_id: "57-0" },

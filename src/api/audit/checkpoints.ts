@@ -26,7 +26,7 @@ export const LIST_CHECKPOINTS = defineEndpoint({
   rpc: "listCheckpoints",
   access: "reader",
   tag: "audit",
-  summary: "How far the records of each sequence have come, signed, to be kept elsewhere",
+  summary: "A signed checkpoint of each sequence's records, to store elsewhere",
   request: {
     prefix: Type.Optional(prefixField),
     after: Type.Optional(prefixField),
@@ -36,12 +36,12 @@ export const LIST_CHECKPOINTS = defineEndpoint({
     checkpoints: Type.Array(checkpointSchema),
     journal: Type.Union([checkpointSchema, Type.Null()], {
       description:
-        "Of everything that a backup holds; `record` is the number of an entry. Null on later pages and for one prefix",
+        "Covers everything in a backup; `record` is an entry's number. Null on later pages and for one prefix",
     }),
     earlier: Type.Optional(
       Type.Array(checkpointSchema, {
         description:
-          "For each of the checkpoints, the records of before there were chains: `record` is how many, `link` is over all of them. Absent where there are no checkpoints",
+          "For each of the checkpoints, the records from before the chain: `record` is their count, and `link` their hash. Absent if there are no checkpoints",
       }),
     ),
     next: nextPage,

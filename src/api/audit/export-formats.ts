@@ -10,14 +10,14 @@ export const EXPORT_TYPES = {
   xlsx: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
 } as const;
 
-/** All are of one sequence. */
+/** An export covers one sequence, so it needs no column for the prefix. */
 const COLUMNS = ["record", ...AUDIT_COLUMNS.filter((name) => name !== "prefix")];
-/** Compressed without a pause, a few milliseconds. */
+/** The rows that are compressed without a pause: a few milliseconds. */
 const ROWS_PER_SLICE = 100;
 
 type PageWriter = (page: RecordPage) => Promise<string | Uint8Array>;
 
-/** For the pages of one export, in order. */
+/** Creates a writer for one export. Pass it the pages in order. */
 export async function exportWriter(format: keyof typeof EXPORT_TYPES): Promise<PageWriter> {
   if (format === "ndjson") return async ({ lines }) => lines.map((line) => `${line}\n`).join("");
   return format === "csv" ? csvWriter() : workbookWriter();
@@ -33,7 +33,7 @@ function csvWriter(): PageWriter {
 }
 
 async function workbookWriter(): Promise<PageWriter> {
-  // Most nodes never need its library.
+  // Loaded on demand, because most nodes never need the library.
   const { WorkbookWriter } = await import("../../lib/xlsx-writer.js");
   const workbook = new WorkbookWriter(COLUMNS);
   return async ({ lines, next }) => {

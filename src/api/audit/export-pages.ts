@@ -8,28 +8,28 @@ import { answerOf } from "../endpoint/results.js";
 import { Problem } from "../schema/problem.js";
 import { type ResolvedPeriod, resolvePeriod } from "./resolve-period.js";
 
-/** ms since the epoch, inclusive / exclusive. */
+/** A time range in ms since the epoch. `from` is inclusive, `to` exclusive. */
 export interface ExportedTimes {
   readonly from?: number;
   readonly to?: number;
 }
 
-/** Behind which record an export goes on, and up to which one: what is newer is left out on every page. */
+/** An export's cursor: the entry to continue after, and the last one to include. */
 export type ExportPlace = Pick<ExportQuery, "after" | "until">;
 
 const FROM_THE_FIRST: ExportPlace = { after: 0, until: 0 };
 
 export interface RecordPage {
-  /** Of JSON, a record each. */
+  /** One record per line, as JSON. */
   readonly lines: readonly string[];
-  /** undefined: these were the last. */
+  /** undefined on the last page. */
   readonly next: ExportPlace | undefined;
 }
 
-/** Each holds a page in memory, and its connection as long as its caller reads. */
+/** Each open export holds a page in memory, and a connection for as long as its client reads. */
 const EXPORTS_MAX = 16;
 
-/** Limits concurrent exports per edge. Further callers must retry or use another node. */
+/** Limits concurrent exports per server. Further callers must retry or use another node. */
 export class RecordExports {
   readonly #backend: Backend;
   readonly #open = new Set<object>();
@@ -39,8 +39,8 @@ export class RecordExports {
   }
 
   /**
-   * The first page is refused with NOT_EXECUTED where there are too many.
-   * @param write what the caller makes of a page
+   * Iterates over the pages of an export. The first fails with NOT_EXECUTED if too many exports are open.
+   * @param write converts a page for the caller
    */
   pages<Written>(
     asked: RecordsAsked,
@@ -53,25 +53,25 @@ export class RecordExports {
 
 export interface RecordsAsked extends ExportedTimes {
   readonly prefix: string;
-  /** Absent: from the first one on. */
+  /** Absent: start with the first record. */
   readonly place?: ExportPlace;
 }
 
 interface Writing<Written> extends ProposeOptions {
   readonly write: (page: RecordPage) => Written | Promise<Written>;
-  /** Those under way. */
+  /** The server's open exports. */
   readonly open: Set<object>;
 }
 
 /**
- * The records of a sequence up to what is the newest one now. No generator: that would hold each page until it is asked for the next
- * one, and a reader may have stopped for good.
+ * Iterates over a sequence's records up to the newest one at the start. This isn't a generator, which would keep each
+ * page in memory until the next is requested, even if the client has stopped reading.
  */
 class WrittenPages<Written> implements AsyncIterableIterator<Written, undefined> {
   readonly #backend: Backend;
   readonly #query: Omit<ExportQuery, keyof ExportPlace>;
   readonly #writing: Writing<Written>;
-  /** undefined: there are no more. */
+  /** undefined after the last page. */
   #next: ExportPlace | undefined;
   #consistency: Consistency = "linearizable";
 

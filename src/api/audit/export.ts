@@ -26,7 +26,7 @@ const querystring = Type.Object(
   noExtraProperties,
 );
 
-/** GET /export/:prefix: all records of a sequence, streamed, as its chain proves them. */
+/** GET /export/:prefix streams a sequence's records in the form that its chain hashes. */
 export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): void {
   const exports = new RecordExports(backend);
   const schema = { type: "string" };

@@ -5,7 +5,7 @@ import { isDay } from "../schema/calendar-day.js";
 import { auditKindField, INSTANT_EXPECTED, instantField, textField } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 
-/** What of the journal a caller wants, as a query string says it. */
+/** The query parameters that filter the audit trail. */
 export const filterProperties = {
   kind: Type.Optional(auditKindField),
   from: Type.Optional(instantField),
@@ -38,7 +38,7 @@ const DAY_LENGTH = "YYYY-MM-DD".length;
 /** @throws Problem VALIDATION_ERROR for a day that does not exist */
 export function timeOf(field: string, text: string): number {
   const time = Date.parse(text);
-  // Date.parse takes 30 February for 2 March.
+  // Date.parse reads 30 February as 2 March.
   if (Number.isNaN(time) || !isDay(text.slice(0, DAY_LENGTH))) throw invalidField(field, INSTANT_EXPECTED);
   return time;
 }

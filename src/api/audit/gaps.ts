@@ -23,7 +23,7 @@ import { timeOf } from "./filter.js";
 const gapSchema = Type.Object({
   state: Type.String(),
   period: Type.String(),
-  scope_key: Type.String({ description: "Whose counter it is, such as site=SIN" }),
+  scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
   count: Type.Integer(),
@@ -31,13 +31,13 @@ const gapSchema = Type.Object({
   last_full_number: nullableText,
   since: nullableText,
   reason: Type.String(),
-  message_id: Type.String({ description: "The command that made them so, as the audit trail has it" }),
+  message_id: Type.String({ description: "The record that caused the gap" }),
   principal: Type.String(),
   client_id: Type.String(),
   generated_by: Type.String(),
-  document_ref: Type.String({ description: "Whose they had been" }),
+  document_ref: Type.String({ description: "The document that had the numbers" }),
   declare_by: Type.String({
-    description: "Until when an authority has to hear that they were not used, YYYY-MM-DD; empty: it need not",
+    description: "The deadline for declaring them unused to an authority, YYYY-MM-DD; empty if there is none",
   }),
 });
 
@@ -47,7 +47,7 @@ export const LIST_GAPS = defineEndpoint({
   rpc: "listGaps",
   access: "reader",
   tag: "audit",
-  summary: "Numbers that no document carries: who made them so, when and why",
+  summary: "Numbers that no document uses, with who caused each gap, when and why",
   request: {
     prefix: prefixField,
     state: Type.Optional(gapStateField),

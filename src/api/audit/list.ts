@@ -23,7 +23,7 @@ const page = {
   example: { response: auditExample },
 } as const;
 
-/** Over gRPC records are messages of their own (list-rpc.ts). */
+/** The gRPC call has its own message for records (list-rpc.ts). */
 export const LIST_RECORDS = defineEndpoint({
   ...page,
   name: "listRecords",
@@ -37,7 +37,7 @@ export const LIST_ALL_RECORDS = defineEndpoint({
   ...page,
   name: "listAllRecords",
   route: "GET /audit",
-  summary: "The same of all sequences",
+  summary: "The audit trail of all sequences, in pages",
   request: anyFields.properties,
   handler: recordsOf,
 });

@@ -4,7 +4,7 @@ import { snakeCase } from "../schema/problem.js";
 import { filterProperties, timeOf } from "./filter.js";
 import { type AuditedEvent, recordOf } from "./record-schema.js";
 
-/** What requests for events and for the audit trail have in common, and what both answer. */
+/** The filters and messages that the Audit and Watch RPCs share. */
 
 const { kind, site, document_ref, client_id, generated_by, correlation_id } = filterProperties;
 /** The filters of both Audit and Watch. */
@@ -52,7 +52,7 @@ export function eventOf({ numbers = [], cursor = "", ...record }: EventRecord): 
   };
 }
 
-/** REST's names of what has a field of its own. */
+/** The REST names of the fields that Event has. All others go into its `details`. */
 const FIELDS: ReadonlySet<string> = new Set(Object.keys(Event.create()).map(snakeCase));
 
 function detailsOf(audited: Omit<AuditedEvent, "time">): Record<string, string> {

@@ -13,7 +13,7 @@ import { RecordExports } from "./export-pages.js";
 import { resolvePeriod } from "./resolve-period.js";
 
 const countSchema = Type.Object({
-  month: Type.String({ description: "Of the documents" }),
+  month: Type.String({ description: "The month of the documents' dates" }),
   period: Type.String(),
   scope_key: Type.String(),
   first_full_number: Type.String(),
@@ -34,7 +34,7 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
   tag: "audit",
   summary: "First and last number, how many, and how many cancelled, by series and month of the documents",
   request: { prefix: prefixField, period: Type.Optional(closedPeriodField) },
-  // Every record is read before the first byte of the answer.
+  // Every record is read before the first byte of the response.
   extraTimeoutMs: 600_000,
   response: Type.Object({ prefix: Type.String(), months: Type.Array(countSchema) }),
   example: { response: summaryExample },

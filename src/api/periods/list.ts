@@ -7,7 +7,7 @@ import { prefixField } from "../schema/fields.js";
 const closing = Type.Object({
   first_day: Type.String(),
   last_day: Type.String(),
-  mode: Type.String({ description: "soft: only administrators can draw numbers; hard: no caller can" }),
+  mode: Type.String({ description: "soft: only administrators can draw numbers; hard: nothing can change" }),
 });
 
 export const LIST_CLOSINGS = defineEndpoint({
@@ -20,7 +20,7 @@ export const LIST_CLOSINGS = defineEndpoint({
   request: { prefix: prefixField },
   response: Type.Object({
     prefix: Type.String(),
-    closings: Type.Array(closing, { description: "Ascending; what touches is one" }),
+    closings: Type.Array(closing, { description: "Ascending; adjacent ranges are merged" }),
   }),
   example: {
     response: { prefix: "INV", closings: [{ first_day: "2026-01-01", last_day: "2026-11-30", mode: "hard" }] },

@@ -25,14 +25,14 @@ interface AuditOptions extends ConnectionOptions {
 }
 
 const WHEN: Column = ["TIME", "time", (time) => String(time).replace(/T(.*?)(\.\d+)?Z$/, " $1Z")];
-/** The person, or else the program or the key. */
+/** Shows the person's name, or else the program or the key. */
 const WHO: Column = [
   "BY",
   "generated_by",
   (person, record) => person || property(record, "client_id") || property(record, "principal"),
 ];
 
-/** What a narrow terminal has no room for stands last. */
+/** Columns that a narrow terminal may drop come last. */
 const RECORDS: Listing = {
   list: "records",
   columns: [
@@ -55,7 +55,7 @@ const RECORDS: Listing = {
   names: AUDIT_COLUMNS,
 };
 
-/** What concerns the cluster itself has no numbers. */
+/** Records about the cluster have no numbers. */
 const OF_CLUSTER: Listing = {
   ...RECORDS,
   columns: [

@@ -81,7 +81,7 @@ interface SummaryOptions extends ConnectionOptions {
   readonly period?: string;
 }
 
-/** Every record is read for it. */
+/** The node reads every record for a summary. */
 const SUMMARY_DEADLINE_MS = 600_000;
 
 /** `folio summary PREFIX` */

@@ -3,15 +3,16 @@ import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
 
-/** A message id, or the one of a part, and from level 4 on what the journal was up to there. */
+/** A message id of an event or of a part, followed from level 4 on by a mark of the journal up to there. */
 const CURSOR = /^((\d{1,16})-(\d{1,9})(?:-\d{1,9})?)(?:~([0-9a-f]{8}))?$/;
 const MARK_LENGTH = 8;
-/** Clients that follow the journal keep asking for the newest ones. */
+/** Clients that follow the journal keep asking for the newest marks, so those are cached. */
 const MARKS_KEPT = 1024;
 
 /**
- * Where a reader goes on: `14-0~1f3a9c20`. The mark is the beginning of the entry's link, which covers the whole journal up to there. So
- * a cluster that was restored from a backup still takes every cursor from before the backup, and none from what it has lost.
+ * Reads and writes event cursors such as `14-0~1f3a9c20`. The mark is the start of the entry's link, which covers the
+ * whole journal up to there. A cluster that was restored from a backup therefore accepts every cursor from before the
+ * backup, and none from the lost entries.
  */
 export class EventCursors {
   readonly #state: StateStore;
@@ -27,8 +28,9 @@ export class EventCursors {
   }
 
   /**
-   * @returns undefined for a place that this journal does not have. A message id alone is believed where there is such an event; of what is
-   * still to be applied nothing can be said
+   * Validates a cursor. A bare message id is accepted if that event exists. A cursor ahead of this node can't be
+   * checked, and is accepted.
+   * @returns undefined if this journal has no such position
    */
   messageIdOf(cursor: string, appliedIndex: number): string | undefined {
     const [, messageId, entry, ordinal, mark] = CURSOR.exec(cursor) ?? [];
@@ -39,7 +41,7 @@ export class EventCursors {
     return Number(ordinal) < (readJournal(this.#state, index)?.commands.length ?? 0) ? messageId : undefined;
   }
 
-  /** Of the last event up to an entry; undefined: there is none. */
+  /** The cursor of the last event up to an entry; undefined if there is none. */
   async lastUpTo(index: number): Promise<string | undefined> {
     const range = { gte: journalKey(0), lt: journalKey(index + 1), limit: 1, reverse: true };
     const [row] = await scanRows(this.#state, range);

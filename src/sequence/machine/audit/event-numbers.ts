@@ -7,24 +7,24 @@ import type { NumberRange } from "../../state/series.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { JournalPage } from "./reader.js";
 
-/** A page names no more numbers than that: a larger draw comes in parts. */
+/** The most numbers on a page. A larger draw is split into parts. */
 const NUMBERS_PER_PAGE = 1000;
 const PART = /^(\d{1,16})-(\d{1,9})-(\d{1,9})$/;
 const ORDINAL_MAX = 999_999_999;
 
-/** What a command handed out. */
+/** The numbers that a command issued. */
 interface HandedOut extends Written {
   readonly ranges: readonly NumberRange[];
 }
 
 /**
- * Names every number that events handed out. The parts of a large draw are events of their own; the message id of all but the last one
- * says how many numbers there were so far, `12-0-1000`, so that a client can resume with the next.
+ * Adds the issued numbers to events. Each part of a large draw is its own event. In all parts but the last, the message
+ * id includes the count so far, as in `12-0-1000`, so that a client can resume with the next number.
  */
 export class EventNumbers {
   readonly #state: StateStore;
   readonly #machine: SequenceMachine;
-  /** Events of one entry follow each other. */
+  /** The last entry read. Consecutive events mostly share one. */
   #entry: JournalEntry | undefined;
 
   constructor(state: StateStore, machine: SequenceMachine) {

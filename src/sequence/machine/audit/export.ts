@@ -16,21 +16,24 @@ import { auditEntryOf } from "./record.js";
 
 const ENTRIES_PER_PAGE = 32;
 /**
- * A page ends with the entry that reaches so many characters. Short pages are garbage before the collector takes them for something that
- * lasts, even where many readers take turns.
+ * A page ends with the entry that reaches this many characters. Short pages die young, so they are cheap to collect
+ * even if many readers take turns.
  */
 const PAGE_LENGTH = 32 * 1024;
-/** Decoded without a pause, some tenths of a millisecond. */
+/** The commands that are decoded without a pause: a fraction of a millisecond. */
 const COMMANDS_PER_SLICE = 64;
 
-/** Reads the records of a sequence as its chain proves them: whole entries, without a hole between the first and the last. */
+/**
+ * Reads a sequence's records in the form that its chain hashes: whole entries, with none left out between the first and
+ * the last.
+ */
 export class AuditExport {
   readonly #state: StateStore;
   readonly #machine: SequenceMachine;
   readonly #node: ReadingNode;
-  /** Of prefixes that have any. Nothing is added to them, and each takes a while to read. */
+  /** Caches the hash of each prefix's records from before the chain. They never change, and take a while to read. */
   readonly #earlier = new Map<string, Promise<ChainHead>>();
-  /** Settles when the page before has been read, whatever became of it. */
+  /** Settles when the previous page has been read or has failed. */
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(state: StateStore, machine: SequenceMachine, node: ReadingNode) {
@@ -39,7 +42,7 @@ export class AuditExport {
     this.#node = node;
   }
 
-  /** A page has at least a record, unless it is the last one. */
+  /** Reads a page. Every page but the last has at least one record. */
   page(query: ExportQuery, pause = this.#node.pause): Promise<ExportAnswer> {
     const page = this.#turn.then(() => this.#pageOf(query, pause));
     this.#turn = page.catch(() => undefined);
@@ -92,10 +95,10 @@ export class AuditExport {
     }
   }
 
-  /** The first entry that may be of the time asked for. */
+  /** Finds the first entry that may be in the requested time range. */
   #beginning({ from }: ExportQuery, newest: number): number {
     const clockSetBackAt = this.#machine.tables.clockSetBackAt();
-    // Up to there times need not ascend.
+    // If the clock was ever set back, times may not ascend.
     if (from === undefined || clockSetBackAt > 0) return 1;
     return spansOf(this.#state, { from }, { newest, clockSetBackAt }).at(-1)?.first ?? 1;
   }
@@ -118,7 +121,7 @@ export class AuditExport {
       if (entry.time >= to && entry.index > this.#machine.tables.clockSetBackAt())
         return { lines, isOver: true, reached };
       const link = linkOf(row);
-      // Once begun, whatever follows belongs to it: the chain has no holes.
+      // Once the export has begun, every later entry belongs to it, so that the chain has no holes.
       if (after > 0 || lines.length > 0 || entry.time >= from) {
         const read = await entryLines(this.#state, this.#machine, { prefix, row, entry }, pause);
         for (const [place, line] of read.entries()) {
@@ -132,7 +135,7 @@ export class AuditExport {
     return { lines, isOver: false, reached };
   }
 
-  /** "": there is none. */
+  /** The link before an entry; "" if there is none. */
   async #linkBefore(prefix: string, index: number): Promise<string> {
     const range = { ...auditRange(prefix, { first: 0, last: index - 1 }), limit: 1, reverse: true };
     const [row] = await scanRows(this.#state, range);

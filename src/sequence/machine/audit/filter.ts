@@ -4,7 +4,7 @@ import type { AuditFilter } from "../../query.js";
 import { EQUAL_TEXT_LEVEL, equalDocument, normalForms } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
 
-/** Whether a record has what the filter asks for. */
+/** Compiles a filter into a test for records. */
 export function recordTest(filter: AuditFilter): (record: AuditRecord) => boolean {
   const { kinds, from = 0, to = Number.POSITIVE_INFINITY, clientId, generatedBy, correlationId } = filter;
   const document = filter.documentRef === undefined ? undefined : equalText(filter.documentRef);
@@ -20,14 +20,14 @@ export function recordTest(filter: AuditFilter): (record: AuditRecord) => boolea
     (site === undefined || siteOf(record) === site);
 }
 
-/** undefined: of no site, or of all. */
+/** undefined if the record is about no particular site. */
 function siteOf({ site, scopeKey = "" }: AuditRecord): string | undefined {
   if (site !== undefined) return equalText(site);
   const chosen = scopeValuesOf("site", scopeKey);
   return chosen === undefined ? undefined : equalText(chosen.site);
 }
 
-/** By what a document or a site goes, whatever it was called. */
+/** Normalizes a document or site, so that spellings that look equal compare equal. */
 function equalText(documentRef: string): string {
   return equalDocument({ documentRef, ...normalForms(EMPTY_SCOPE, documentRef) }, EQUAL_TEXT_LEVEL);
 }

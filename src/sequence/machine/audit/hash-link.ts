@@ -1,8 +1,8 @@
 import { createHash, hash } from "node:crypto";
 
-/** Where an entry's records stand in their sequence's chain, in hexadecimal digits. */
+/** The links before and after an entry's records, in hexadecimal. */
 export interface Links {
-  /** "": they are the first. */
+  /** "" for the chain's first entry. */
   readonly previous: string;
   readonly link: string;
 }
@@ -10,27 +10,27 @@ export interface Links {
 const LINKS = /,"previous":"((?:[0-9a-f]{64})?)","link":"([0-9a-f]{64})"\}$/;
 
 /**
- * The link that follows, in hexadecimal digits: SHA-256 over the one before in hexadecimal digits and the records of one entry, each of them on a line of
- * its own. Text, so that others can make it, too (docs/audit.md).
+ * Computes the next link: the SHA-256 of the previous link and the entry's records, each on its own line, in
+ * hexadecimal. The input is plain text, so that auditors can compute it with other tools (docs/audit.md).
  */
 export function nextLink(previous: string, lines: string): string {
-  // Digits take half the time of a buffer.
+  // Hexadecimal output takes half the time of a buffer.
   return hash("sha256", `${previous}\n${lines}`, "hex");
 }
 
-/** The last record of an entry says in an export where the entry stands; the links are no part of what is hashed. */
+/** Appends the links to an entry's last record, for an export. They aren't part of what is hashed. */
 export function withLinks(record: string, { previous, link }: Links): string {
   return `${record.slice(0, -1)},"previous":"${previous}","link":"${link}"}`;
 }
 
-/** A line of an export, taken apart again. */
+/** Splits a line of an export into its record and its links. */
 export function withoutLinks(line: string): { readonly record: string; readonly links: Links | undefined } {
   const [tail, previous, link] = LINKS.exec(line) ?? [];
   if (tail === undefined || previous === undefined || link === undefined) return { record: line, links: undefined };
   return { record: `${line.slice(0, -tail.length)}}`, links: { previous, link } };
 }
 
-/** Records of before there were chains, oldest first, as if they had been written at once: one link for all of them. */
+/** Hashes the records from before the chain, oldest first, as if they were one entry. */
 export class EarlierRecords {
   readonly #hash = createHash("sha256").update("\n");
   #records = 0;
@@ -44,7 +44,7 @@ export class EarlierRecords {
     this.#hash.update(`${record}\n`);
   }
 
-  /** In hexadecimal digits, of those so far. */
+  /** The link over the records so far, in hexadecimal. */
   link(): string {
     return this.#hash.copy().digest("hex");
   }

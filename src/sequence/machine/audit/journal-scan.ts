@@ -4,30 +4,36 @@ import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { AuditFilter } from "../../query.js";
 import { auditIndexOf, auditRange } from "../codec/row-keys.js";
 
-/** Entries from the first to the last, both included; none where the last is before the first. */
+/** A range of entries, both ends included; empty if `last` is before `first`. */
 export interface Span {
   readonly first: number;
-  /** Infinite: whatever follows, too. */
+  /** Infinity includes entries that are applied during the scan. */
   readonly last: number;
 }
 
-/** What is to be read of the journal. */
+/** Selects the journal entries to read. */
 export interface Walk {
-  /** The newest entry, which moves on meanwhile. */
+  /** Returns the newest entry, which advances during the scan. */
   readonly newest: () => number;
   readonly prefix: string | undefined;
   readonly newestFirst: boolean;
-  /** Ascending, and apart from each other. */
+  /** Ascending and disjoint. */
   readonly spans: readonly Span[];
-  /** No other entry has anything, ascending; undefined: any may. */
+  /** The only entries that can match, ascending; undefined: any can. */
   readonly among: readonly number[] | undefined;
 }
 
 const ENTRIES_PER_STEP = 16;
-/** So few entries are looked at one by one: to scan for those of a prefix would take longer, and who follows the journal does it all the time. */
+/**
+ * Up to this many entries, reading each is faster than a scan for the prefix. Clients that follow the journal hit this
+ * case constantly.
+ */
 const NEAR = 64;
 
-/** The entries of a walk from `index` on, itself included, in the walk's order. Some may have left no block: new leaders and members are entries, too. */
+/**
+ * Yields a walk's entries in its order, starting with `index`. Some have no journal block, such as those for a new
+ * leader or member.
+ */
 export async function* entriesFrom(state: StateStore, walk: Walk, index: number): AsyncGenerator<number> {
   for (let from = index; ; ) {
     const entries = await nextEntries(state, walk, from);
@@ -38,7 +44,7 @@ export async function* entriesFrom(state: StateStore, walk: Walk, index: number)
   }
 }
 
-/** A few of them; none at the end. */
+/** Returns the walk's next few entries; none at its end. */
 async function nextEntries(state: StateStore, walk: Walk, index: number): Promise<readonly number[]> {
   const { newestFirst, among, prefix } = walk;
   const spans = newestFirst ? walk.spans.toReversed() : walk.spans;
@@ -70,8 +76,8 @@ async function entriesWithin(
 }
 
 /**
- * The entries whose time may be within the filter's bounds. Times ascend, so they are looked for by halves; but up to where the
- * cluster's clock was last set back they need not, and each has to be looked at.
+ * Finds the entries that may be within the filter's time range. Times ascend, so a binary search finds them. Entries
+ * from before the clock was last set back may be out of order, and are all included.
  */
 export function spansOf(
   state: StateStore,
@@ -91,7 +97,7 @@ export function spansOf(
   ];
 }
 
-/** Gives an entry a span of its own: those of so few entries are looked at whatever the rows of a prefix say. */
+/** Gives an entry its own span. Short spans are read entry by entry, so it is found even without an audit row. */
 export function setApart(index: number, spans: readonly Span[]): readonly Span[] {
   return spans.flatMap(({ first, last }) => {
     if (index < first || index > last) return [{ first, last }];
@@ -103,7 +109,10 @@ export function setApart(index: number, spans: readonly Span[]): readonly Span[]
   });
 }
 
-/** The first entry whose time is `time` or later, or one right before it that stands for no block; behind the span if there is none. */
+/**
+ * Finds the first entry at `time` or later, or a blockless one right before it. Returns the end of the span plus one if
+ * there is none.
+ */
 function firstAt(state: StateStore, time: number, { first, last }: Span): number {
   let low = first;
   let high = last + 1;

@@ -20,49 +20,51 @@ import { auditRecord } from "./record.js";
 
 /** Without `expand`, the id of a part (event-numbers.ts) stands for its whole event. */
 const MESSAGE_ID = /^(\d{1,16})-(\d{1,9})(-\d{1,9})?$/;
-/** Commands decoded without a pause, some tenths of a millisecond: apply and heartbeats wait meanwhile. */
+/**
+ * The commands that are decoded without a pause: a fraction of a millisecond, during which apply and heartbeats wait.
+ */
 const COMMANDS_PER_SLICE = 64;
-/** A page ends here even if the filter let nothing through; its `next` goes on. */
+/** A page ends after this many blocks even if no record matched. Its `next` continues the search. */
 const BLOCKS_PER_PAGE = 512;
 
-/** Lets the node do whatever else is due. */
+/** Yields to the node's other work. */
 export type Pause = () => Promise<void>;
 
-/** What reading takes of the node. */
+/** The parts of a node that queries use. */
 export interface ReadingNode {
   readonly pause: Pause;
   readonly appliedIndex: () => number;
-  /** By how much the cluster's time was set back, all in all: reservations run out by a time that never is. */
+  /** How far the cluster's time was set back in total. Reservations expire by a clock that never goes back. */
   readonly setBackMs: () => number;
 }
 
 export interface JournalPage {
   readonly records: readonly EventRecord[];
-  /** Where the next page begins; undefined: there is none, as of now. */
+  /** The cursor of the next page; undefined if there is none yet. */
   readonly next: string | undefined;
-  /** Everything up to there was looked at. */
+  /** The last message id that was examined. */
   readonly reached: string;
   /** The newest entry that the page reflects. */
   readonly appliedIndex: number;
 }
 
-/** The command that a page begins behind, in the page's order. */
+/** The command that a page begins after, in the page's order. */
 interface Start {
   readonly index: number;
-  /** undefined: behind no command of the entry. */
+  /** undefined: the page includes the whole entry. */
   readonly ordinal: number | undefined;
 }
 
 /**
- * Reads the journal in pages, for the audit trail and for the event feed: of one sequence or of all, from the newest applied
- * state. One page is read at a time, in slices: however many ask, the node goes on with its other work in between.
+ * Reads the journal in pages, for the audit trail and the event feed, for one sequence or all. It reads one page at a
+ * time and pauses between slices, so that any number of readers can't hold up the node.
  */
 export class AuditReader {
   readonly #state: StateStore;
   readonly #machine: SequenceMachine;
   readonly #node: ReadingNode;
   readonly #documents: DocumentEntries;
-  /** Settles when the page before has been read, whatever became of it. */
+  /** Settles when the previous page has been read or has failed. */
   #turn: Promise<unknown> = Promise.resolve();
   #decoded = 0;
 
@@ -114,12 +116,12 @@ export class AuditReader {
     const newestFirst = query.kind === "audit" && query.newestFirst === true;
     const after = query.after === LATEST ? this.#latest(appliedIndex) : query.after;
     const start = startOf(after, newestFirst, appliedIndex);
-    // Of so few entries it takes longer to ask where a document was drawn than to read them all.
+    // Near the end, reading the remaining entries is faster than looking the document up.
     const isNearEnd = !newestFirst && start !== undefined && appliedIndex - start.index < BLOCKS_PER_PAGE;
     const among = isNearEnd ? undefined : await this.#documents.find(prefix, filter, pause);
     const clockSetBackAt = this.#machine.tables.clockSetBackAt();
     const within = spansOf(this.#state, filter, { newest: appliedIndex, clockSetBackAt });
-    // Before level 3 no row names the entry.
+    // Before level 3, setting the clock back wrote no audit row.
     const spans = prefix === CLUSTER ? setApart(clockSetBackAt, within) : within;
     const walk: Walk = { newest: this.#node.appliedIndex, prefix, newestFirst, spans, among };
     return { ...walk, after, start, appliedIndex };
@@ -142,7 +144,7 @@ export class AuditReader {
     await pause();
   }
 
-  /** What an entry has for the audit trail, in the walk's order, behind the ordinal. */
+  /** Yields an entry's audit records in the walk's order, after the ordinal `behind`. */
   *#recordsOf(
     entry: JournalEntry,
     behind: number | undefined,
@@ -189,7 +191,7 @@ function take<Item>(items: Iterable<Item>, passes: (item: Item) => boolean, most
 /** No entry has the index 0. */
 const BEFORE_ALL = "0-0";
 
-/** @returns undefined for what is no message id */
+/** @returns undefined if `after` isn't a message id */
 function startOf(after: string, newestFirst: boolean, newest: number): Start | undefined {
   if (after === "") return { index: newestFirst ? newest : 1, ordinal: undefined };
   const match = MESSAGE_ID.exec(after);

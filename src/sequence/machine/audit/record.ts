@@ -11,9 +11,8 @@ import { decodeCommand } from "../codec/commands.js";
 import { decodeResult } from "../codec/results.js";
 
 /**
- * What the audit trail tells of a journalled command; undefined for what left no trace: refusals,
- * repeats of earlier draws, configurations that changed nothing.
- * @param kinds others are not asked for: most of the work is saved; undefined: all that sequences have
+ * Builds the audit record of a journalled command. Refusals, retries and changes without effect have none.
+ * @param kinds skips most of the work for other kinds; undefined: all kinds that concern a sequence
  */
 export function auditRecord(
   { ordinal, payload, record }: JournaledCommand,
@@ -32,7 +31,7 @@ export function auditRecord(
   return { messageId, time, prefix, ...provenance, kind, ...present };
 }
 
-/** The same of a command that was only just applied. */
+/** Builds the audit entry of a decoded command; undefined if it leaves no record. */
 export function auditEntryOf(
   command: Command,
   { $case, value }: ResultMessage,

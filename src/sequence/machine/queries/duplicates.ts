@@ -7,21 +7,21 @@ import type { Pause } from "../audit/reader.js";
 import { epochOfFills, epochOfRow, fillsRange, runsRange, type SeriesPlace } from "../codec/row-keys.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
 
-/** As many slots of a series are looked at one by one. */
+/** The most slots of a series that are checked individually. */
 const SLOTS_MAX = 200;
 const ROWS_PER_SCAN = 100;
 
 export interface RepeatedNumbers {
   readonly numbers: readonly RepeatedNumber[];
-  /** There were too many slots to look at each. */
+  /** There were too many slots to check each. */
   readonly mayBeMore: boolean;
 }
 
 const NONE: RepeatedNumbers = { numbers: [], mayBeMore: false };
 
 /**
- * Numbers that were in use and were issued again, without a release in between. A series does that in a new epoch only: after a reset by
- * force, or once its sequence was deleted and defined anew.
+ * Finds numbers that were issued again while in use. That can only happen in a new epoch: after a forced reset, or
+ * after the sequence was deleted and created again.
  */
 export class RepeatedNumberSearch {
   readonly #state: StateStore;
@@ -57,11 +57,11 @@ export class RepeatedNumberSearch {
     return { numbers, mayBeMore: false };
   }
 
-  /** Slots that several epochs drew from, ascending. */
+  /** Lists the slots that several epochs drew, ascending. */
   async #drawnAgain(series: Series): Promise<readonly Run[]> {
     const runs = await allRuns(this.#state, series, this.#reading.pause, series);
     const found: Run[] = [];
-    // How far each epoch has come, from the lowest counter on.
+    // The highest counter of each epoch among the runs so far.
     const reached = new Map<number, number>();
     for (const { first, last, step, epoch } of runs) {
       const others = [...reached].flatMap(([other, end]) => (other === epoch ? [] : [end]));

@@ -10,22 +10,23 @@ import { documentDate, SlotHistory, type SlotLife } from "./slot-history.js";
 const FORMER_VERSIONS_MAX = 100;
 const ANY_WIDTH = { widthLeast: 1, widthMost: 16 };
 
-/** What belongs to one caller's question: the pause fails once the caller has gone. */
+/** The context of one query. `pause` throws once the caller has disconnected. */
 export interface SlotReading {
   readonly lives: SlotHistory;
   readonly pause: Pause;
 }
 
 /**
- * Finds the draws of a full number: the text names its series and counter (sequence/format/parse.ts), whose lives are returned. Among all
- * sequences one number is looked for at a time, in slices. In a known one it takes a few reads, and calls that change a number begin with
- * them: those that came together go on together, so that one log entry holds their commands.
+ * Finds the draws of a full number: the text gives its series and counter (sequence/format/parse.ts), and the slot's
+ * history gives the draws. Searches across all sequences run one at a time. A lookup in a known sequence takes a few
+ * reads, and precedes every command that changes a number. Concurrent lookups finish together, so that their commands
+ * share a log entry.
  */
 export class NumberSearch {
   readonly #machine: SequenceMachine;
   readonly #state: StateStore;
   readonly #pause: Pause;
-  /** Settles when the search before has ended, whatever became of it. */
+  /** Settles when the previous search has ended or failed. */
   #turn: Promise<unknown> = Promise.resolve();
   /** Concurrent lookups in known sequences share what they read. */
   #looking = 0;
@@ -49,7 +50,7 @@ export class NumberSearch {
     return found;
   }
 
-  /** Whatever was drawn there. @throws StorageFailure when the state cannot be read */
+  /** Finds the draws of a slot. @throws StorageFailure when the state cannot be read */
   findSlot(
     { prefix, drawsMost }: Pick<CounterQuery, "prefix" | "drawsMost">,
     slot: NumberSlot,
@@ -77,7 +78,7 @@ export class NumberSearch {
     { lives, pause }: SlotReading,
   ): Promise<readonly FoundNumber[]> {
     const numbers: FoundNumber[] = [];
-    // Numbers hold composed texts, but for those from before texts that look equal were equal.
+    // Numbers are stored in NFC, except those from before texts were normalized.
     for (const text of new Set([fullNumber, fullNumber.normalize("NFC")])) {
       const prefixes = prefix === undefined ? await this.#machine.knownNumbers.writersOf(text, pause) : [prefix];
       for (const one of prefixes) {
@@ -96,7 +97,7 @@ export class NumberSearch {
     const found = new Map<string, FoundNumber>();
     for (const slot of this.#slots(prefix, fullNumber)) {
       let numbers = await this.numbersAt(lives, prefix, slot, steadyTime, drawsMost);
-      // The newest may be written otherwise, since the definition was changed.
+      // After a change of format, the newest draws may have another text, and hide an older one that matches.
       const isOther = numbers.some((number) => number.fullNumber !== fullNumber);
       if (isOther && drawsMost !== undefined) numbers = await this.numbersAt(lives, prefix, slot, steadyTime);
       for (const number of numbers) {
@@ -146,14 +147,14 @@ export class NumberSearch {
   }
 }
 
-/** @param steadyTime decides whether a reservation has run out */
+/** @param steadyTime decides whether a reservation has expired */
 function stateOf({ draw, changes, freeAt }: SlotLife, steadyTime: number): SlotState {
   const { kind } = changes.findLast((change) => change.kind !== "dateCorrected") ?? draw;
   if (kind === "reserved") return freeAt <= steadyTime ? "released" : "reserved";
   return STATES[kind] ?? "issued";
 }
 
-/** What a slot is after a command of that result. */
+/** The state of a slot after each kind of record. */
 const STATES: { readonly [Kind in AuditRecord["kind"]]?: SlotState } = {
   confirmed: "confirmed",
   released: "released",

@@ -51,7 +51,7 @@ import { PeriodQueries } from "./period-report.js";
 import { SlotHistory } from "./slot-history.js";
 import { UnconfirmedScan } from "./unconfirmed.js";
 
-/** A series as it stands now, for a status or a preview. */
+/** The current state of a series, for a status or a preview. */
 interface Standing {
   readonly sequence: Sequence;
   readonly date: CivilDate;
@@ -64,20 +64,20 @@ interface Standing {
   readonly next: number | undefined;
 }
 
-/** What is asked of one sequence, and is answered where it is there. */
+/** The queries that need an existing sequence. */
 type SequenceQuery = Exclude<
   Query,
   | { readonly kind: "definitions" | "rehearsal" | "sharedNumbers" | "keyHolders" | "number" | "events" }
   | { readonly kind: "audit" | "export" | "checkpoints" | "counterSearch" }
 >;
 
-/** Stands in for what a draw would name, where only the look of the numbers is asked for. */
+/** A placeholder scope, for showing what numbers would look like. */
 const SOME_SCOPE: ScopeValues = { site: "SITE", partition: "PARTITION", documentType: "TYPE" };
 const REHEARSED_NUMBERS = 3;
-/** From this level on cursors say which journal they are of. */
+/** From this level on, a cursor identifies its journal. */
 const CURSOR_LEVEL = 4;
 
-/** Reads one node's applied state. What does not page is answered from the very moment of the call. */
+/** Answers queries from one node's applied state. A query without pages sees the state at the moment of the call. */
 export class SequenceQueries {
   readonly #state: StateStore;
   readonly #tables: SequenceTables;
@@ -117,9 +117,9 @@ export class SequenceQueries {
   }
 
   /**
-   * @param now ms since the epoch: which day it is, for what a draw would get now
-   * @param level what draws go by (src/raft/state-machine/feature-levels.ts)
-   * @param pause lets the node do what else is due; what it throws ends the reading, since its caller has gone
+   * @param now ms since the epoch; decides the date of a status or preview
+   * @param level the cluster's level (src/raft/state-machine/feature-levels.ts)
+   * @param pause yields to the node's other work, and throws once the caller has disconnected
    * @throws StorageFailure when the state cannot be read
    */
   async run(
@@ -193,7 +193,7 @@ export class SequenceQueries {
     };
   }
 
-  /** What reservations run out by. */
+  /** The time by which reservations expire. */
   #steadyTime(now: number): number {
     return now + this.#node.setBackMs();
   }
@@ -219,7 +219,7 @@ export class SequenceQueries {
     return { kind: "number", numbers: await this.#numbers.findSlot(query, slot, this.#steadyTime(now), pause) };
   }
 
-  /** Also of a deleted sequence. */
+  /** Reads a page of the audit trail, even for a deleted sequence. */
   async #auditTrail(query: AuditQuery, pause: Pause): Promise<QueryAnswer> {
     const { prefix } = query;
     if (prefix !== undefined && !this.#wasUsed(prefix)) return { kind: "absent" };
@@ -271,7 +271,7 @@ export class SequenceQueries {
     const read = (part: EventsQuery) => this.#events.page(part, pause);
     const page = query.expand === true ? this.#eventNumbers.page(query, read) : read(query);
     const { records, next, reached, appliedIndex } = await page;
-    // Members of an earlier version take none but message ids.
+    // Older members only accept plain message ids.
     const cursorOf = (messageId: string) => (level < CURSOR_LEVEL ? messageId : this.#cursors.write(messageId));
     return {
       kind: "events",
@@ -298,7 +298,7 @@ export class SequenceQueries {
     for (const definition of definitions) {
       shared.push(await numbers.sharedBy(definition, this.#node.pause));
       numbers.add(definition);
-      // Each is held against all others: the node has other things to do meanwhile.
+      // Comparing each definition with all others takes a while, so yield in between.
       if (definitions.length > 1) await this.#node.pause();
     }
     return { kind: "sharedNumbers", shared };
@@ -349,7 +349,7 @@ export class SequenceQueries {
     return { kind: "preview", fullNumbers: this.#write(standing, count, steadyTime), period: standing.period };
   }
 
-  /** As many of the next numbers as there are, in the order of single draws; none where a draw would be refused. */
+  /** Formats up to `count` next numbers, in the order of single draws; none if a draw would be refused. */
   #write(standing: Standing, count: number, steadyTime: number, tables = this.#tables): string[] {
     const { sequence, date, scope, next } = standing;
     const { definition, template } = sequence;

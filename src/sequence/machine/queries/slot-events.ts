@@ -15,14 +15,14 @@ import { prefixOfCommand } from "../codec/commands.js";
 import { decodeResult } from "../codec/results.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 
-/** What a command did to slots. */
+/** A command's effect on slots. */
 export interface SlotEvent {
   readonly record: AuditRecord;
-  /** What it drew, whatever became of it. */
+  /** The numbers that the command drew. */
   readonly taking: Taking | undefined;
-  /** What had changed the slots before that it did not draw for the first time. */
+  /** The previous change of each slot that the command didn't draw for the first time. */
   readonly earlier: readonly LastChange[];
-  /** What it passed over. */
+  /** The slots that the command skipped. */
   readonly skipped: SlotRange | undefined;
 }
 
@@ -50,17 +50,20 @@ interface RangeNamed extends NumberRange {
   readonly as: "drawn" | "skipped";
 }
 
-/** Commands decoded without a pause, some tenths of a millisecond. */
+/** The commands that are decoded without a pause: a fraction of a millisecond. */
 const COMMANDS_PER_SLICE = 64;
-/** Commands of the entries that are kept, some tens of megabytes at most. */
+/** Limits the cache of entries to some tens of megabytes. */
 const COMMANDS_KEPT = 20_000;
 
-/** For one query, which may ask for thousands of slots of the same entries: each command is decoded once. */
+/**
+ * Decodes commands for one query. It may ask for thousands of slots of the same entries, so each command is decoded
+ * once.
+ */
 export class SlotEvents {
   readonly #state: StateStore;
   readonly #machine: SequenceMachine;
   readonly #pause: Pause;
-  /** The one that was asked for longest ago comes first. */
+  /** In order of use, least recent first. */
   readonly #entries = new Map<number, ReadEntry>();
   #kept = 0;
   #sincePause = 0;
@@ -71,7 +74,10 @@ export class SlotEvents {
     this.#pause = pause;
   }
 
-  /** The commands of an entry that drew, or passed over, some of these slots of a sequence, in whichever series. Only they are decoded whole. */
+  /**
+   * Finds an entry's commands that drew or skipped any of these slots, in any series of the sequence. Only those are
+   * decoded in full.
+   */
   async naming(index: number, prefix: string, as: RangeNamed["as"], slots: NumberRange): Promise<readonly SlotEvent[]> {
     const read = this.#read(index);
     if (read === undefined) return [];
@@ -134,7 +140,7 @@ export class SlotEvents {
   #decode(entry: JournalEntry, command: JournaledCommand): SlotEvent | undefined {
     const { machine, payload, record, ordinal } = command;
     if (machine !== this.#machine.id || record.length === 0) return undefined;
-    // Repeats leave no record.
+    // Retries leave no record.
     const audited = auditRecord(command, entry, this.#machine.history);
     if (audited === undefined) return undefined;
     const place: CommandPlace = { index: entry.index, ordinal, time: entry.time };

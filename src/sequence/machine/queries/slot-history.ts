@@ -25,7 +25,7 @@ import { decodeMarks } from "../codec/slot-rows.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { type SlotEvent, SlotEvents, type Taking } from "./slot-events.js";
 
-/** From the command that drew a number to the last one that changed it before the next draw. */
+/** One use of a number: its draw, and every change up to its next draw. */
 export interface SlotLife {
   readonly epoch: number;
   readonly definition: Definition;
@@ -34,16 +34,16 @@ export interface SlotLife {
   readonly draw: AuditRecord;
   /** Oldest first. */
   readonly changes: readonly AuditRecord[];
-  /** Of one that is only reserved: the steady time from which on it is released, ms. */
+  /** For a reserved number: the steady time at which it expires, ms. */
   readonly freeAt: number;
 }
 
-/** Slots that a reset or the numbers of an old system passed over. */
+/** Slots that a reset or an import skipped. */
 export interface PassedBy extends SlotRange {
   readonly record: AuditRecord;
 }
 
-/** A counter that was forced back more often than that shows its newest draws only. */
+/** After more forced resets than this, only the newest draws of a number are shown. */
 const EPOCHS_MAX = 100;
 /** Only this many of a number's newest changes are shown. */
 const CHANGES_MAX = 200;
@@ -51,8 +51,8 @@ const BEFORE_ALL: ChangePlace = { index: 0, ordinal: 0 };
 const ROWS_PER_SCAN = 100;
 
 /**
- * Tells all lives of a slot: the series' slot rows name the log entry that drew it first, its mark the command that changed it last,
- * and each record in between the one before it. For one query: what it reads is read once.
+ * Reads the history of slots. A slot row names the entry of the first draw, the slot's mark names the last change, and
+ * each change names the previous one. An instance serves one query, and caches what it reads.
  */
 export class SlotHistory {
   readonly #state: StateStore;
@@ -73,7 +73,10 @@ export class SlotHistory {
     this.#entries = new SlotEvents(state, machine, pause);
   }
 
-  /** Oldest first. @param most of the newest @throws StorageFailure when the state cannot be read */
+  /**
+   * Lists a slot's lives, oldest first. @param most keeps only this many of the newest @throws StorageFailure when the
+   * state cannot be read
+   */
   async of(prefix: string, slot: NumberSlot, most = Number.POSITIVE_INFINITY): Promise<readonly SlotLife[]> {
     const lives: SlotLife[] = [];
     for (const index of await this.#entriesOf(prefix, slot)) {
@@ -86,8 +89,8 @@ export class SlotHistory {
   }
 
   /**
-   * What was passed over between two runs of the series, in order, by the last command that did. Whatever else lies there was never to be
-   * drawn: the definition made the series count on further up.
+   * Lists the skipped slots between two runs, ascending, each with the last command that skipped it. Any other counters
+   * there were jumped over after a change of settings.
    */
   async passedBy(series: Series, { first, last }: NumberRange): Promise<readonly PassedBy[]> {
     const passed: PassedBy[] = [];
@@ -119,7 +122,7 @@ export class SlotHistory {
     return rows;
   }
 
-  /** Its records of before level 3 tell of resets that no row names by their slots. */
+  /** Whether the sequence has records from before level 3, whose resets aren't indexed by slot. */
   async isOlder(prefix: string): Promise<boolean> {
     const range = { ...auditRange(prefix, { first: 0, last: Number.MAX_SAFE_INTEGER - 1 }), limit: 1 };
     const [row] = await scanRows(this.#state, range);
@@ -127,8 +130,9 @@ export class SlotHistory {
   }
 
   /**
-   * Entries that may have drawn the slot first, ascending. Within an epoch counters ascend, and an entry has one row for a series, under the
-   * first number that it drew: also where a reset in between began a new epoch. So the last row before each epoch counts, too.
+   * Lists the entries that may have drawn the slot first, ascending. Counters ascend within an epoch. An entry has only
+   * one row for a series, under the first number that it drew, even if a reset in that entry began a new epoch. So the
+   * last row before each epoch is a candidate too.
    */
   async #entriesOf(prefix: string, { period, scopeKey, counter }: NumberSlot): Promise<readonly number[]> {
     const series = { prefix, period, scopeKey };
@@ -164,7 +168,7 @@ export class SlotHistory {
     });
   }
 
-  /** What happened to the slot after its first draw, oldest first. */
+  /** Lists the slot's changes after its first draw, oldest first. */
   async #laterEvents(
     prefix: string,
     slot: NumberSlot,
@@ -220,7 +224,11 @@ function rangeWith<Range extends NumberRange>(ranges: readonly Range[], counter:
   return ranges.find(({ first, last }) => counter >= first && counter <= last);
 }
 
-/** @param events of one slot in one epoch; the first one drew it. @param freeAt of the last life */
+/**
+ * Groups events into lives.
+ * @param events of one slot in one epoch, starting with a draw
+ * @param freeAt when the last life's reservation expires
+ */
 function livesOf(events: readonly SlotEvent[], freeAt: number): SlotLife[] {
   const lives: (SlotLife & { readonly changes: AuditRecord[] })[] = [];
   for (const { record, taking } of events) {
