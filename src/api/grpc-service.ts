@@ -7,7 +7,7 @@ import { ENDPOINTS } from "./endpoints.js";
 import type { EventFeed } from "./events/feed.js";
 import { watchRpc } from "./events/rpc.js";
 import { endpointRpc } from "./grpc/endpoint-rpc.js";
-import { healthMessage } from "./grpc/health.js";
+import { healthMessage } from "./grpc/health-message.js";
 import { drawRpcs } from "./numbers/draw.js";
 
 /** An RPC of the .proto file without a handler is a compile error. */

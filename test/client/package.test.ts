@@ -22,3 +22,8 @@ t.test("importing the package loads the client and its protocol, nothing of the 
     ["package/bundle-check.js", "package/client/index.js"],
   );
 });
+
+t.test("the built entry point for tests loads, and draws", async (t) => {
+  const { TestFolio } = await import(import.meta.resolve("folio-numbers/testing"));
+  t.match(await new TestFolio().next("INV"), { fullNumber: "INV000001" });
+});

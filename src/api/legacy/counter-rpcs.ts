@@ -6,7 +6,7 @@ import type { EndpointContext, EndpointDependencies } from "../endpoint/context.
 import type { Fields } from "../endpoint/endpoint.js";
 import type { RpcsOf } from "../endpoint/rpc.js";
 import { messageHandler } from "../grpc/endpoint-rpc.js";
-import { healthMessage } from "../grpc/health.js";
+import { healthMessage } from "../grpc/health-message.js";
 import { drawCommand } from "../numbers/draw.js";
 import { readStatus } from "../numbers/status.js";
 import {
