@@ -15,17 +15,17 @@ import type { Query } from "../sequence/query.js";
 import type { CommandResult } from "../sequence/result.js";
 import { caughtUp, proposed } from "./replica-calls.js";
 
-/** A node reads its journal for one caller at a time; more than this in line only wait in vain. */
+/** A node reads its journal for one caller at a time. Any more waiting than this would time out anyway. */
 const AUDITS_WAITING_MAX = 64;
 /** Queries that read much of the journal, or many rows. */
 const LONG_READS: ReadonlySet<Query["kind"]> = new Set(["audit", "export", "gaps", "validation", "periodReport"]);
 const BEGINNING = "The sequences that this cluster begins with are not defined yet.";
 const DISK_FULL = "The node's disk is almost full, and the node stops once it can't write.";
 
-/** What the state holds of the cluster as a whole. */
+/** The cluster-wide values in the state. */
 type Remembered = Pick<ClusterView, "timeZone" | "lastBackup">;
 
-/** The edges' view of a node: typed commands and queries of the domain, over the replica. */
+/** The API's view of a node: the sequence machine's typed commands and queries, over the replica. */
 export class NodeBackend implements Backend {
   readonly #nodeId: number;
   readonly #replica: Replica;
@@ -39,7 +39,7 @@ export class NodeBackend implements Backend {
   readonly #remembered: Remembered;
   readonly #isDiskFull: (() => boolean) | undefined;
 
-  /** Commands of the node itself that have not been answered. */
+  /** The number of internal commands in flight. */
   #ownWaiting = 0;
   #isStopAnnounced = false;
 
@@ -50,9 +50,14 @@ export class NodeBackend implements Backend {
     readonly requestDeadlineMs: number;
     /** Milliseconds since the epoch. */
     readonly wall: () => number;
-    /** The environment's seed of the replicated settings: it goes before anything that reads them. */
+    /**
+     * The command that seeds the replicated settings from the environment. It precedes every command that reads them.
+     */
     readonly seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
-    /** Calls are refused until it is applied: sequences are defined before it (bootstrap/seeder.ts). */
+    /**
+     * Whether requests are refused until the seed is applied, because the initial sequences are defined first
+     * (bootstrap/seeder.ts).
+     */
     readonly seedIsAwaited?: boolean;
     readonly remembered?: Remembered;
     readonly isDiskFull?: () => boolean;
@@ -69,27 +74,27 @@ export class NodeBackend implements Backend {
   }
 
   /**
-   * Proposes the seed unless one was applied. A node's commands keep their order in the log, so
-   * whatever follows finds the settings; should this attempt be lost, the next command brings its own.
+   * Proposes the seed unless one was applied. A node's commands keep their order in the log, so the next one finds the
+   * settings. If this attempt is lost, the next command proposes the seed again.
    */
   #seedFirst(): void {
     if (this.#seed.isApplied()) return;
-    // The command behind it tells the caller whether this node can do anything now.
+    // A failure here also fails the caller's own command, which reports it.
     this.proposeOwn(this.#seed.command).catch(() => undefined);
   }
 
-  /** For a draw that goes together with the command of another machine. @throws OperatingFailure */
+  /** Seeds the settings before a draw that is part of a plugin's transaction. @throws OperatingFailure */
   prepareDraws(): void {
     if (this.#isBeginning) throw new OperatingFailure("NOT_EXECUTED", BEGINNING, 1000);
     this.#seedFirst();
   }
 
-  /** What the node wants by itself: no caller waits for it, and it waits for no seed. */
+  /** Proposes an internal command, without waiting for seeding. */
   proposeOwn(command: Command): Promise<CommandResult> {
     return this.#own(this.#submit(command, this.#requestDeadlineMs));
   }
 
-  /** For the node itself: resolves when its state is at least as new as everything committed before the call. */
+  /** Resolves when this node has applied everything that was committed before the call. */
   caughtUp(): Promise<void> {
     return this.#own(this.#caughtUp());
   }
@@ -101,12 +106,12 @@ export class NodeBackend implements Backend {
     });
   }
 
-  /** How many calls wait for an answer, without what the node wants by itself. */
+  /** The number of callers' requests in flight, without internal commands. */
   get callsWaiting(): number {
     return this.#replica.waitingCount - this.#ownWaiting;
   }
 
-  /** Other nodes, or this one, are still defining the sequences that the cluster begins with. */
+  /** Whether the cluster's initial sequences are still being defined. */
   get #isBeginning(): boolean {
     return this.#seedIsAwaited && !this.#seed.isApplied();
   }
@@ -124,7 +129,7 @@ export class NodeBackend implements Backend {
         this.#writer,
       );
       const limits = { level: levelOf(command), deadlineMs };
-      // What the sequence machine's apply returns is a CommandResult; the replica carries it unread.
+      // The replica passes on the sequence machine's result unread.
       return proposed(this.#replica, { machine: SEQUENCE_MACHINE_ID, payload }, limits) as Promise<CommandResult>;
     } catch (error) {
       // A writer that was left in the middle of a command would prepend it to the next one.
@@ -204,7 +209,7 @@ export class NodeBackend implements Backend {
   }
 }
 
-/** Ends the reading of a caller who has left. */
+/** Extends `pause` so that a long read ends when its caller disconnects. */
 function pauseWhile(pause: Pause, isAborted: (() => boolean) | undefined): Pause {
   if (isAborted === undefined) return pause;
   return async () => {

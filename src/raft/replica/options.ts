@@ -134,6 +134,8 @@ export const LIMITS = {
    * voter with other nodes in PEERS or JOIN listens this long before it serves.
    */
   loneFounderMs: 2_500,
+  /** How long every founder listens with `autoRejoin`: longer than a survivor may dial a dead address, plus its backoff. */
+  rejoinListenMs: 6_000,
   /** How long a change of membership may wait, for its turn and for its commit. */
   memberChangeMs: 4_000,
   memberChangesMax: 64,

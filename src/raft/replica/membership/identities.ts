@@ -161,6 +161,10 @@ export class Identities {
     return `\`folio members add ${nodeId} ${address} --voter\``;
   }
 
+  get #isListening(): boolean {
+    return this.#autoRejoin && !this.#hasListened && this.isEmpty;
+  }
+
   hello(): Hello {
     return {
       type: "hello",
@@ -168,7 +172,8 @@ export class Identities {
       clusterId: this.clusterId,
       // One founder that has met a cluster keeps all the others from creating a second one.
       empty: this.isEmpty && !this.#hasMetCluster,
-      seen: this.#seen(),
+      // The other founders must wait until this one has listened, too: a survivor may know only this one.
+      seen: this.#seen().map((store) => (this.#isListening ? { ...store, storeId: "" } : store)),
       configuration: this.#configuration,
     };
   }

@@ -54,11 +54,12 @@ export class Membership {
     const { nodeId, address, version, founders, sequencesHash = "", contacts = [], named = [] } = options;
     const { recovery, storeId } = log;
     this.#addresses = new PeerAddresses({ patienceMs: LIMITS.addressPatienceMs, known: founders });
-    this.#listenMs = options.loneFounderMs ?? LIMITS.loneFounderMs;
+    this.#listenMs =
+      options.loneFounderMs ?? (options.autoRejoin === true ? LIMITS.rejoinListenMs : LIMITS.loneFounderMs);
     this.#others = new ForeignClusters({
       nodeId,
       named,
-      listenMs: this.#listenMs,
+      listenMs: options.loneFounderMs ?? LIMITS.loneFounderMs,
       observer,
       clusterId: () => this.clusterId,
       counts: (peer) => this.counts(peer),
@@ -227,6 +228,7 @@ export class Membership {
     if (this.#listensSince !== undefined && now - this.#listensSince >= this.#listenMs) {
       this.#listensSince = undefined;
       this.#identities.finishListening();
+      if (this.#options.autoRejoin === true && this.#identities.isEmpty) this.#sendHelloToAll();
       this.#bootstrap.settle();
     }
     if (this.#core === undefined) return;

@@ -99,3 +99,25 @@ t.test("empty founders never create a cluster once one of them has met a survivo
     [undefined, undefined, undefined],
   );
 });
+
+t.test("founders create no cluster while the last of them is still listening for a survivor", async (t) => {
+  const cluster = await clusterOf(3, { autoRejoin: true });
+  const survivor = cluster.joiner(4);
+  await survivor.start();
+  cluster.changed({ kind: "add", nodeId: 4, storeId: survivor.storeId, address: survivor.address });
+  cluster.untilReady();
+  const founders = cluster.nodes.slice(0, 3);
+  for (const node of founders) await node.crash();
+  for (const node of founders) {
+    cluster.network.cut(node.id, 4);
+    node.wipe();
+    await node.start();
+    cluster.time.advance(node.id < 3 ? LONG_MS : 5000);
+  }
+  cluster.network.heal(3, 4);
+  cluster.time.advance(LONG_MS);
+  t.same(
+    founders.map(({ replica }) => replica?.core),
+    [undefined, undefined, undefined],
+  );
+});
