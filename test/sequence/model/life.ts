@@ -59,6 +59,13 @@ export class LifeRun {
     if (step.does === "runFast") world.aheadMs += step.ms;
     if (step.does === "raiseLevel") world.level = NEWEST_LEVEL;
     if (step.does === "restart") await world.restart();
+    if (step.does === "wait") await this.#idle();
+  }
+
+  /** Like an idle node, writes a checkpoint and loads the store's key filter, which takes a turn per page. */
+  async #idle(): Promise<void> {
+    await this.world.checkpoint();
+    for (let turn = 0; turn < 4; turn++) await new Promise(setImmediate);
   }
 
   /** Like the API, sends only what the cluster's level supports. */
