@@ -165,7 +165,7 @@ export function timeLineTable(rows: readonly Row[]): string {
     const { waits, written, applied, atEdge } = timeLine;
     return [[protocol, inFlight, ...[waits, written, applied, atEdge].map((value) => decimal(value, 2))]];
   });
-  const head = ["where a draw's ms go", "in flight", "waits for its entry", "log write", "others, apply", "edge"];
+  const head = ["where a draw's ms go", "in flight", "waits for its entry", "log write", "others, apply", "API"];
   return plainTable(head, lines);
 }
 

@@ -1,11 +1,11 @@
-import { spawnSync } from "node:child_process";
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LaunchError } from "../../cluster/launch-error.js";
 import { isInstalled } from "../child.js";
 import { UsageError } from "../options.js";
 import { machine } from "../report.js";
+import { folioVersion } from "../version.js";
 import { CHECKS, plant } from "./history.js";
 import { type ChaosOptions, chaosHelp, parseChaosOptions } from "./options.js";
 import { runOrders } from "./orders.js";
@@ -19,19 +19,10 @@ import { composeFolio } from "./systems/compose-folio.js";
 import { ETCD_VARIANTS, localEtcd } from "./systems/local-etcd.js";
 import { localFolio } from "./systems/local-folio.js";
 
-const ROOT = new URL("../../../", import.meta.url);
 const HISTORY_LINES_PER_WRITE = 10_000;
 
 function say(text: string): void {
   process.stdout.write(`${text}\n`);
-}
-
-function folioVersion(): string {
-  const { version } = JSON.parse(readFileSync(new URL("package.json", ROOT), "utf8")) as { readonly version: string };
-  // Without this check, git would report the commit of any repository that the files were unpacked into.
-  if (!existsSync(new URL(".git", ROOT))) return version;
-  const git = spawnSync("git", ["rev-parse", "--short", "HEAD"], { cwd: ROOT, encoding: "utf8" });
-  return git.status === 0 ? `${version}, commit ${git.stdout.trim()}` : version;
 }
 
 /** Fails now, instead of after the run, if etcd is missing or a file can't be written. */

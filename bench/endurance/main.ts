@@ -1,8 +1,8 @@
-import { execFileSync } from "node:child_process";
 import { cpus, loadavg } from "node:os";
 import Table from "cli-table3";
 import { LaunchError } from "../../cluster/launch-error.js";
 import { UsageError } from "../options.js";
+import { folioVersion } from "../version.js";
 import { backup } from "./backup.js";
 import { bounded } from "./bounded.js";
 import { certified, runCertified } from "./certified.js";
@@ -45,10 +45,9 @@ function report(scenario: Scenario, { tables, faults, misses }: Findings): void 
 
 /** @returns the exit code */
 async function endure({ scenarios: chosen, parameters, portOffset }: EnduranceOptions): Promise<number> {
-  const commit = execFileSync("git", ["rev-parse", "--short", "HEAD"], { encoding: "utf8" }).trim();
   const [processor] = cpus();
   const machine = `${cpus().length} × ${processor?.model ?? "unknown"}, Node ${process.version}`;
-  write(`commit ${commit}, ${machine}, load average ${loadavg()[0]?.toFixed(1)} before`);
+  write(`Folio ${folioVersion()}, ${machine}, load average ${loadavg()[0]?.toFixed(1)} before`);
   const ports = portsFrom(portOffset);
   let isWell = true;
   for (const scenario of chosen) {
