@@ -162,7 +162,9 @@ export function holeAfter(state: SequenceState, old: ImportRequest, level: numbe
   if (level < STRICT_IMPORT_LEVEL || found === undefined) return undefined;
   const { start, step } = old.sequence.definition;
   const issuedFrom = runFrom(state, found, 0)?.first ?? found.current + 1;
-  const knownFrom = state.fills.isSlotIndexed(found, start) ? Math.min(start, issuedFrom) : issuedFrom;
+  // Slots that were skipped below level 7 are only indexed by their first one, which is `start` unless that has changed.
+  const skippedFrom = state.dates.skipped(found)[0]?.first ?? issuedFrom;
+  const knownFrom = Math.min(issuedFrom, skippedFrom, state.fills.isSlotIndexed(found, start) ? start : issuedFrom);
   const bounds = { first: range.last + 1, last: knownFrom - 1 };
   const hole = within({ first: range.first, last: bounds.last, step }, bounds);
   return hole && { first: hole.first, last: hole.last };

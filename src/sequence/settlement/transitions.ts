@@ -72,8 +72,9 @@ export function settleSlots(
     const { first, last } = slots;
     earlier.push({ first, last, ...(mark?.change ?? FIRST_DRAW) });
     if (mark?.state === "reserved" || mark?.state === "released") {
-      // A released slot that isn't in the pool was counted as a gap.
-      series.gaps -= sizeOf(slots) - takeFromPool(state, series, slots, level);
+      // A released slot that isn't in the pool was counted as a gap, unless level 6 lost it (slots/pool.ts).
+      const pooled = takeFromPool(state, series, slots, level);
+      series.gaps = Math.max(0, series.gaps - (sizeOf(slots) - pooled));
     }
     if (to === "released") {
       if (isReusable && first > limits.floor) {

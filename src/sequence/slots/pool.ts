@@ -79,6 +79,7 @@ function* freePieces(
   for (let place = firstFree(pool, steadyTime, limits); place < ranges.length; place++) {
     const range = ranges[place] as PoolRange;
     if (range.stays || range.freeAt > steadyTime || range.last <= floor || isClosedDay(limits, range.day)) continue;
+    if (limits.level >= OFF_STEP_LEVEL && isTorn(range)) continue;
     const { step, last } = range;
     const passed = range.first > floor ? 0 : Math.floor((floor - range.first) / step) + 1;
     for (const stretch of stretchesOf(state, series, { first: range.first + passed * step, last, step })) {
@@ -122,7 +123,11 @@ function changePool(
   level: number,
 ): readonly PoolRange[] {
   const pool = state.pool(series);
-  if (level >= OFF_STEP_LEVEL) splitAround(pool.ranges, range.first);
+  if (level >= OFF_STEP_LEVEL) {
+    if (!pool.isRepaired) dropRanges(state, series, pool, isTorn);
+    pool.isRepaired = true;
+    splitAround(pool.ranges, range.first);
+  }
   const taken = replaceSlots(pool.ranges, range, by, areAlike);
   const { earliest } = pool;
   if (by !== undefined && !by.stays && earliest !== undefined && by.first < earliest.counter) {
@@ -130,6 +135,16 @@ function changePool(
   }
   putPool(state, series, pool);
   return taken;
+}
+
+/** Below OFF_STEP_LEVEL, a range could be cut between two steps. It no longer says which slots it has, so they stay gaps. */
+function isTorn({ first, last, step }: SlotRange): boolean {
+  return (last - first) % step !== 0;
+}
+
+/** Rounds up, which restores the size of a torn range. */
+function countSlots(range: SlotRange): number {
+  return Math.ceil(sizeOf(range));
 }
 
 /** Splits the range that spans the counter without containing it, if there is one. */
@@ -154,11 +169,14 @@ function areAlike(one: PoolRange, other: PoolRange): boolean {
 /** Forgets ranges that are free and stay gaps: they only take up room. */
 export function tidyPool(state: SequenceState, series: Series, steadyTime: number, limits: ReuseLimits): void {
   if (series.pooled === 0) return;
-  const pool = state.pool(series);
+  dropRanges(state, series, state.pool(series), (range) => isGap(range, steadyTime, limits));
+}
+
+function dropRanges(state: SequenceState, series: Series, pool: Pool, isDropped: (range: PoolRange) => boolean): void {
   const kept: PoolRange[] = [];
   let gaps = 0;
   for (const range of pool.ranges) {
-    if (isGap(range, steadyTime, limits)) gaps += sizeOf(range);
+    if (isDropped(range)) gaps += countSlots(range);
     else kept.push(range);
   }
   if (gaps === 0) return;
@@ -205,7 +223,7 @@ export function poolCounts(state: Pick<SequenceState, "pool">, series: Series, s
   let reserved = 0;
   if (series.pooled === 0) return { released, reserved };
   for (const range of state.pool(series).ranges) {
-    if (range.freeAt <= steadyTime) released += sizeOf(range);
+    if (range.freeAt <= steadyTime) released += countSlots(range);
     else reserved += sizeOf(range);
   }
   return { released, reserved };

@@ -15,15 +15,16 @@ export interface ReuseLimits {
   readonly closings: readonly Closing[];
   /** The series' period. */
   readonly days: Days;
+  readonly level: number;
 }
 
-export const NO_REUSE_LIMITS: ReuseLimits = { floor: NO_FLOOR, closings: [], days: { first: 0, last: 0 } };
+export const NO_REUSE_LIMITS: ReuseLimits = { floor: NO_FLOOR, closings: [], days: { first: 0, last: 0 }, level: 0 };
 
 /** @param date any day of the series' period */
 export function reuseLimits({ definition, ledger, closings }: Sequence, date: CivilDate, level: number): ReuseLimits {
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
   const floor = reuseFloor(ledger, days.first);
-  return { floor, closings: level < CLOSED_NUMBERS_LEVEL ? NO_REUSE_LIMITS.closings : closings, days };
+  return { floor, closings: level < CLOSED_NUMBERS_LEVEL ? NO_REUSE_LIMITS.closings : closings, days, level };
 }
 
 /** @param day undefined: pooled at an earlier level, so it may be any day of the series' period */
@@ -32,7 +33,7 @@ export function isClosedDay({ closings, days }: ReuseLimits, day: number | undef
 }
 
 /** Whether `isClosedDay` answers alike for both. Closings are replaced, never changed in place. */
-export function closeSameDays(one: Omit<ReuseLimits, "floor">, other: ReuseLimits): boolean {
+export function closeSameDays(one: Pick<ReuseLimits, "closings" | "days">, other: ReuseLimits): boolean {
   return one.closings === other.closings && one.days.first === other.days.first && one.days.last === other.days.last;
 }
 

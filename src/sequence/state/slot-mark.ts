@@ -43,6 +43,8 @@ export interface Pool {
   readonly ranges: PoolRange[];
   /** A cache of where the search for free ranges can start; undefined: at the first. */
   earliest: EarliestFree | undefined;
+  /** A cache: it has no torn ranges (slots/pool.ts). */
+  isRepaired?: boolean;
 }
 
 /** No reusable range that ends below the counter is free before this steady time, ms. */

@@ -1,6 +1,6 @@
 import t from "tap";
 import { FILLS_MAX } from "../../../src/sequence/slots/fills.js";
-import { batch, NOBODY, release, takeOver, voided, World } from "../world.js";
+import { batch, NOBODY, NOWHERE, release, takeOver, voided, World } from "../world.js";
 
 const PLAIN = { template: "{PREFIX}-{SEQ}" } as const;
 const CONFLICT = { code: "CONFLICT" } as const;
@@ -205,4 +205,40 @@ t.test("an import below the series' first number lists the holes that it leaves"
   world.apply(takeOver("A", 4700, { count: 2 }));
   t.same(await gapsOf(world), ["4702-4704 skipped", "4707-4708 skipped"]);
   t.equal(world.number("A"), "A-4712");
+});
+
+/** Level 6 released A-15 while A-10 to A-30 were one range of the pool. */
+function cutPool(more: { readonly date?: string }): World {
+  const world = new World();
+  world.level = 6;
+  world.configured("A", { ...PLAIN, start: 10, step: 10, gapPolicy: "reuse" });
+  for (const first of [10, 15, 20, 30]) world.apply(takeOver("A", first));
+  for (const counter of [10, 20, 30]) world.apply(release({ prefix: "A", counter }));
+  world.apply(release({ prefix: "A", counter: 15, ...more }));
+  world.level = 7;
+  return world;
+}
+
+t.test("a pool that level 6 tore between two steps leaves gaps, and draws go on", async (t) => {
+  const world = cutPool({ date: "2026-11-01" });
+  t.same([world.number("A"), world.number("A")], ["A-15", "A-40"]);
+  world.apply(voided("A", 20));
+  await world.restart();
+  t.match(await world.query({ kind: "status", prefix: "A", scope: NOWHERE }), { released: 2 });
+});
+
+t.test("a released number that level 6 lost from the pool can be voided", async (t) => {
+  const world = cutPool({});
+  t.match(world.apply(voided("A", 15)), { kind: "voided" });
+  await world.restart();
+  t.equal(world.number("A"), "A-10");
+});
+
+t.test("a gap keeps its reason when a number before it is imported after `start` has changed", async (t) => {
+  const world = new World();
+  world.configured("A", PLAIN);
+  world.apply(takeOver("A", 4));
+  world.configured("A", { start: 10 });
+  t.match(world.apply(takeOver("A", 1, { expectedVersion: 2 })), { kind: "takenOver", skipped: undefined });
+  t.same(await gapsOf(world), ["2-3 skipped"]);
 });
