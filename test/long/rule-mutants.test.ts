@@ -4,7 +4,7 @@ import { withMutatedModule } from "../simulation/mutants/mirror.js";
 
 type ModelModule = typeof import("../sequence/model/run.js");
 
-/** Most faults show within a hundred lives. */
+/** Most faults show within a few hundred lives. */
 const LIVES_MAX = 3000;
 
 for (const mutant of RULE_MUTANTS) {

@@ -188,6 +188,11 @@ export function startSeries(sequence: Sequence, period: string, scopeKey: string
   return series;
 }
 
+/** Whether an import below level 7 may have put a number between two steps, which tore pools and confuses reports. */
+export function mayBeOffStep({ largestStep, holdings }: Sequence): boolean {
+  return largestStep > 1 && holdings.some((holding) => holding.series.hasOldImports);
+}
+
 /** Whether any day is closed for good: in the named period of the reset rule, or else at all. */
 export function hasHardClose({ closedDays, settings }: Sequence, period?: string): boolean {
   const isIn = (date: string) => period === undefined || periodName(date, settings) === period;

@@ -54,6 +54,14 @@ const SEQUENCE_STEPS = {
       numbers.some(({ counter }) => counter === end?.numbers[0]?.counter);
     return newest(books.calls.filter(isAbout), back)?.command;
   }),
+  redate: kind(6, { back: pick(0, 0, 1, 2) }, ({ back }, fields, scene) => {
+    const drawn = scene.books.calls.flatMap(({ command, result }) =>
+      command.kind === "draw" && result.kind === "drawn" && command.documentRef !== "" ? [command] : [],
+    );
+    const earlier = newest(drawn, back);
+    const idempotencyKey = fields.key && `attempt-${drawn.length}`;
+    return earlier && { ...earlier, documentDate: inYear(fields.date, scene), idempotencyKey };
+  }),
   changedRetry: kind(
     12,
     {
@@ -116,7 +124,7 @@ const SEQUENCE_STEPS = {
     13,
     {
       back: recent,
-      steps: pick(-6, -3, -2, -1, -1, -1, 0, 0, 0, 1, 1, 2, 4),
+      steps: pick(-6, -3, -2, -1, -1, -1, 0, 0, 0, 1, 1, 2, 2, 3),
       isOffStep: pick(false, true),
       isSameDate: pick(true, true, false),
       isChained: rarely(false, true),
@@ -137,7 +145,7 @@ const SEQUENCE_STEPS = {
   reset: kind(
     8,
     {
-      halfSteps: pick(-12, -4, -1, 0, 2, 3, 5, 6, 9, 20),
+      halfSteps: pick(-12, -8, -6, -4, -1, 0, 3, 5, 6, 9, 12, 20),
       force: pick(false, false, true),
       isRestore: rarely(false, true),
       version,

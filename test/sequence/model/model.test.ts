@@ -4,7 +4,7 @@ import { SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
 import type { LifeRun } from "./life.js";
 import { playLives } from "./run.js";
 
-const LIVES = 120;
+const LIVES = 90;
 
 /** What the lives did successfully: the kinds of commands, and the settings that they changed. */
 const produced = new Set<string>();

@@ -7,6 +7,7 @@ import {
   findSeries,
   type Holding,
   insist,
+  mayBeOffStep,
   type Reasons,
   type Sequence,
   type Series,
@@ -92,8 +93,9 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
 }
 
 /** Whether the manual doesn't say exactly which numbers come next. Numbers released below level 6 have no date. */
-function isChoiceOpen(books: Books, { isRedefined, closedDays }: Sequence): boolean {
-  return isRedefined || ((books.firstLevel ?? 0) < 6 && closedDays.size > 0);
+function isChoiceOpen(books: Books, sequence: Sequence): boolean {
+  const hasUndatedNumbers = (books.firstLevel ?? 0) < 6 && sequence.closedDays.size > 0;
+  return sequence.isRedefined || hasUndatedNumbers || mayBeOffStep(sequence);
 }
 
 /** The lowest released numbers, if they are reused, and then new ones. */

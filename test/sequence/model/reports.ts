@@ -9,7 +9,7 @@ import type { ExportedRecord } from "../../../src/sequence/report/records.js";
 import { ScriptedBackend } from "../../api/harness/scripted-backend.js";
 import { ownSigner } from "../../api/harness/signer.js";
 import type { World } from "../world.js";
-import { type Books, type Call, type Holding, insist, MANUAL_LEVEL, type Sequence } from "./books.js";
+import { type Books, type Call, type Holding, insist, MANUAL_LEVEL, mayBeOffStep, type Sequence } from "./books.js";
 import { DAY_MS } from "./calendar.js";
 import { exportLines, read, same } from "./reads.js";
 
@@ -23,9 +23,7 @@ const dayOf = (date: string) => Date.parse(date) / DAY_MS;
 
 export async function compareReports(world: World, { sequences, calls }: Books): Promise<void> {
   for (const sequence of sequences.values()) {
-    // Reports can miscount a number that an import below level 7 put between two steps.
-    const mayBeOffStep = sequence.largestStep > 1 && sequence.holdings.some(({ series }) => series.hasOldImports);
-    if (!sequence.isDeleted && !mayBeOffStep) await compareMonths(world, sequence, calls);
+    if (!sequence.isDeleted && !mayBeOffStep(sequence)) await compareMonths(world, sequence, calls);
   }
 }
 

@@ -2,13 +2,13 @@ import type { CommandKind } from "./operation-kind.js";
 import { FORMS } from "./prefixes.js";
 
 const DAY_MS = 86_400_000;
-/** Larger than what a leader packs into one entry; as large as the largest list that a call may bring. */
+/** LONG exceeds what a leader packs into one entry, and LONGEST is the largest list that a call may carry. */
 const LONG = 100_000;
 const LONGEST = 1_000_000;
 
 /**
- * The days of a run are closed and opened again; those of another month also for good. The reasons stand for whatever makes a command
- * large: nothing of them is judged.
+ * Closes and reopens the days of a run, and hard-closes an earlier month. Long reasons only serve to make commands
+ * large.
  */
 export const CLOSE_PERIOD: CommandKind = {
   name: "closePeriod",

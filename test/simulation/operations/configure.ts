@@ -3,7 +3,7 @@ import type { Random } from "../engine/random.js";
 import type { CommandKind } from "./operation-kind.js";
 import { BOUNDED, CHANGING, FORMS, isBounded, isForm, isStepped, STEPPED } from "./prefixes.js";
 
-/** Changes of a definition; its start stays. */
+/** Changes a definition, except for its start. */
 export const CONFIGURE: CommandKind = {
   name: "configure",
   weight: 8,
@@ -24,7 +24,7 @@ function planChange(random: Random, prefix: string): DefinitionChange {
     return random.chance(0.8) ? { step: random.pick([1, 2, 3, 5, 10]) } : { padding: random.integer(4, 9) };
   }
   if (isForm(prefix)) return planForm(random);
-  // Below what is out already, and refused, now and then.
+  // Sometimes below an issued number, which is refused.
   if (isBounded(prefix)) return { maximum: random.integer(5, 30) };
   return random.pick<DefinitionChange>([
     { padding: random.integer(4, 9) },
@@ -35,7 +35,7 @@ function planChange(random: Random, prefix: string): DefinitionChange {
   ]);
 }
 
-/** Many of these do not go together with each other, or with numbers that are out, and are refused. */
+/** Many of these changes conflict with each other or with issued numbers, and are refused. */
 function planForm(random: Random): DefinitionChange {
   const template = random.pick([
     "{PREFIX}-{SEQ:4}",

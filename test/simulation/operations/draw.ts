@@ -25,14 +25,14 @@ export const BATCH: CommandKind = {
     const document = planDocument(random, context);
     const isLarge = !isForm(context.prefix) && !isBounded(context.prefix) && random.chance(0.2);
     const count = isLarge ? random.integer(10, 5000) : random.integer(2, 9);
-    // A document asks for as much each time, mostly.
+    // Retries for a document mostly ask for the same count.
     const isRepeated = document.documentRef !== "" && random.chance(0.8);
     return { count: isRepeated ? 3 : count, contiguous: random.chance(0.5), ...document };
   },
   command: (step, provenance) => drawOf(step, provenance, true),
 };
 
-/** A date of the document where it decides the period, and the document itself now and then; its date may change. */
+/** Sometimes names a document, and gives a date where that decides the period. A document's date may change. */
 function planDocument(random: Random, { prefix, epochMs }: CallContext) {
   const documentRef = random.chance(0.12) ? `doc-${random.integer(1, DOCUMENTS)}` : "";
   const isDated = isPeriodic(prefix) && (documentRef === "" ? random.chance(0.4) : documentRef.endsWith("1"));

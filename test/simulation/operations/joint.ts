@@ -4,7 +4,7 @@ import type { OperationStep } from "../engine/plan/plan.js";
 import { type CommandKind, NOWHERE } from "./operation-kind.js";
 
 export const PRODUCT_ID = "SKU-1";
-/** Some calls that were refused come again when their key is forgotten, and are judged anew. */
+/** Short, so that some refused calls are retried after their key has expired. */
 export const KEY_RETENTION_MS = 2000;
 const DELIVERED = 12;
 
@@ -29,14 +29,17 @@ export const JOINT: CommandKind = {
   }),
 };
 
-/** What goes with the draw. @param seen the product, as the caller's node has it */
+/**
+ * The stock change that is committed with the draw.
+ * @param seen the product as the caller's node has it
+ */
 export function stockChange({ key, settings }: OperationStep, { version }: Product): Uint8Array {
   const change = { productId: PRODUCT_ID, delta: Number(settings["pieces"]), version, idempotencyKey: key };
   const value = { changes: [change], keyRetentionMs: KEY_RETENTION_MS };
   return encodeCommand({ author: undefined, body: { $case: "update", value } });
 }
 
-/** Of whoever finds no product yet. */
+/** The command that a client sends if the product doesn't exist yet. */
 export function productCreation(): Uint8Array {
   const product = { productId: PRODUCT_ID, name: "Lamp", available: DELIVERED, price: 1, version: 0 };
   return encodeCommand({ author: undefined, body: { $case: "create", value: { products: [product] } } });

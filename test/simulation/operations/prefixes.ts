@@ -10,17 +10,17 @@ export const COLD = Array.from({ length: COLD_COUNT }, (_, place) => `COLD-${pla
 export const FORCED = "FORCED";
 /** Series that jump forward once each. */
 export const JUMPING = ["JUMP-1", "JUMP-2"] as const;
-/** Sequences whose definitions change in what has no effect on which number comes next. */
+/** Sequences whose definitions change only in settings that don't affect the next number. */
 export const CHANGING = ["CHANGE-1", "CHANGE-2"] as const;
 /** Sequences whose step changes. */
 export const STEPPED = ["STEP-1", "STEP-2"] as const;
 /** Sequences whose template and reset rule change: their full numbers must never repeat. */
 export const FORMS = ["FORM-1", "FORM-2"] as const;
-/** Sequences that come to their maximum, and now and then get another. */
+/** Sequences that reach their maximum, which sometimes changes. */
 export const BOUNDED = ["FULL-1", "FULL-2"] as const;
-/** Sequences that begin anew with every year, or month. */
+/** Sequences that restart every year or month. */
 export const PERIODIC = ["YEARLY", "MONTHLY"] as const;
-/** The same with periods that a cluster knows only once all members run the newest version. */
+/** Sequences with periods that need level 3. */
 const LATER_PERIODIC = ["WEEKLY", "QUARTERLY", "FISCAL"] as const;
 
 /** Sequences that get every kind of command (life.ts). The first reuses released numbers; the second counts in tens. */
@@ -35,7 +35,7 @@ const PERIODS: Readonly<Record<string, DefinitionChange>> = {
   FISCAL: { template: "{PREFIX}{FY:YY-YY}-{SEQ:4}", resetRule: "yearly", fiscalYearStart: 4, fiscalYearStartDay: 6 },
 };
 
-/** What the sequence must be told before anybody draws from it; undefined if nothing. */
+/** The definition that the sequence needs before its first draw, if any. */
 export function setupOf(prefix: string): DefinitionChange | undefined {
   if (isStepped(prefix)) return { step: 1 };
   if (isBounded(prefix)) return { maximum: FIRST_MAXIMUM };
@@ -94,7 +94,7 @@ function weekOf(date: string): string {
   return `${year}-W${String(week).padStart(2, "0")}`;
 }
 
-/** For draws. */
+/** A random prefix for a draw. */
 export function anyPrefix(random: Random): string {
   if (random.chance(0.5)) return HOT;
   const place = random.unit();
@@ -108,7 +108,7 @@ export function anyPrefix(random: Random): string {
   return random.pick(FORMS);
 }
 
-/** For status reads: what they show must be known. */
+/** A random prefix for a status read. Its counter must be predictable. */
 export function readablePrefix(random: Random): string {
   const prefix = anyPrefix(random);
   return isForm(prefix) ? HOT : prefix;

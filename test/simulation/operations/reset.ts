@@ -1,7 +1,9 @@
 import { type CommandKind, NOWHERE } from "./operation-kind.js";
 import { FORCED } from "./prefixes.js";
 
-/** By force to the beginning: a new epoch. Jumps forward are planned one per series (test/simulation/engine/plan/plan-run.ts). */
+/**
+ * A forced reset to 0, which starts a new epoch. Forward resets are planned once per series (engine/plan/plan-run.ts).
+ */
 export const RESET: CommandKind = {
   name: "reset",
   weight: 2,

@@ -1,6 +1,9 @@
 import type { CommandKind } from "./operation-kind.js";
 
-/** What a node's environment asks for at its start: only the first that is applied counts (test/simulation/engine/plan/plan-run.ts plans them). */
+/**
+ * The settings that each node proposes at startup. Only the first that is applied counts (planned in
+ * engine/plan/plan-run.ts).
+ */
 export const SEED: CommandKind = {
   name: "seed",
   weight: 0,

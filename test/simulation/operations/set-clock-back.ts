@@ -1,6 +1,6 @@
 import type { CommandKind } from "./operation-kind.js";
 
-/** What an administrator does once all clocks were ahead and are right again (faults/all-clocks-leap.ts). */
+/** Sets the cluster's time back after all clocks ran fast and were corrected (faults/all-clocks-leap.ts). */
 export const SET_CLOCK_BACK: CommandKind = {
   name: "setClockBack",
   weight: 0,
