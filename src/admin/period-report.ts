@@ -190,5 +190,6 @@ function rangeText(
 /** Any caller can state any name, so the API key is shown beside it, as a login. */
 function authorText({ generated_by: name, principal }: Author): string {
   const login = principal === "anonymous" || principal === "" ? "no login" : `login ${principal.replace(/^key:/, "")}`;
-  return `${name || "no name"} (${login})`;
+  if (name !== "") return `${name} (${login})`;
+  return login === "no login" ? "unknown (no login)" : login;
 }

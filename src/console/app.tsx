@@ -62,7 +62,8 @@ function useKeys(connection: Connection) {
           return await action();
         } catch (error) {
           if (!(error instanceof CallFailure) || !error.isLocked) throw error;
-          const key = await new Promise<string | undefined>((answer) => setQuestion({ reason: error.message, answer }));
+          const reason = signInReason(error, connection);
+          const key = await new Promise<string | undefined>((answer) => setQuestion({ reason, answer }));
           setQuestion(undefined);
           if (key === undefined) throw error;
           connection.setKey(key);
@@ -72,6 +73,11 @@ function useKeys(connection: Connection) {
     [connection],
   );
   return { question, withKey };
+}
+
+/** The API's own message names an HTTP header, which means nothing in the console. */
+function signInReason(failure: CallFailure, connection: Connection): string {
+  return failure.status === 401 && !connection.hasKey ? "Sign in to do this." : failure.message;
 }
 
 function useToast() {

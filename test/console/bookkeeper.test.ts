@@ -74,6 +74,19 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
     await page.emulateMedia({ media: "screen" });
   });
 
+  await t.test("a document's date is corrected", async () => {
+    const number = world.number("EVERY");
+    await page.goto(`${home}#/numbers?q=${number}`);
+    await press("Correct the date");
+    await fill("Correct date", "2026-11-02");
+    await page.getByRole("dialog").locator("[name=reason]").fill("dated on paper");
+    await press("Correct it");
+    await page
+      .getByText(/redated from 2026-11-20 to 2026-11-02/)
+      .first()
+      .waitFor();
+  });
+
   await t.test("charts load with the page that shows them", async (t) => {
     const [library] = await Promise.all([page.waitForResponse("**/plot.js"), page.goto(`${home}#/live`)]);
     t.equal(library.status(), 200);

@@ -30,6 +30,7 @@ const KINDS: readonly (readonly [string, string])[] = [
   ["periodClosed", "periods closed"],
   ["takenOver", "numbers taken over"],
   ["deleted", "sequences deleted"],
+  ["dateCorrected", "dates corrected"],
   ["explained", "explanations"],
   ["cluster", "keys, nodes and the clock"],
 ];

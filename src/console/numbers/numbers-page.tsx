@@ -7,6 +7,7 @@ import { capitalised, countOf, instant, whoIs } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { Trail } from "./audit-trail.js";
+import { CorrectDate } from "./correct-date.js";
 import { Explain } from "./explain.js";
 import { NumberAction } from "./number-actions.js";
 
@@ -117,6 +118,9 @@ function NumberHistories({ term, prefix }: Search) {
             <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a>
             <div class="actions">
               <Explain prefix={found.prefix} documentRef={found.document_ref} onDone={reload} />
+              {["issued", "confirmed"].includes(found.state) && (
+                <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={reload} />
+              )}
               {ACTIONS.filter((kind) => isAllowed(found.state, kind)).map((kind) => (
                 <NumberAction
                   key={kind}

@@ -27,17 +27,19 @@ import type { NumberSearch, SlotReading } from "./number-search.js";
 import type { SlotHistory, SlotLife } from "./slot-history.js";
 
 const ROWS_PER_SCAN = 100;
-/** Daily counters have a number 1 for every day. */
+/** Limits a search by counter: a daily sequence has a number 1 for every day. */
 const SAME_COUNTER_MAX = 50;
 const RUNS_PER_SLICE = 100;
-/** A page ends here even if it has no gap: its `next` goes on. */
+/** A page ends after this many stretches even without a gap. Its `next` continues the scan. */
 export const STRETCHES_PER_PAGE = 50_000;
 
-/** Slots that stand together and are the same; without a mark those of a run are issued, and those between runs skipped. */
+/**
+ * Consecutive slots in the same state. Without a mark, slots in a run are issued and slots between runs are skipped.
+ */
 export interface Stretch extends SlotRange {
   readonly state: SlotState;
   readonly mark: SlotMark | undefined;
-  /** Of skipped ones: what passed over them, where that is known. */
+  /** For skipped slots: the command that skipped them, if known. */
   readonly passing?: AuditRecord | undefined;
 }
 
@@ -50,8 +52,8 @@ interface Walk {
 }
 
 /**
- * Goes through all slots of a series' epoch in order, from what is stored of them: runs, and marks. What changes meanwhile is reported as it
- * was or as it is; no slot is left out.
+ * Scans all slots of a series' epoch in order, from its runs and marks. A slot that changes during the scan is reported
+ * in its old or new state, but never left out.
  */
 export class GapScan {
   readonly #state: StateStore;
@@ -70,7 +72,7 @@ export class GapScan {
     this.#repeated = new RepeatedNumberSearch(state, search, { lives, pause });
   }
 
-  /** Numbers that no document carries, with who made them so, when and why. */
+  /** Lists the numbers that no document uses, with who caused each gap, when and why. */
   async gaps({ prefix, after, limit, states }: GapsQuery, steadyTime: number): Promise<GapsAnswer> {
     const gaps: Gap[] = [];
     // The released numbers are the list that gets declared, so the gaps of an imported list belong on it.
@@ -129,7 +131,7 @@ export class GapScan {
     return life?.draw.kind === "takenOver" ? life : undefined;
   }
 
-  /** How many slots are in which state, series by series, and whether each is in one. */
+  /** Counts each series' slots by state, and checks that every slot has exactly one. */
   async validate(query: ValidationQuery, steadyTime: number): Promise<ValidationAnswer> {
     const counts: SeriesCount[] = [];
     for await (const series of this.#seriesBehind(query)) {
@@ -141,7 +143,7 @@ export class GapScan {
     return { kind: "validation", series: counts, isMore: false };
   }
 
-  /** The numbers that have a counter, from the series that drew most recently. */
+  /** Finds the numbers with a given counter in the series that drew most recently. */
   async withCounter(
     { prefix, counter }: { readonly prefix: string | undefined; readonly counter: number },
     steadyTime: number,
@@ -188,7 +190,7 @@ export class GapScan {
     return { prefix, period, scopeKey, epoch, ...ends, states, problems, repeated: repeated.numbers };
   }
 
-  /** From the given one on, by their keys. */
+  /** Yields a sequence's series in key order, starting with `after`. */
   async *seriesOf(prefix: string, after: Pick<GapPlace, "period" | "scopeKey"> | undefined): AsyncGenerator<Series> {
     const { tables } = this.#machine;
     // Frequently changed state only becomes rows when it is flushed.
@@ -197,15 +199,15 @@ export class GapScan {
     const gte = after === undefined ? range.gte : seriesKey({ prefix, ...after });
     for await (const row of eachRow(this.#state, { ...range, gte, limit: ROWS_PER_SCAN }, this.#pause)) {
       const { period, scopeKey } = seriesOfRow(row);
-      // Those of a deleted sequence are no more.
+      // The series of a deleted sequence still have rows, but the tables hide them.
       const series = tables.series(prefix, period, scopeKey);
       if (series !== undefined) yield { ...series, segment: series.segment && { ...series.segment } };
     }
   }
 
-  /** @param withSkipped false: they are left out, which saves looking for what passed over them */
+  /** @param withSkipped false: leave out skipped slots, which saves looking up their reasons */
   async *stretchesOf(series: Series, from: number, steadyTime: number, withSkipped = true): AsyncGenerator<Stretch> {
-    // A copy, since apply changes them meanwhile.
+    // The fills are copied, because apply changes them during the scan.
     const walk = { series, from, steadyTime, withSkipped, fills: [...this.#machine.tables.fills.of(series)] };
     const begin = this.#runBefore(series, from);
     let before = this.#runAt(series, begin - 1);
@@ -242,7 +244,7 @@ export class GapScan {
     yield* partsWithin(skipped, { first, last: next.first - 1 });
   }
 
-  /** What was passed over between two runs, from a counter on. */
+  /** Yields the skipped slots between two runs, from a counter on. */
   async *#skipped(series: Series, next: Segment, before: Segment | undefined, from: number): AsyncGenerator<Stretch> {
     const first = Math.max(from, before === undefined ? 0 : before.last + 1);
     const last = next.first - 1;
@@ -275,10 +277,10 @@ export class GapScan {
     return ordinal < 0 ? undefined : this.#run(series, ordinal);
   }
 
-  /** Stands before the first slot, as if it had been drawn. */
+  /** An imaginary run that ends right before the series' first slot. */
   #start(series: Series): Segment | undefined {
     const definition = this.#machine.tables.sequence(series.prefix)?.definition;
-    // After a reset by force the epoch begins behind it, and what is below belongs to the one before.
+    // A later epoch begins after its forced reset. Lower slots belong to the previous epoch.
     if (definition === undefined || series.epoch > 0) return undefined;
     const { start, step } = definition;
     return { first: start - step, last: start - step, step };
@@ -301,11 +303,11 @@ export class GapScan {
   async *#marksFrom(series: Series, run: Segment, counter: number): AsyncGenerator<SlotMark> {
     const few = marksOfShortRun(this.#machine.tables, series, run);
     if (few !== undefined) {
-      // Apply changes them in place meanwhile.
+      // The marks are copied, because apply changes them in place.
       yield* [...few];
       return;
     }
-    // The row before may reach as far.
+    // The previous row may include the counter.
     const upTo = marksRangeUpTo(series, series.epoch, counter);
     const [row] = await scanRows(this.#state, { ...upTo, limit: 1, reverse: true });
     const gte = row?.key ?? marksKey(series, counter);
@@ -325,7 +327,7 @@ function repeatedText({ numbers, mayBeMore }: RepeatedNumbers): string {
   return `${shown.join(", ")}${more} ${verb} issued twice without a release in between${doubt}`;
 }
 
-/** Where a page begins in the series. */
+/** The counter at which a page begins in this series. */
 export function counterAfter(after: GapPlace | undefined, { period, scopeKey, epoch }: Series): number {
   return after?.period === period && after.scopeKey === scopeKey && after.epoch === epoch ? after.counter + 1 : 0;
 }
