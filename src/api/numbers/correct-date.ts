@@ -2,7 +2,6 @@ import { Type } from "typebox";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { answerOf } from "../endpoint/results.js";
-import { namedNumber } from "../numbers/resolve-number.js";
 import { isDay } from "../schema/calendar-day.js";
 import {
   DAY_EXPECTED,
@@ -14,6 +13,7 @@ import {
 } from "../schema/fields.js";
 import { invalidField, Problem, snakeCase } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
+import { namedNumber } from "./resolve-number.js";
 
 export const CORRECT_DATE = defineEndpoint({
   name: "correctDate",
