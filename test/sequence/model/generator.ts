@@ -142,6 +142,14 @@ const SEQUENCE_STEPS = {
       });
     },
   ),
+  importAround: kind(5, { back: recent }, ({ back }, fields, scene) => {
+    const { prefix, provenance, scope } = requestOf(fields, scene);
+    const { settings, version, holdings } = scene.books.sequenceOrNew(prefix);
+    const { counter = 0, date = "" } = newest(holdings, back) ?? {};
+    const first = counter - Math.floor(settings.step / 2);
+    if (first < 0 || first === counter) return undefined;
+    return build.takeOver(prefix, first, { provenance, scope, count: 2, documentDate: date, expectedVersion: version });
+  }),
   reset: kind(
     8,
     {
