@@ -8,7 +8,7 @@ import { checkMembership, isOut } from "./belonging.js";
 import { foundersOf, type Members } from "./founding.js";
 import { LaunchError, NoSuchNode } from "./launch-error.js";
 import { type Absence, type Standing, waitForEnough } from "./majority.js";
-import { host, nodeEnvironment, nodeFolder, peerAddress } from "./node-environment.js";
+import { findDataDir, host, nodeEnvironment, peerAddress } from "./node-environment.js";
 import { NodeProcess, type NodeRun, nodeCommand } from "./node-process.js";
 import type { LocalClusterOptions } from "./options.js";
 import { requireFreePorts } from "./ports.js";
@@ -361,7 +361,7 @@ export class LocalCluster {
   }
 
   #nodeDir(id: number): string {
-    return nodeFolder(this.#options.dataDir, id);
+    return findDataDir(this.#options.dataDir, id);
   }
 
   #peers(ids: readonly number[]): readonly string[] {

@@ -10,7 +10,7 @@ export const host = "127.0.0.1";
 /** The launcher's options that a node's configuration depends on. */
 export type Surroundings = Pick<LocalClusterOptions, "nodes" | "dataDir" | "ports" | "env">;
 
-export function nodeFolder(dataDir: string, id: number): string {
+export function findDataDir(dataDir: string, id: number): string {
   return join(dataDir, `node-${id}`);
 }
 
@@ -47,7 +47,7 @@ export function nodeEnvironment(
     ...introduction,
     // The nodes share this machine's processors, unless the user sets a count for all of them.
     FRONT_PROCESSES: process.env["FRONT_PROCESSES"] ?? String(workerCountFor(ownProcessors() / nodes)),
-    DATA_DIR: nodeFolder(dataDir, id),
+    DATA_DIR: findDataDir(dataDir, id),
     ...(typeof env === "function" ? env(id) : env),
   };
 }

@@ -1,7 +1,7 @@
 import { askLeader } from "../src/node/join/leader-client.js";
 import { majority } from "../src/raft/core/quorum.js";
 import { PeerClient } from "../src/raft/transport/grpc/client.js";
-import { peersOf } from "../src/raft/transport/grpc/tls.js";
+import { loadPeerSecurity } from "../src/raft/transport/grpc/tls.js";
 import { LaunchError } from "./launch-error.js";
 import type { KnownCluster, KnownMember } from "./readiness.js";
 
@@ -73,7 +73,7 @@ export interface OtherMembers {
  * @throws LaunchError with the reason
  */
 export async function removeMember(id: number, others: OtherMembers, deadlineMs: number): Promise<readonly number[]> {
-  const calls = new PeerClient(await peersOf(others.tlsDir));
+  const calls = new PeerClient(await loadPeerSecurity(others.tlsDir));
   const answer = await askLeader(
     { kind: "remove", nodeId: id },
     {

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { certifyNodes } from "../../src/lib/tls/issue-certificates.js";
+import { issueCertificates } from "../../src/lib/tls/issue-certificates.js";
 import { runAgain } from "./respawn.js";
 
 /** The environment variable that passes the certificates' folder to the scenarios' process. */
@@ -44,5 +44,5 @@ export async function runCertified(): Promise<number> {
 /** Issues the nodes' certificates from the folder's authority, creating it the first time. */
 export async function certify(folder: string): Promise<void> {
   const nodes = Array.from({ length: NODES }, (_, place) => ({ id: place + 1, hosts: ["127.0.0.1"] }));
-  await certifyNodes(folder, { nodes, days: 2, now: Date.now() });
+  await issueCertificates(folder, { nodes, days: 2, now: Date.now() });
 }

@@ -48,7 +48,7 @@ const QUICK_MS = 1000;
 const SLOW_MS = 4000;
 
 /** Yields the numbers that no document carries, by series and ascending. */
-export async function* gapsOf(client: Reader, prefix: string): AsyncGenerator<Gap> {
+export async function* readGaps(client: Reader, prefix: string): AsyncGenerator<Gap> {
   let limit = FIRST_GAPS;
   for (let after: string | null | undefined; after !== null; ) {
     const sentAt = performance.now();

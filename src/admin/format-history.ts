@@ -1,4 +1,4 @@
-import { changeOf } from "../api/schema/setting-names.js";
+import { toSettingChange } from "../api/schema/setting-names.js";
 import { segment } from "../client/rest/path-segment.js";
 import {
   type Definition,
@@ -20,7 +20,7 @@ export interface SequenceFormats {
 
 export async function readFormats(client: Reader, prefix: string): Promise<SequenceFormats> {
   const config = await get<"getDefinition">(client, `/config/${segment(prefix)}`);
-  const current = definitionOf(prefix, config);
+  const current = parseDefinition(prefix, config);
   const earlier = current.version > 1 ? (await earlierDefinitions(client, prefix)).reverse() : [];
   const seen = new Set([formatKey(current)]);
   const distinct = earlier.filter((one) => !seen.has(formatKey(one)) && seen.add(formatKey(one)));
@@ -31,7 +31,7 @@ function formatKey({ template, padding, separator, resetRule, fiscalYearStart, s
   return JSON.stringify([template, padding, separator, resetRule, fiscalYearStart, scope]);
 }
 
-export function definitionOf(prefix: string, config: Body<"getDefinition">): Definition {
+export function parseDefinition(prefix: string, config: Body<"getDefinition">): Definition {
   const { version } = config;
   const definition = { ...defaultDefinition(prefix, 0), ...settingsOf(config), version };
   if (hasKnownWords(definition)) return definition;
@@ -65,6 +65,6 @@ async function earlierDefinitions(client: Reader, prefix: string): Promise<Defin
 }
 
 function settingsOf(body: unknown): DefinitionChange {
-  const { timeZone: _, ...settings } = changeOf(Object(body));
+  const { timeZone: _, ...settings } = toSettingChange(Object(body));
   return settings;
 }

@@ -1,13 +1,13 @@
 import swagger from "@fastify/swagger";
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
 import { type FastifyServerOptions, fastify } from "fastify";
-import type { ConnectionCap } from "../lib/net/connection-limit.js";
+import type { ConnectionLimit } from "../lib/net/connection-limit.js";
 import type { CallerSecurity } from "../lib/tls/tls-server.js";
 import type { TrustedProxies } from "./auth/trusted-proxies.js";
 import type { RequestLog } from "./observability/request-log.js";
 import { documentation } from "./openapi/routes.js";
 import { enableTls, listenEverywhere } from "./rest/listen.js";
-import { addressOf } from "./rest/request-context.js";
+import { clientAddress } from "./rest/request-context.js";
 import { endConnectionsOnClose } from "./rest/shutdown.js";
 import type { RestApp } from "./rest/types.js";
 
@@ -24,7 +24,7 @@ interface PortSettings extends Pick<FastifyServerOptions, "genReqId" | "routerOp
 }
 
 /** Creates an app without routes that isn't listening yet. */
-export function portApp({ silenceMs, notFound, ...own }: PortSettings): RestApp {
+export function createPluginApp({ silenceMs, notFound, ...own }: PortSettings): RestApp {
   const app: RestApp = fastify({
     logger: false,
     bodyLimit: BODY_LIMIT_BYTES,
@@ -40,7 +40,7 @@ export function portApp({ silenceMs, notFound, ...own }: PortSettings): RestApp 
 
 /** The settings that every port has. */
 export interface ListenerOptions {
-  readonly connections?: ConnectionCap | undefined;
+  readonly connections?: ConnectionLimit | undefined;
   /** Undefined: callers connect without TLS. */
   readonly tls?: CallerSecurity | undefined;
   /** Proxies whose X-Forwarded-For is trusted; undefined: none. */
@@ -53,7 +53,7 @@ export interface ListenerOptions {
  * Sets up how connections are accepted and drained. Register anything that must stop before the drain first.
  * @param drainMs how long clients may take to read a response once the app closes
  */
-export function openTo(app: RestApp, listener: ListenerOptions, drainMs: number): void {
+export function setUpListener(app: RestApp, listener: ListenerOptions, drainMs: number): void {
   enableTls(app, listener.tls);
   logRequests(app, listener);
   listenEverywhere(app, listener.connections, undefined);
@@ -68,7 +68,7 @@ function logRequests(app: RestApp, { requests, proxies }: ListenerOptions): void
     const { statusCode: status, elapsedTime } = reply;
     log.logOnly(
       { edge, method, route: routeOptions.url ?? "", status, problem: problem?.code, seconds: elapsedTime / 1000 },
-      () => ({ request_id: id, caller: addressOf(request, proxies), url }),
+      () => ({ request_id: id, caller: clientAddress(request, proxies), url }),
     );
     done();
   });

@@ -13,12 +13,12 @@ import { addDrawRoutes } from "./numbers/draw.js";
 import { collectSchemas, documentation } from "./openapi/routes.js";
 import { consolePages } from "./rest/console.js";
 import { controlAccess } from "./rest/hooks/auth.js";
-import { allowedOriginCheck, enableCors, refuseForeignPages, urlScheme } from "./rest/hooks/cors.js";
+import { allowedOriginCheck, enableCors, rejectForeignOrigins, urlScheme } from "./rest/hooks/cors.js";
 import { collectMethods, rejectUnknownRoutes } from "./rest/hooks/not-found.js";
 import { addRoute } from "./rest/route.js";
 import { addServerHooks, createRestServer } from "./rest/server.js";
 import type { RestApp, RestOptions } from "./rest/types.js";
-import { refuseLostHeaders, rejectUnknownQueries } from "./rest/validator.js";
+import { rejectUnknownQueries, rejectUnsupportedHeaders } from "./rest/validator.js";
 
 /**
  * Builds the REST server. Call `listenAt` on it to listen, and `close` to stop it once the requests that have arrived
@@ -43,9 +43,9 @@ const versionOne: FastifyPluginAsyncTypebox<{ server: RestOptions }> = async (ap
   const { backend, administration, tickets = new EventTickets("") } = options;
   await controlAccess(api, { ...options, tickets });
   // After the other onRoute hooks, whose handlers therefore run later: a foreign page spends no caller's rate limit.
-  refuseForeignPages(api, allowedOriginCheck(options));
+  rejectForeignOrigins(api, allowedOriginCheck(options));
   rejectUnknownQueries(api);
-  refuseLostHeaders(api);
+  rejectUnsupportedHeaders(api);
   const dependencies = createDependencies(backend, options.signer);
   addDrawRoutes(api, backend);
   const services: NodeServices = {

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { exitCode } from "../admin/exit-code.js";
 import { WORKER_MARKER } from "../node/workers/messages.js";
-import { outliveStops, outliveTerminal } from "./base/signals.js";
+import { ignoreHangup, ignoreStopSignals } from "./base/signals.js";
 import { exitOnClosedOutput } from "./output/broken-pipe.js";
 
 /** package.json is three folders above dist/src/cli, and above dist/bin/folio. */
@@ -10,8 +10,8 @@ const packagePath = new URL("../../../package.json", import.meta.url);
 const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly version: string };
 
 exitOnClosedOutput();
-if (process.env[WORKER_MARKER] === undefined) outliveTerminal();
-else outliveStops();
+if (process.env[WORKER_MARKER] === undefined) ignoreHangup();
+else ignoreStopSignals();
 const parameters = process.argv.slice(2);
 if (parameters.length === 1 && parameters[0] === "--version") {
   // Print the version without loading any command.

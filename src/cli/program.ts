@@ -2,9 +2,9 @@ import { Command, CommanderError } from "commander";
 import { CommandFailure } from "../admin/errors.js";
 import { exitCode, exitCodeHelp, exitCodeOf } from "../admin/exit-code.js";
 import { FolioError } from "../client/error.js";
-import { visibleText } from "../lib/escape-invisible.js";
+import { escapeInvisible } from "../lib/escape-invisible.js";
 import { PROGRAM_NAME } from "./base/program-name.js";
-import { withHint, withoutDanger } from "./base/unknown-command.js";
+import { withHint, withoutUnsafeSuggestions } from "./base/unknown-command.js";
 
 /** The `folio` command around the given subcommands. */
 export function buildProgram(version: string, subcommands: readonly Command[]): Command {
@@ -16,13 +16,13 @@ export function buildProgram(version: string, subcommands: readonly Command[]): 
     .addHelpText("after", exitCodeHelp);
   for (const subcommand of subcommands) program.addCommand(subcommand);
   overrideExits(program);
-  program.configureOutput({ outputError: (text, write) => write(withoutDanger(withHint(text))) });
+  program.configureOutput({ outputError: (text, write) => write(withoutUnsafeSuggestions(withHint(text))) });
   return program;
 }
 
 /** Stops Commander from exiting the process (with 1 for every usage error) and from suggesting destructive commands. */
 function overrideExits(command: Command): void {
-  command.exitOverride().configureOutput({ outputError: (text, write) => write(withoutDanger(text)) });
+  command.exitOverride().configureOutput({ outputError: (text, write) => write(withoutUnsafeSuggestions(text)) });
   for (const subcommand of command.commands) overrideExits(subcommand);
 }
 
@@ -60,5 +60,5 @@ function formatError(error: FolioError): string {
 }
 
 function oneLine(text: string): string {
-  return visibleText(text.replace(/\s+/g, " "));
+  return escapeInvisible(text.replace(/\s+/g, " "));
 }

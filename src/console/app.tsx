@@ -61,7 +61,7 @@ function useKeys(connection: Connection) {
         try {
           return await action();
         } catch (error) {
-          if (!(error instanceof CallFailure) || !error.isLocked) throw error;
+          if (!(error instanceof CallFailure) || !error.needsKey) throw error;
           const reason = signInReason(error, connection);
           const key = await new Promise<string | undefined>((answer) => setQuestion({ reason, answer }));
           setQuestion(undefined);
@@ -109,7 +109,10 @@ export function App({ connection }: { readonly connection: Connection }) {
     CLUSTER_EVERY_MS,
   );
   useEffect(() => connection.onKey(reload), [connection, reload]);
-  const shared = useMemo<Shared>(() => ({ connection, cluster, withKey, tell }), [connection, cluster, withKey, tell]);
+  const shared = useMemo<Shared>(
+    () => ({ connection, cluster, withKey, showToast: tell }),
+    [connection, cluster, withKey, tell],
+  );
   const [current = "sequences", item] = address.path;
   useEffect(() => {
     const title = PAGES.find(({ name }) => name === current)?.title;
@@ -153,7 +156,7 @@ export function App({ connection }: { readonly connection: Connection }) {
 }
 
 function Health({ cluster, error }: { readonly cluster: Cluster | undefined; readonly error: Error | undefined }) {
-  if (error instanceof CallFailure && error.isLocked) return <p class="health">A valid key is needed</p>;
+  if (error instanceof CallFailure && error.needsKey) return <p class="health">A valid key is needed</p>;
   if (cluster === undefined) {
     return <p class="health">{error === undefined ? "Connecting …" : <Dot kind="bad" text="No node answers" />}</p>;
   }

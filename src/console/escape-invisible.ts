@@ -1,5 +1,5 @@
 import { options } from "preact";
-import { visibleText } from "../lib/escape-invisible.js";
+import { escapeInvisible } from "../lib/escape-invisible.js";
 
 /** All rendered text passes through here, so that direction marks in user input can't reorder the page. */
 export function showHiddenCharacters(): void {
@@ -7,7 +7,7 @@ export function showHiddenCharacters(): void {
   options.vnode = (vnode) => {
     // A text node has no type, and keeps its text in `props`.
     const text: unknown = vnode.props;
-    if (typeof text === "string") vnode.props = visibleText(text) as unknown as typeof vnode.props;
+    if (typeof text === "string") vnode.props = escapeInvisible(text) as unknown as typeof vnode.props;
     before?.(vnode);
   };
 }

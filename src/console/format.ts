@@ -7,7 +7,7 @@ export function count(value: number): string {
 }
 
 /** Formats a count with its noun: "1 number", "2 numbers". */
-export function countOf(value: number, one: string, many = `${one}s`): string {
+export function pluralize(value: number, one: string, many = `${one}s`): string {
   return `${count(value)} ${value === 1 ? one : many}`;
 }
 
@@ -46,16 +46,16 @@ const UNITS = [
 /** Formats seconds in the largest whole unit: 900 is "15 minutes". */
 export function span(seconds: number): string {
   const fitting = UNITS.find((one) => seconds >= one.seconds && seconds % one.seconds === 0);
-  return fitting === undefined ? countOf(seconds, "second") : countOf(seconds / fitting.seconds, fitting.unit);
+  return fitting === undefined ? pluralize(seconds, "second") : pluralize(seconds / fitting.seconds, fitting.unit);
 }
 
 /** Turns a field name into words: document_type is "document type". */
-export function wordOf(name: string): string {
+export function fieldLabel(name: string): string {
   return name.replaceAll("_", " ");
 }
 
 /** Names the caller of an audit record. The API identifies an unnamed key by part of its hash. */
-export function whoIs({
+export function callerName({
   generated_by: person,
   principal,
 }: {

@@ -11,7 +11,7 @@ export interface Shared {
   /** Runs an action. If it is rejected for lack of a key, prompts for one and retries. */
   readonly withKey: <Value>(action: () => Promise<Value>) => Promise<Value>;
   /** Shows a toast. */
-  readonly tell: (text: string, kind?: "good" | "bad") => void;
+  readonly showToast: (text: string, kind?: "good" | "bad") => void;
 }
 
 export const SharedContext = createContext<Shared | undefined>(undefined);
@@ -74,7 +74,7 @@ async function repeat(action: () => Promise<void>, everyMs: number | undefined, 
 }
 
 /** Debounces a value, such as the text of a search field. */
-export function useSettled<Value>(value: Value, afterMs = 250): Value {
+export function useDebounced<Value>(value: Value, afterMs = 250): Value {
   const [settled, setSettled] = useState(value);
   useEffect(() => {
     const timer = setTimeout(() => setSettled(() => value), afterMs);

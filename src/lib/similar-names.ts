@@ -2,7 +2,7 @@
 const WORD_LENGTH_MAX = 5;
 
 /** Whether `given` differs from `name` by one added, missing, changed or swapped letter. */
-export function isNearly(given: string, name: string, wordLengthMax = WORD_LENGTH_MAX): boolean {
+export function isOneEditAway(given: string, name: string, wordLengthMax = WORD_LENGTH_MAX): boolean {
   if (given === name) return true;
   const [shorter, longer] = given.length < name.length ? [given, name] : [name, given];
   if (longer.length - shorter.length > 1) return false;

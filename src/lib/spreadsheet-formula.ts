@@ -4,7 +4,7 @@ const TEXT = /^="([^"]*)"$/;
 const LINK = /^=[\p{L}_.]+\("[^"]*[:/#][^"]*"\s*[,;]\s*"?([^"()]*)"?\)$/u;
 
 /** The text that a spreadsheet would show for a text or link formula. Any other formula is returned unchanged. */
-export function shownByFormula(text: string): string {
+export function formulaText(text: string): string {
   if (!text.startsWith("=")) return text;
   return (TEXT.exec(text)?.[1] ?? LINK.exec(text)?.[1])?.trim() ?? text;
 }

@@ -13,17 +13,17 @@ import { SEQUENCE_MACHINE_ID } from "../sequence/machine/sequence-machine.js";
 import { drawAtLevel } from "../sequence/principal-aliases.js";
 import type { Query } from "../sequence/query.js";
 import type { CommandResult } from "../sequence/result.js";
-import { caughtUp, proposed } from "./replica-calls.js";
+import { caughtUp, propose } from "./replica-calls.js";
 
 /** A node reads its journal for one caller at a time. Any more waiting than this would time out anyway. */
 const AUDITS_WAITING_MAX = 64;
 /** Queries that read much of the journal, or many rows. */
 const LONG_READS: ReadonlySet<Query["kind"]> = new Set(["audit", "export", "gaps", "validation", "periodReport"]);
-const BEGINNING = "The sequences that this cluster begins with are not defined yet.";
+const SEEDING = "The sequences that this cluster begins with are not defined yet.";
 const DISK_FULL = "The node's disk is almost full, and the node stops once it can't write.";
 
 /** The cluster-wide values in the state. */
-type Remembered = Pick<ClusterView, "timeZone" | "lastBackup">;
+type ClusterFacts = Pick<ClusterView, "timeZone" | "lastBackup">;
 
 /** The API's view of a node: the sequence machine's typed commands and queries, over the replica. */
 export class NodeBackend implements Backend {
@@ -36,7 +36,7 @@ export class NodeBackend implements Backend {
   #auditsWaiting = 0;
   readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
   readonly #seedIsAwaited: boolean;
-  readonly #remembered: Remembered;
+  readonly #remembered: ClusterFacts;
   readonly #isDiskFull: (() => boolean) | undefined;
 
   /** The number of internal commands in flight. */
@@ -59,7 +59,7 @@ export class NodeBackend implements Backend {
      * (bootstrap/seeder.ts).
      */
     readonly seedIsAwaited?: boolean;
-    readonly remembered?: Remembered;
+    readonly remembered?: ClusterFacts;
     readonly isDiskFull?: () => boolean;
   }) {
     this.#nodeId = options.nodeId;
@@ -80,17 +80,17 @@ export class NodeBackend implements Backend {
   #seedFirst(): void {
     if (this.#seed.isApplied()) return;
     // A failure here also fails the caller's own command, which reports it.
-    this.proposeOwn(this.#seed.command).catch(() => undefined);
+    this.proposeInternal(this.#seed.command).catch(() => undefined);
   }
 
   /** Seeds the settings before a draw that is part of a plugin's transaction. @throws OperatingFailure */
   prepareDraws(): void {
-    if (this.#isBeginning) throw new OperatingFailure("NOT_EXECUTED", BEGINNING, 1000);
+    if (this.#isSeeding) throw new OperatingFailure("NOT_EXECUTED", SEEDING, 1000);
     this.#seedFirst();
   }
 
   /** Proposes an internal command, without waiting for seeding. */
-  proposeOwn(command: Command): Promise<CommandResult> {
+  proposeInternal(command: Command): Promise<CommandResult> {
     return this.#own(this.#submit(command, this.#requestDeadlineMs));
   }
 
@@ -112,12 +112,12 @@ export class NodeBackend implements Backend {
   }
 
   /** Whether the cluster's initial sequences are still being defined. */
-  get #isBeginning(): boolean {
+  get #isSeeding(): boolean {
     return this.#seedIsAwaited && !this.#seed.isApplied();
   }
 
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
-    if (this.#isBeginning) return Promise.reject(new OperatingFailure("NOT_EXECUTED", BEGINNING, 1000));
+    if (this.#isSeeding) return Promise.reject(new OperatingFailure("NOT_EXECUTED", SEEDING, 1000));
     this.#seedFirst();
     return this.#submit(command, options?.deadlineMs ?? this.#requestDeadlineMs);
   }
@@ -130,7 +130,7 @@ export class NodeBackend implements Backend {
       );
       const limits = { level: levelOf(command), deadlineMs };
       // The replica passes on the sequence machine's result unread.
-      return proposed(this.#replica, { machine: SEQUENCE_MACHINE_ID, payload }, limits) as Promise<CommandResult>;
+      return propose(this.#replica, { machine: SEQUENCE_MACHINE_ID, payload }, limits) as Promise<CommandResult>;
     } catch (error) {
       // A writer that was left in the middle of a command would prepend it to the next one.
       this.#writer = new WireWriter();
@@ -199,8 +199,8 @@ export class NodeBackend implements Backend {
       logBytes: view.logBytes,
       nodes: view.members.map((member) => memberView(member, lastIndex)),
       healthy: view.healthy,
-      ready: view.ready && !this.#isBeginning,
-      reason: view.ready && this.#isBeginning ? BEGINNING : view.reason,
+      ready: view.ready && !this.#isSeeding,
+      reason: view.ready && this.#isSeeding ? SEEDING : view.reason,
       timeAheadMs: view.timeAheadMs,
       warning: view.warning,
       timeZone: this.#remembered.timeZone,

@@ -5,7 +5,7 @@ import { type KeyRing, keyIdOf } from "../sequence/state/api-keys.js";
  * Looks up the cluster's API keys for this node's servers. If this copy is stale, apply still rejects a revoked key
  * (sequence/state/api-keys.ts).
  */
-export class HeldKeys implements ClusterKeys {
+export class ReplicatedKeys implements ClusterKeys {
   readonly #ring: () => KeyRing;
   readonly #steadyTime: () => number;
 

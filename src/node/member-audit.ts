@@ -8,12 +8,12 @@ const NODE = "node";
 /** Records who changed the membership in the audit trail. It runs at the leader, which handles every change. */
 export function noteMemberChange(
   { action, nodeId, address, by }: BegunMemberChange,
-  backend: Pick<NodeBackend, "proposeOwn">,
+  backend: Pick<NodeBackend, "proposeInternal">,
   logger: Logger,
 ): void {
   const { principal = NODE, requestId = "" } = by ?? {};
   const provenance = { principal, clientId: "", generatedBy: "", correlationId: "", requestId };
-  backend.proposeOwn({ kind: "noteMember", provenance, action, nodeId, address }).catch((error: unknown) => {
+  backend.proposeInternal({ kind: "noteMember", provenance, action, nodeId, address }).catch((error: unknown) => {
     const reason = error instanceof Error ? error.message : String(error);
     logger.warn({ action, nodeId, principal, reason }, "the audit trail has no record of this change of members");
   });

@@ -1,6 +1,6 @@
 import type { Logger } from "pino";
 import type { ClusterKeys, KeySettings } from "../api/auth/api-keys.js";
-import { neededKeys } from "../api/auth/startup-summary.js";
+import { describeKeyRequirements } from "../api/auth/startup-summary.js";
 import type { Backend } from "../api/backend.js";
 import { MeasuredBackend } from "../api/observability/measured-backend.js";
 import type { Tracing } from "../api/observability/spans.js";
@@ -14,11 +14,11 @@ import { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../sequence/machine/sequence-machine.js";
 import { NodeAdministration } from "./administration.js";
 import { NodeBackend } from "./backend.js";
-import { NOTHING_DEFINED, readBeginning } from "./bootstrap/initial-sequences.js";
-import { logZone, seedOf } from "./bootstrap/initial-settings.js";
+import { NO_INITIAL_SEQUENCES, readInitialSequences } from "./bootstrap/initial-sequences.js";
+import { logZone, seedCommand } from "./bootstrap/initial-settings.js";
 import { Seeder } from "./bootstrap/seeder.js";
 import { sequencesInMemory } from "./cache-size.js";
-import { HeldKeys } from "./cluster-keys.js";
+import { ReplicatedKeys } from "./cluster-keys.js";
 import type { NodeConfig } from "./config/config.js";
 import { clearDirectory, writeClaim } from "./data-dir/identity.js";
 import { closeStores, directoriesOf, openStores, type Stores } from "./data-dir/stores.js";
@@ -32,9 +32,9 @@ import { noteMemberChange } from "./member-audit.js";
 import { PLUGINS } from "./plugins/registry.js";
 import { buildReplica, buildTransport, type NodeOptions, type SecuredOptions } from "./replica.js";
 import { caughtUp } from "./replica-calls.js";
-import { logSafety } from "./security-warnings.js";
+import { logSecurityWarnings } from "./security-warnings.js";
 import { buildServers, type Servers } from "./servers.js";
-import { startUpkeep } from "./tasks/idempotency-sweep.js";
+import { startKeySweep } from "./tasks/idempotency-sweep.js";
 import { watchRanges } from "./tasks/range-warning.js";
 import { startScrub } from "./tasks/scrub.js";
 import { compareZones } from "./tasks/time-zone-check.js";
@@ -55,7 +55,7 @@ const HOUR_MS = 3_600_000;
 export interface RunningNode {
   readonly backend: Backend;
   /** Replaces the API keys from the node's settings. */
-  takeKeys(keys: KeySettings): void;
+  replaceKeys(keys: KeySettings): void;
   /**
    * Shuts down gracefully: reports not ready, transfers leadership, finishes calls for up to `graceMs` and fails the
    * rest, writes a checkpoint, and closes listeners and stores.
@@ -111,11 +111,11 @@ async function startOn(
   const metrics = createMetrics();
   const sequence = new SequenceMachine(state, sequencesInMemory());
   const mounted = (options.plugins ?? PLUGINS).map((plugin) => plugin.mount(state, sequence.senderProblem));
-  const seed = { command: seedOf(config, sequence.isSeeded), isApplied: () => sequence.isSeeded };
+  const seed = { command: seedCommand(config, sequence.isSeeded), isApplied: () => sequence.isSeeded };
   const isFounder = config.join.length === 0;
   // The file only matters to a new cluster, so an invalid one must not keep an existing node from starting.
   const isDefining = isFounder && config.sequencesFile !== "" && !seed.isApplied();
-  const beginning = isDefining ? await readBeginning(config, systemClock.wall()) : NOTHING_DEFINED;
+  const beginning = isDefining ? await readInitialSequences(config, systemClock.wall()) : NO_INITIAL_SEQUENCES;
   const transport = buildTransport(options, security.peers);
   const replica = buildReplica(options, {
     stores,
@@ -158,19 +158,19 @@ async function startOn(
     throw error;
   }
   logListening(options, log.storeId, servers, keys);
-  logSafety(servers.safety(), config, logger);
+  logSecurityWarnings(servers.safety(), config, logger);
   const founding = new Seeder({ beginning, seed, backend: inner, logger });
   const founded = isFounder ? founding.run() : Promise.resolve();
   founded.then(() => logZone(config.timeZone, sequence, logger)).catch(fatal);
   membership.start();
   const named = askNamedPeers(namedPeers(config), { calls, replica });
-  const upkeep = startUpkeep(sequence, replica, logger);
+  const upkeep = startKeySweep(sequence, replica, logger);
   const scrub = startNodeScrub(options, stores, metrics);
   const stopping = new AbortController();
   const zones = watchZones(inner, logger, stopping.signal);
   return {
     backend,
-    takeKeys: (changed) => servers.access.replace(changed),
+    replaceKeys: (changed) => servers.access.replace(changed),
     stop: async (graceMs) => {
       if (config.shutdownDrainMs > 0) await inner.announceStop(config.shutdownDrainMs);
       stopping.abort();
@@ -203,7 +203,7 @@ async function listen({ replica, rest, grpc, workers, plugins }: Parts, { config
     if (opens?.grpc !== false) await grpc.listen(config.host, config.grpcPort);
   } else {
     await rest.listen({ path: workers.inner.rest });
-    await grpc.listenByFile(workers.inner.grpc);
+    await grpc.listenOnUnixSocket(workers.inner.grpc);
     await workers.start();
   }
   await plugins.listen(config.host);
@@ -238,11 +238,17 @@ function logListening({ config, logger }: NodeOptions, storeId: string, { plugin
   const { host, port, grpcPort, peerPort, dataDir } = config;
   const ports = { port, grpcPort, peerPort, ...Object.fromEntries(plugins.ports.map((one) => [one.name, one.port])) };
   logger.info({ host, ...ports, dataDir, storeId }, "folio node listens");
-  logger.info(neededKeys({ clients: config.apiKeys, admins: config.adminApiKeys }, keys, config.tokens !== undefined));
+  logger.info(
+    describeKeyRequirements(
+      { clients: config.apiKeys, admins: config.adminApiKeys },
+      keys,
+      config.tokens !== undefined,
+    ),
+  );
 }
 
-function createKeys(sequence: SequenceMachine, replica: Replica): HeldKeys {
-  return new HeldKeys(
+function createKeys(sequence: SequenceMachine, replica: Replica): ReplicatedKeys {
+  return new ReplicatedKeys(
     () => sequence.tables.keyRing(),
     () => systemClock.wall() + replica.setBackMs,
   );
@@ -285,9 +291,9 @@ async function stopParts(
   };
   membership.stop();
   // Workers keep calling the node until they have disconnected their clients.
-  if (workers === undefined) grpc.sendAway();
+  if (workers === undefined) grpc.disconnectClients();
   // Plugins retire while this node can still propose commands.
-  const [mayLeave] = await Promise.all([plugins.retire(), workers?.sendAway() ?? rest.endKeepAlive()]);
+  const [mayLeave] = await Promise.all([plugins.retire(), workers?.disconnectClients() ?? rest.endKeepAlive()]);
   replica.drain();
   // A successor that does not take over in time must not use up the grace of the calls under way.
   if (replica.transferLeadership()) await until(() => !replica.isHandingOver);

@@ -13,7 +13,7 @@ function levelFailure({ isStarting }: Levelled): OperatingFailure {
 }
 
 /** Proposes a command, and resolves to its machine's result. Rejects with OperatingFailure only. */
-export function proposed(
+export function propose(
   replica: Pick<Replica, "propose"> & Levelled,
   command: ProposedCommand,
   {

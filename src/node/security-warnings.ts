@@ -62,7 +62,11 @@ function withoutKey({ adminApiKeys }: Config, { isOpen, anyone }: Exposure): rea
 }
 
 /** Logs the list. Risks that are limited to this machine aren't logged as warnings. */
-export function logSafety(notes: readonly SecurityWarning[], { host }: Pick<Config, "host">, logger: Logger): void {
+export function logSecurityWarnings(
+  notes: readonly SecurityWarning[],
+  { host }: Pick<Config, "host">,
+  logger: Logger,
+): void {
   if (isLoopback(host)) logger.info("only this machine can reach this node (HOST)");
   for (const { problem, remedy, isExposed } of notes) {
     logger[isExposed ? "warn" : "info"](`${problem}. To change that: ${remedy}`);

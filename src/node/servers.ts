@@ -3,7 +3,7 @@ import { EventTickets } from "../api/auth/event-tickets.js";
 import type { KnownTokens } from "../api/auth/jwt.js";
 import { FixedWindowLimiter } from "../api/auth/rate-limit.js";
 import type { KeyTokens } from "../api/auth/token-issuer.js";
-import { BY_FILE, TrustedProxies } from "../api/auth/trusted-proxies.js";
+import { TrustedProxies, UNIX_SOCKET } from "../api/auth/trusted-proxies.js";
 import type { Administration, Backend, SecurityWarning } from "../api/backend.js";
 import type { GrpcServer } from "../api/grpc/server.js";
 import { buildGrpcServer } from "../api/grpc-server.js";
@@ -59,7 +59,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   const { requestDeadlineMs } = config;
   const { backend, administration, metrics, tracing } = parts;
   const isBehindWorkers = workers !== undefined;
-  const trusted = isBehindWorkers ? [...config.trustedProxies, BY_FILE] : config.trustedProxies;
+  const trusted = isBehindWorkers ? [...config.trustedProxies, UNIX_SOCKET] : config.trustedProxies;
   const proxies = trusted.length === 0 ? undefined : new TrustedProxies(trusted);
   const measured = { logger, logRequests: config.logRequests, requestMetrics: metrics.requests, tracing };
   const signer = new CheckpointKey(config.dataDir);

@@ -1,7 +1,7 @@
 import { AUDIT_KINDS, type AuditKind, COMMAND_FAILED } from "./audit-trail.js";
 import { kindOfResult } from "./command.js";
 import type { AuditValues } from "./command-kind.js";
-import { calledSetting, SETTING_NAMES } from "./definition/definition.js";
+import { publicSettingName, SETTING_NAMES } from "./definition/definition.js";
 import type { Provenance } from "./state/provenance.js";
 import type { NumberRange } from "./state/series.js";
 
@@ -100,7 +100,7 @@ function rangeText({ first, last }: NumberRange): string {
 }
 
 /** The public name of each setting. */
-const CALLED: ReadonlyMap<string, string> = new Map(SETTING_NAMES.map((name) => [name, calledSetting(name)]));
+const CALLED: ReadonlyMap<string, string> = new Map(SETTING_NAMES.map((name) => [name, publicSettingName(name)]));
 
 function settingsText(settings: Readonly<Record<string, unknown>>): string {
   const members = Object.entries(settings).map(([name, value]) => `"${CALLED.get(name)}":${JSON.stringify(value)}`);

@@ -10,7 +10,7 @@ import { CORRECT_DATE } from "./commands/correct-date.js";
 import { DELETE } from "./commands/delete.js";
 import { DRAW } from "./commands/draw.js";
 import { TAKE_OVER } from "./commands/import.js";
-import { NOTE_BACKUP } from "./commands/record-backup.js";
+import { RECORD_BACKUP } from "./commands/record-backup.js";
 import { NOTE_MEMBER } from "./commands/record-member-change.js";
 import { RELEASE } from "./commands/release.js";
 import { RESERVE } from "./commands/reserve.js";
@@ -20,7 +20,7 @@ import { SET_CLOCK_BACK } from "./commands/set-clock-back.js";
 import { VOID } from "./commands/void.js";
 import { type Refused, refused } from "./rejection.js";
 import { keylessProblem, keyProblem } from "./state/api-keys.js";
-import { equalScope } from "./state/normalize.js";
+import { normalizedScope } from "./state/normalize.js";
 import { scopeValuesOf } from "./state/series-identity.js";
 import type { SequenceState } from "./state/state.js";
 
@@ -54,7 +54,7 @@ export const COMMANDS = {
   takeOver: TAKE_OVER,
   changeKey: CHANGE_KEY,
   noteMember: NOTE_MEMBER,
-  noteBackup: NOTE_BACKUP,
+  noteBackup: RECORD_BACKUP,
   explain: EXPLAIN,
   correctDate: CORRECT_DATE,
 } satisfies { readonly [Name in CommandMessage["$case"]]: KindNamed<Name> };
@@ -121,6 +121,6 @@ function siteOf(state: SequenceState, command: Command, level: number): string {
   if ("reservation" in command && command.reservation !== "") {
     return state.reservation(command.reservation)?.scope.site ?? "";
   }
-  if ("scope" in command) return equalScope(command, level).site;
+  if ("scope" in command) return normalizedScope(command, level).site;
   return "scopeKey" in command ? (scopeValuesOf("site", command.scopeKey)?.site ?? "") : "";
 }

@@ -1,4 +1,4 @@
-import { isNearly } from "../lib/similar-names.js";
+import { isOneEditAway } from "../lib/similar-names.js";
 
 /** A cluster with more sequences generates their names, and reading them all would take too long. */
 export const PREFIXES_COMPARED_MAX = 2000;
@@ -42,6 +42,6 @@ function isTypoOf(suspect: ReturnType<typeof withSpelling>, other: ReturnType<ty
   if (suspect.letters === other.letters || other.text.length === 1) return false;
   // Neither are SHOP-A and SHOP-B, if draws created both.
   if (!other.explicit)
-    return other.createdAt < suspect.createdAt && isNearly(suspect.text, other.text, Number.POSITIVE_INFINITY);
-  return isNearly(suspect.text, other.text, WORD_LENGTH_MAX);
+    return other.createdAt < suspect.createdAt && isOneEditAway(suspect.text, other.text, Number.POSITIVE_INFINITY);
+  return isOneEditAway(suspect.text, other.text, WORD_LENGTH_MAX);
 }

@@ -1,10 +1,10 @@
 import t from "tap";
 import { autocannonLoad } from "../../bench/autocannon-load.js";
 import { measureServer } from "../../bench/running-cluster.js";
-import { clusterHere } from "../cluster/harness/real-cluster.js";
+import { inProcessCluster } from "../cluster/harness/real-cluster.js";
 
 t.test("a running cluster is measured with the caller's key, and a refusal says why", async (t) => {
-  const cluster = await clusterHere(t, { nodes: 1, env: { API_KEYS: "till-key" } });
+  const cluster = await inProcessCluster(t, { nodes: 1, env: { API_KEYS: "till-key" } });
   const server = new URL(cluster.rest(1));
   const measure = (key?: string) =>
     measureServer(server, autocannonLoad, { inFlight: [1], seconds: 1, runs: 1, guard: "document" as const }, key);

@@ -1,5 +1,5 @@
 import t from "tap";
-import { withoutDanger } from "../../src/cli/base/unknown-command.js";
+import { withoutUnsafeSuggestions } from "../../src/cli/base/unknown-command.js";
 import { folio } from "./harness/command-line.js";
 
 t.test("a mistyped command never leads to one that changes what was", async (t) => {
@@ -22,11 +22,11 @@ t.test("a mistyped command never leads to one that changes what was", async (t) 
 });
 
 t.test("what is harmless among suggestions stays", async (t) => {
-  const said = (names: string) => withoutDanger(`error: unknown command 'x'\n(Did you mean ${names}?)\n`);
+  const said = (names: string) => withoutUnsafeSuggestions(`error: unknown command 'x'\n(Did you mean ${names}?)\n`);
   t.equal(said("one of reset, next, list"), "error: unknown command 'x'\n(Did you mean one of next, list?)\n");
   t.equal(said("one of void, find"), "error: unknown command 'x'\n(Did you mean find?)\n");
   t.equal(said("delete"), "error: unknown command 'x'\n");
-  t.equal(withoutDanger("error: missing argument"), "error: missing argument");
+  t.equal(withoutUnsafeSuggestions("error: missing argument"), "error: missing argument");
 });
 
 t.test("what people try first leads to the command that does it", async (t) => {

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
 import { send } from "../../cluster/node-process.js";
-import { quotedWord } from "../../src/cli/base/program-name.js";
-import { endBy } from "../../src/cli/base/signals.js";
+import { shellQuote } from "../../src/cli/base/program-name.js";
+import { exitWithSignal } from "../../src/cli/base/signals.js";
 import { lineDescriptor } from "../../src/node/telemetry/log-writer.js";
 import { syncDirectory } from "../../src/raft/storage/durable-directory.js";
-import { takeForItself } from "../../src/raft/storage/leveldb/lock.js";
+import { openExclusively } from "../../src/raft/storage/leveldb/lock.js";
 
 // What Windows answers, as a cluster met it there.
 
@@ -61,13 +61,13 @@ t.test("a process that cannot end itself by the signal that it was sent ends all
     ended.push(code);
     return undefined as never;
   };
-  endBy("SIGBREAK", { pid: 1, kill: refuse("ENOSYS"), exit });
+  exitWithSignal("SIGBREAK", { pid: 1, kill: refuse("ENOSYS"), exit });
   t.same(ended, [1]);
   const kill = (_: number, signal?: string | number) => {
     ended.push(signal);
     return true as const;
   };
-  endBy("SIGINT", { pid: 1, kill, exit });
+  exitWithSignal("SIGINT", { pid: 1, kill, exit });
   t.same(ended, [1, "SIGINT"]);
 });
 
@@ -78,13 +78,13 @@ t.test("the lock of a store is its file, opened by nobody else", async (t) => {
       held = false;
     },
   };
-  const lock = await takeForItself("LOCK", () => Promise.resolve(file));
+  const lock = await openExclusively("LOCK", () => Promise.resolve(file));
   t.equal(held, true);
   await lock?.release();
   t.equal(held, false);
-  t.equal(await takeForItself("LOCK", () => Promise.reject(refusal("EBUSY"))), undefined, "a node has it open");
+  t.equal(await openExclusively("LOCK", () => Promise.reject(refusal("EBUSY"))), undefined, "a node has it open");
   await t.rejects(
-    takeForItself("LOCK", () => Promise.reject(refusal("EACCES"))),
+    openExclusively("LOCK", () => Promise.reject(refusal("EACCES"))),
     { code: "EACCES" },
   );
 });
@@ -94,8 +94,8 @@ t.test("lines go where the system does not say what it is", async (t) => {
 });
 
 t.test("what is suggested can be typed there", async (t) => {
-  t.equal(quotedWord('{"prefix":"INV"}', "win32"), '"{\\"prefix\\":\\"INV\\"}"');
-  t.equal(quotedWord('{"prefix":"INV"}', "linux"), `'{"prefix":"INV"}'`);
+  t.equal(shellQuote('{"prefix":"INV"}', "win32"), '"{\\"prefix\\":\\"INV\\"}"');
+  t.equal(shellQuote('{"prefix":"INV"}', "linux"), `'{"prefix":"INV"}'`);
 });
 
 t.test("start.cmd does what npm start does, and says where Node is missing", async (t) => {

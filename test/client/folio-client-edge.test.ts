@@ -3,11 +3,11 @@ import t, { type Test } from "tap";
 import { FolioError } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
-import { type Edge, startTestServer } from "../api/harness/grpc.js";
+import { startTestServer, type TestServer } from "../api/harness/grpc.js";
 import { definition, drawn, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
 
 /** The client against the real edge: both ends of the same errors and fields. */
-async function clientOf(t: Test): Promise<Edge & { readonly folio: FolioClient }> {
+async function clientOf(t: Test): Promise<TestServer & { readonly folio: FolioClient }> {
   const edge = await startTestServer(t);
   const folio = new FolioClient({
     addresses: [edge.address],

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { parse } from "yaml";
 import type { LocalCluster } from "../../cluster/launcher.js";
-import { clusterHere, realCluster } from "../cluster/harness/real-cluster.js";
+import { inProcessCluster, realCluster } from "../cluster/harness/real-cluster.js";
 import { testAnyLanguage } from "./any-language.js";
 import type { Certificate } from "./faulty-proxy.js";
 import { go } from "./go.js";
@@ -32,7 +32,7 @@ function selfSigned(folder: string): Certificate {
 t.test("every client does the same", async (t) => {
   const cluster = await realCluster(t, { env: { API_KEYS: CLIENT_KEY } });
   // As `npm start` runs it, for the examples: no caller needs a key.
-  const open = await clusterHere(t, { nodes: 1 });
+  const open = await inProcessCluster(t, { nodes: 1 });
   const certificate = selfSigned(await folderFor(t));
   let clients = 0;
 

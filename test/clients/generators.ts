@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import t from "tap";
-import { clusterHere } from "../cluster/harness/real-cluster.js";
+import { inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { folderFor, outputOf } from "./language.js";
 
 // Not part of `npm test`: installing the generators takes a minute. They need Node 22 or later.
@@ -36,8 +36,8 @@ t.test("clients generated from a node without keys compile, and draw at a node w
   const shell = (line: string) => outputOf({ program: "sh", parameters: ["-c", line], cwd, env });
   await writeFile(join(cwd, "package.json"), '{ "type": "module", "allowScripts": { "node": true, "esbuild": true } }');
   await shell(`npm install --prefer-offline --no-audit ${TOOLS}`);
-  const open = await clusterHere(t, { nodes: 1 });
-  const guarded = await clusterHere(t, { nodes: 1, env: { API_KEYS: KEY } });
+  const open = await inProcessCluster(t, { nodes: 1 });
+  const guarded = await inProcessCluster(t, { nodes: 1, env: { API_KEYS: KEY } });
   await writeFile(join(cwd, "openapi.json"), await (await fetch(`${open.rest(1)}/openapi.json`)).text());
 
   for (const [name, { generate, program, number }] of Object.entries(GENERATORS)) {

@@ -5,7 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { folio } from "../cli/harness/command-line.js";
-import { NodeHere } from "./harness/in-process-node.js";
+import { InProcessNode } from "./harness/in-process-node.js";
 import { ADMIN_KEY, getJson, HOST } from "./harness/real-cluster.js";
 
 interface View {
@@ -24,7 +24,7 @@ interface View {
 async function deployment(t: Test, founders: readonly number[]) {
   const root = await mkdtemp(join(tmpdir(), "folio-test-"));
   const ports = await freePorts(6, HOST);
-  const running = new Map<number, NodeHere>();
+  const running = new Map<number, InProcessNode>();
   const peer = (slot: number) => `${HOST}:${ports(slot).peer}`;
   const origin = (slot: number) => `http://${HOST}:${ports(slot).rest}`;
   const folder = (slot: number) => join(root, String(slot));
@@ -48,7 +48,7 @@ async function deployment(t: Test, founders: readonly number[]) {
       ...{ DATA_DIR: folder(slot), ADMIN_API_KEYS: ADMIN_KEY, AUTO_REJOIN: "true", LEARNER_EXPIRY_MS: "3000" },
       ...{ PEERS: founders.map((id) => `${id}=${peer(id)}`).join(), JOIN: [4, 5].map(peer).join(), ...overrides },
     };
-    running.set(slot, await NodeHere.start({ id: slot, env, logPath: `${folder(slot)}.log` }));
+    running.set(slot, await InProcessNode.start({ id: slot, env, logPath: `${folder(slot)}.log` }));
   };
   return {
     ...{ start, stop, view, until },

@@ -6,9 +6,9 @@ import { freePorts } from "../../cluster/free-ports.js";
 import { LocalCluster } from "../../cluster/launcher.js";
 import { folio } from "../cli/harness/command-line.js";
 import { startClientLoad } from "./harness/client-load.js";
-import { NodeHere } from "./harness/in-process-node.js";
+import { InProcessNode } from "./harness/in-process-node.js";
 import { faultsOf, startLoad } from "./harness/load.js";
-import { ADMIN_KEY, clusterHere, statusOf } from "./harness/real-cluster.js";
+import { ADMIN_KEY, inProcessCluster, statusOf } from "./harness/real-cluster.js";
 import { errorsOf, until } from "./harness/wait.js";
 
 const HOST = "127.0.0.1";
@@ -16,14 +16,14 @@ const HOST = "127.0.0.1";
 /** Starts a one-node cluster on an existing folder. It can grow. */
 async function clusterOf(t: Test, dataDir: string, ports: Awaited<ReturnType<typeof freePorts>>) {
   const env = { ADMIN_API_KEYS: ADMIN_KEY };
-  const cluster = new LocalCluster({ nodes: 1, dataDir, ports, env, run: NodeHere.start, readyMs: 60_000 });
+  const cluster = new LocalCluster({ nodes: 1, dataDir, ports, env, run: InProcessNode.start, readyMs: 60_000 });
   t.teardown(() => cluster.stop());
   await cluster.start();
   return cluster;
 }
 
 t.test("a backup taken under load, restored elsewhere, goes on behind every number that it has seen", async (t) => {
-  const cluster = await clusterHere(t);
+  const cluster = await inProcessCluster(t);
   const folder = await mkdtemp(join(tmpdir(), "folio-backup-"));
   t.teardown(() => rm(folder, { recursive: true, force: true }));
   const file = join(folder, "folio.backup");
@@ -71,7 +71,7 @@ t.test("a backup taken under load, restored elsewhere, goes on behind every numb
 });
 
 t.test("a backup comes from a node that is up to date, or says that it may be stale and replaces none", async (t) => {
-  const [current, cutOff] = await Promise.all([clusterHere(t), clusterHere(t)]);
+  const [current, cutOff] = await Promise.all([inProcessCluster(t), inProcessCluster(t)]);
   for (const id of [2, 3]) await cutOff.kill(id, "SIGTERM");
   const folder = t.testdir();
   const backUp = (server: string, deadlineMs: number) =>

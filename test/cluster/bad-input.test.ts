@@ -3,7 +3,7 @@ import { connect as connectSocket } from "node:net";
 import t from "tap";
 import type { LocalCluster } from "../../cluster/launcher.js";
 import { faultsOf, startLoad } from "./harness/load.js";
-import { ADMIN_KEY, agreedLeader, clusterHere, statusOf } from "./harness/real-cluster.js";
+import { ADMIN_KEY, agreedLeader, inProcessCluster, statusOf } from "./harness/real-cluster.js";
 import { errorsOf, until } from "./harness/wait.js";
 
 /** Tests real nodes over real sockets against hostile or sloppy callers, and during shutdown. */
@@ -125,7 +125,7 @@ async function everythingWrong(cluster: LocalCluster, id: number): Promise<strin
 }
 
 t.test("callers and stopping nodes", async (t) => {
-  const cluster = await clusterHere(t, { env: { REQUEST_DEADLINE_MS: "1500" } });
+  const cluster = await inProcessCluster(t, { env: { REQUEST_DEADLINE_MS: "1500" } });
 
   await t.test("whatever is wrong is refused by every node; no counter moves and every node stays up", async (t) => {
     for (const id of cluster.ids) {

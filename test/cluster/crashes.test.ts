@@ -89,9 +89,9 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
     const draw = (id: number, key: string) => drawFrom(cluster.rest(id), key);
     const leader = await agreedLeader(cluster);
     const others = cluster.ids.filter((id) => id !== leader);
-    const atOnce = await Promise.all(cluster.ids.map((id) => draw(id, "first")));
-    t.equal(new Set(atOnce.map((answer) => answer?.text)).size, 1);
-    t.equal(atOnce.filter((answer) => answer?.isReplayed).length, 2);
+    const runToEnd = await Promise.all(cluster.ids.map((id) => draw(id, "first")));
+    t.equal(new Set(runToEnd.map((answer) => answer?.text)).size, 1);
+    t.equal(runToEnd.filter((answer) => answer?.isReplayed).length, 2);
     const keys = Array.from({ length: 20 }, (_, place) => `order-${place}`);
     const before = Promise.all(keys.map((key) => draw(leader, key)));
     await cluster.kill(leader, "SIGKILL");
@@ -101,7 +101,7 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
       (answer, place) => answer !== undefined && answer.text !== after[place]?.text,
     );
     t.same(changed, []);
-    t.equal((await draw(others[0] ?? 0, "first"))?.text, atOnce[0]?.text);
+    t.equal((await draw(others[0] ?? 0, "first"))?.text, runToEnd[0]?.text);
     await cluster.restart(leader);
     t.equal((await statusOf(cluster, leader, "SG")).total_generated, 1 + keys.length, "21 keys, 21 numbers");
   });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import type { NodePorts } from "../../cluster/ports.js";
-import { NodeHere } from "./harness/in-process-node.js";
+import { InProcessNode } from "./harness/in-process-node.js";
 import { until } from "./harness/wait.js";
 
 const host = "::1";
@@ -15,8 +15,8 @@ interface ClusterBody {
   readonly nodes: readonly { readonly kind: string; readonly id: number }[];
 }
 
-async function node(t: Test, ports: NodePorts, folder: string, env: NodeJS.ProcessEnv): Promise<NodeHere> {
-  const child = await NodeHere.start({
+async function node(t: Test, ports: NodePorts, folder: string, env: NodeJS.ProcessEnv): Promise<InProcessNode> {
+  const child = await InProcessNode.start({
     id: 1,
     env: {
       HOST: host,

@@ -8,7 +8,7 @@ import { FolioClient } from "../../src/client/folio-client.js";
 import { folio } from "../cli/harness/command-line.js";
 import { startClientLoad } from "./harness/client-load.js";
 import { cliEntry } from "./harness/folio-cluster.js";
-import { NodeHere } from "./harness/in-process-node.js";
+import { InProcessNode } from "./harness/in-process-node.js";
 import { faultsOf } from "./harness/load.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "./harness/real-cluster.js";
 import { errorsOf, until } from "./harness/wait.js";
@@ -60,7 +60,7 @@ t.test("nodes that come to a running cluster", async (t) => {
   // Snapshots are slow enough that kills hit every step: before the node is added, during the snapshot, and before it
   // votes.
   const { cluster, dataDir, ports } = await realClusterIn(t, {
-    run: NodeHere.start,
+    run: InProcessNode.start,
     env: { SNAPSHOT_BYTES_PER_SECOND: "1048576" },
   });
 

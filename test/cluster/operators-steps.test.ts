@@ -5,7 +5,7 @@ import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import type { NodePorts } from "../../cluster/ports.js";
 import { folio } from "../cli/harness/command-line.js";
-import { NodeHere } from "./harness/in-process-node.js";
+import { InProcessNode } from "./harness/in-process-node.js";
 import { ADMIN_KEY, HOST as host } from "./harness/real-cluster.js";
 import { until } from "./harness/wait.js";
 
@@ -15,7 +15,7 @@ import { until } from "./harness/wait.js";
 type PortsOf = (place: number) => NodePorts;
 
 class Machines {
-  readonly #running = new Map<number, NodeHere>();
+  readonly #running = new Map<number, InProcessNode>();
   readonly #folder: string;
   portsOf: PortsOf;
 
@@ -49,7 +49,7 @@ class Machines {
   async start(place: number, env: NodeJS.ProcessEnv): Promise<void> {
     const { rest, grpc, peer } = this.portsOf(place);
     const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
-    const node = await NodeHere.start({
+    const node = await InProcessNode.start({
       id: place,
       env: {
         NODE_ID: String(place),

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { folio } from "../cli/harness/command-line.js";
 import { damageLog } from "./harness/corrupt-log.js";
-import { NodeHere } from "./harness/in-process-node.js";
+import { InProcessNode } from "./harness/in-process-node.js";
 import { faultsOf, startLoad } from "./harness/load.js";
 import { agreedLeader, realClusterIn, statusOf } from "./harness/real-cluster.js";
 import { errorsOf } from "./harness/wait.js";
@@ -11,7 +11,7 @@ import { errorsOf } from "./harness/wait.js";
 t.test("a node with a damaged file refuses to start; repair --rejoin lets it begin anew as a voter", async (t) => {
   const ended: number[] = [];
   const { cluster, dataDir, ports } = await realClusterIn(t, {
-    run: NodeHere.start,
+    run: InProcessNode.start,
     onUnexpectedExit: ({ id }) => ended.push(id),
   });
   const load = startLoad(cluster, { prefix: "SG", clients: 16, nodes: cluster.ids, draws: 200 });

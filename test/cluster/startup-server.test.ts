@@ -4,12 +4,12 @@ import { freePorts } from "../../cluster/free-ports.js";
 import { NodeProcess } from "../../cluster/node-process.js";
 import { serves } from "../../cluster/readiness.js";
 import { cliEntry, host } from "./harness/folio-cluster.js";
-import { NodeHere } from "./harness/in-process-node.js";
+import { InProcessNode } from "./harness/in-process-node.js";
 import { realClusterIn } from "./harness/real-cluster.js";
 import { until } from "./harness/wait.js";
 
 t.test("a node that waits to be let in lives, says why it is not ready, and serves once it is let in", async (t) => {
-  const { cluster, dataDir, ports } = await realClusterIn(t, { run: NodeHere.start });
+  const { cluster, dataDir, ports } = await realClusterIn(t, { run: InProcessNode.start });
   // Without a majority, the node can't join.
   for (const id of [2, 3]) await cluster.kill(id, "SIGTERM");
   const own = (await freePorts(1, host))(1);

@@ -1,12 +1,12 @@
 import t from "tap";
-import { keyedEdge } from "../api/harness/rest-with-keys.js";
+import { startServerWithKeys } from "../api/harness/rest-with-keys.js";
 import { folio } from "../cli/harness/command-line.js";
 import { draw, voided } from "../sequence/world.js";
 import { noBrowser, openBrowser } from "./browser.js";
 import { requireAccessible } from "./keyboard.js";
 
 t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => {
-  const { app, world, make } = await keyedEdge(t);
+  const { app, world, make } = await startServerWithKeys(t);
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
   page.on("pageerror", (error) => t.fail(error.message));

@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import type { Page, Response } from "playwright-core";
 import t, { type Test } from "tap";
-import { ADMIN_KEY, agreedLeader, clusterHere } from "../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { until } from "../cluster/harness/wait.js";
-import { centreWith, openStore } from "../shop/backend/lone-store.js";
+import { centralNodeWith, openStore } from "../shop/backend/lone-store.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 /** With what the API answers meanwhile. */
@@ -12,7 +12,7 @@ const BYTES_MAX = 200_000;
 const REFUSED = /Failed to load resource/;
 
 t.test("the console in a browser", { skip: noBrowser }, async (t) => {
-  const cluster = await clusterHere(t, { env: { DEMO_ENABLED: "true", ORDERS_ENABLED: "true" } });
+  const cluster = await inProcessCluster(t, { env: { DEMO_ENABLED: "true", ORDERS_ENABLED: "true" } });
   const browser = await openBrowser(t);
   const complaints: string[] = [];
 
@@ -234,7 +234,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
   });
 
   await t.test("a store's page shows what is left, and buys though somebody was faster", async (t) => {
-    const centre = await centreWith(0);
+    const centre = await centralNodeWith(0);
     const store = await openStore(t, centre, t.testdir());
     t.teardown(() => store.stop());
     const page = await open(t, "");

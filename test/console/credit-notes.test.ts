@@ -1,13 +1,13 @@
 import t from "tap";
 import { FolioOrders } from "../../src/shop/client/folio-orders.js";
-import { ADMIN_KEY, clusterHere } from "../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { noBrowser, openBrowser } from "./browser.js";
 
 t.test(
   "an order's page has its credit notes, and only offers to credit what is left",
   { skip: noBrowser },
   async (t) => {
-    const cluster = await clusterHere(t, { env: { ORDERS_ENABLED: "true" } });
+    const cluster = await inProcessCluster(t, { env: { ORDERS_ENABLED: "true" } });
     const page = await (await openBrowser(t)).newPage();
     const shop = new FolioOrders({ servers: [cluster.rest(1)], apiKey: ADMIN_KEY });
     await shop.addProduct({ productId: "LAMP", name: "Lamp", available: 10, price: 1 });

@@ -2,7 +2,16 @@ import { createHash, randomInt } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
 import t, { type Test } from "tap";
-import { clusterDesk, type Desk, olderServicesDesk, ordersDesk, quietDesk, stockDesk, typed, typist } from "./desk.js";
+import {
+  clusterEnvironment,
+  olderServicesEnvironment,
+  ordersEnvironment,
+  type PageEnvironment,
+  singleNodeEnvironment,
+  stockEnvironment,
+  typed,
+  typist,
+} from "./desk.js";
 import { difference } from "./likeness.js";
 import { type Command, commandBlocksOf, root } from "./page.js";
 import { followTutorial, TUTORIAL } from "./tutorial.js";
@@ -103,12 +112,12 @@ const BEFORE_ON_CLUSTER = `rm -f folio.backup
 /** Replays one order of the pages. */
 const SEED = Number(process.env["FOLIO_PAGES_SEED"] ?? randomInt(2 ** 31));
 /** Pages that need their own node. */
-const DESKS: Readonly<Record<string, (t: Test, typist: string) => Promise<Desk>>> = {
-  "docs/reference/older-services.md": olderServicesDesk,
-  "docs/shop/stock.md": stockDesk,
-  "docs/shop/orders.md": ordersDesk,
+const ENVIRONMENTS: Readonly<Record<string, (t: Test, typist: string) => Promise<PageEnvironment>>> = {
+  "docs/reference/older-services.md": olderServicesEnvironment,
+  "docs/shop/stock.md": stockEnvironment,
+  "docs/shop/orders.md": ordersEnvironment,
   // This page makes keys mandatory.
-  "docs/security.md": quietDesk,
+  "docs/security.md": singleNodeEnvironment,
 };
 /** Commands that need a cluster. */
 const OF_CLUSTER = /\bfolio-numbers (members|backup|restore|apply|checkpoints -o)\b|\/cluster\/|\bbuf\b/;
@@ -144,7 +153,7 @@ t.test("what is run elsewhere is on a page, and there", async (t) => {
 });
 
 /** Runs a page's commands, and compares their output with what the page shows. */
-async function follow(t: Test, desk: Desk, commands: readonly Command[], before = ""): Promise<void> {
+async function follow(t: Test, desk: PageEnvironment, commands: readonly Command[], before = ""): Promise<void> {
   const outcomes = await typed(desk, commands, desk.own(before));
   commands.forEach(({ page, line, shown }, place) => {
     const { code = Number.NaN, output = "" } = outcomes[place] ?? {};
@@ -166,7 +175,7 @@ t.test("the commands of each page do what it says, whichever pages were read bef
   const folder = await typist(t);
   t.comment(`the order of FOLIO_PAGES_SEED=${SEED}`);
   const here = inOrderOf(SEED, blocks).map((block) => block.filter(isHere));
-  const shared = await quietDesk(t, folder);
+  const shared = await singleNodeEnvironment(t, folder);
   const onPages = async (
     shown: readonly Command[],
     follows: (page: string, commands: readonly Command[]) => unknown,
@@ -179,12 +188,12 @@ t.test("the commands of each page do what it says, whichever pages were read bef
     }
   };
   const onCluster = async () => {
-    const desk = await clusterDesk(t, folder);
+    const desk = await clusterEnvironment(t, folder);
     await onPages(here.filter(isOfCluster).flat(), (_, commands) => follow(t, desk, commands, BEFORE_ON_CLUSTER));
     await followTutorial(t, desk);
   };
   const onQuietDesks = onPages(here.filter((block) => !isOfCluster(block)).flat(), async (page, commands) => {
-    await follow(t, (await DESKS[page]?.(t, folder)) ?? shared, commands, BEFORE[page]);
+    await follow(t, (await ENVIRONMENTS[page]?.(t, folder)) ?? shared, commands, BEFORE[page]);
   });
   await Promise.all([onCluster(), onQuietDesks]);
 });

@@ -17,7 +17,7 @@ import { type Command, root } from "./page.js";
 const SAMPLES = "cluster/sequences.yaml";
 
 /** The environment in which a page's commands run. */
-export interface Desk {
+export interface PageEnvironment {
   readonly folder: string;
   readonly env: Readonly<Record<string, string>>;
   /** Replaces the page's addresses and keys in a command with this environment's. */
@@ -32,7 +32,7 @@ export interface Outcome {
 }
 
 /** A single node whose clock is fixed in November 2026, so the pages' dates stay valid. */
-export async function quietDesk(t: Test, typist: string): Promise<Desk> {
+export async function singleNodeEnvironment(t: Test, typist: string): Promise<PageEnvironment> {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const { sequences } = parse(readFileSync(join(root, SAMPLES), "utf8")) as {
     readonly sequences: Readonly<Record<string, object>>;
@@ -55,7 +55,7 @@ export async function quietDesk(t: Test, typist: string): Promise<Desk> {
 }
 
 /** A node's inventory port. */
-export async function stockDesk(t: Test, typist: string): Promise<Desk> {
+export async function stockEnvironment(t: Test, typist: string): Promise<PageEnvironment> {
   const { app } = await startStockServer(t);
   const address = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   return {
@@ -67,13 +67,13 @@ export async function stockDesk(t: Test, typist: string): Promise<Desk> {
 }
 
 /** A node's REST port and its inventory port. */
-export async function olderServicesDesk(t: Test, typist: string): Promise<Desk> {
-  const [node, stock] = await Promise.all([quietDesk(t, typist), stockDesk(t, typist)]);
+export async function olderServicesEnvironment(t: Test, typist: string): Promise<PageEnvironment> {
+  const [node, stock] = await Promise.all([singleNodeEnvironment(t, typist), stockEnvironment(t, typist)]);
   return { ...stock, own: (line) => (line.includes("localhost:8080") ? node : stock).own(line) };
 }
 
 /** A node with ORDERS_ENABLED. */
-export async function ordersDesk(t: Test, typist: string): Promise<Desk> {
+export async function ordersEnvironment(t: Test, typist: string): Promise<PageEnvironment> {
   const { backend, replica } = await startServices(t);
   const { app } = await startTestServer(t, { plugins: [shopRoutes({ orders: backend, stock: stockOf(replica) })] });
   const address = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
@@ -86,7 +86,7 @@ export async function ordersDesk(t: Test, typist: string): Promise<Desk> {
 }
 
 /** The cluster of `npm start`, in its own folder, where `folio` finds it. */
-export async function clusterDesk(t: Test, typist: string): Promise<Desk> {
+export async function clusterEnvironment(t: Test, typist: string): Promise<PageEnvironment> {
   const folder = mkdtempSync(join(tmpdir(), "folio-pages-"));
   const offset = await freeOffset();
   const run = folioCluster(t, "--data-dir", join(folder, "data/cluster"), "--port-offset", String(offset));
@@ -154,7 +154,11 @@ const END = "\n--- ended with code ";
  * Runs the commands in order, in one shell.
  * @param before setup that the page assumes
  */
-export async function typed(desk: Desk, commands: readonly Command[], before = ""): Promise<readonly Outcome[]> {
+export async function typed(
+  desk: PageEnvironment,
+  commands: readonly Command[],
+  before = "",
+): Promise<readonly Outcome[]> {
   const steps = ["{", `: ;${before}`, "} >/dev/null", ...commands.map((command) => step(desk, command))];
   const { FOLIO_SERVER: _server, FOLIO_API_KEY: _key, ...inherited } = process.env;
   const env = { ...inherited, ...desk.env, TYPIST: desk.typist, NODE: process.execPath, ROOT: root };
@@ -169,6 +173,6 @@ export async function typed(desk: Desk, commands: readonly Command[], before = "
   }));
 }
 
-function step({ own }: Desk, { line }: Command): string {
+function step({ own }: PageEnvironment, { line }: Command): string {
   return `${own(line)}\nprintf '${END}%s\\n' $?`;
 }

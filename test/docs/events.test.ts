@@ -2,7 +2,7 @@ import pg from "pg";
 import t from "tap";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { startClientLoad } from "../cluster/harness/client-load.js";
-import { ADMIN_KEY, agreedLeader, clusterHere } from "../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { until } from "../cluster/harness/wait.js";
 import { postgres, withoutPostgres } from "../support/postgres.js";
 import { exampleOf, programOf } from "./page.js";
@@ -13,7 +13,7 @@ t.test(
   "every number is in one's own PostgreSQL once, whatever fails meanwhile",
   { skip: withoutPostgres() },
   async (t) => {
-    const [cluster, server] = await Promise.all([clusterHere(t), postgres(t)]);
+    const [cluster, server] = await Promise.all([inProcessCluster(t), postgres(t)]);
     const addresses = cluster.ids.map((id) => cluster.grpc(id));
     const folio = new FolioClient({ addresses, apiKey: ADMIN_KEY });
     t.teardown(() => folio.close());

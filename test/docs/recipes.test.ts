@@ -6,7 +6,7 @@ import type pg from "pg";
 import t, { type Test } from "tap";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { outputOf } from "../clients/language.js";
-import { ADMIN_KEY, clusterHere } from "../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { postgres, withoutPostgres } from "../support/postgres.js";
 import { blocksOf, exampleOf, programOf, root } from "./page.js";
 
@@ -73,7 +73,7 @@ t.test("the page quotes its example exactly", async (t) => {
 });
 
 t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
-  const [cluster, server] = await Promise.all([clusterHere(t), postgres(t)]);
+  const [cluster, server] = await Promise.all([inProcessCluster(t), postgres(t)]);
   const addresses = cluster.ids.map((id) => cluster.grpc(id));
   const admin = new FolioClient({ addresses, apiKey: ADMIN_KEY });
   t.teardown(() => admin.close());

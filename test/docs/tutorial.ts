@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { outputOf } from "../clients/language.js";
-import { type Desk, typed } from "./desk.js";
+import { type PageEnvironment, typed } from "./desk.js";
 import { difference } from "./likeness.js";
 import { commandsIn, exampleOf, root } from "./page.js";
 
@@ -19,7 +19,7 @@ const OPTIONS =
 const TSX = 'tsx() { "$NODE" "$(basename "$1" .mts).mjs"; }';
 
 /** Follows the tutorial on a running cluster: runs its commands, saves its programs, and buys in its shop. */
-export async function followTutorial(t: Test, cluster: Desk): Promise<void> {
+export async function followTutorial(t: Test, cluster: PageEnvironment): Promise<void> {
   const [ports] = [await freePorts(1, "127.0.0.1")];
   const shopPort = String(ports(1).rest);
   const own = (text: string) => cluster.own(text).replaceAll("3000", shopPort);

@@ -1,14 +1,14 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { quietDesk, typed, typist } from "./desk.js";
+import { singleNodeEnvironment, typed, typist } from "./desk.js";
 import { blocksOf, commandBlocksOf } from "./page.js";
 
 /** Their commands for the sequence SHOP are one story. */
 const PAGES = ["docs/taking-over.md", "docs/audit.md"] as const;
 
 t.test("a year of invoices goes as the pages say, from the import to the verified export", async (t) => {
-  const desk = await quietDesk(t, await typist(t));
+  const desk = await singleNodeEnvironment(t, await typist(t));
   const [list = ""] = blocksOf(PAGES[0], "csv");
   await writeFile(join(desk.folder, "old.csv"), list);
   const steps = PAGES.flatMap(commandBlocksOf)

@@ -3,12 +3,12 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { Authority, type Issued } from "../../src/lib/tls/certificate-authority.js";
-import { CertificateWatch } from "../../src/lib/tls/certificate-watcher.js";
+import { CertificateWatcher } from "../../src/lib/tls/certificate-watcher.js";
 import { nodeName } from "../../src/lib/tls/node-names.js";
 
 /** Creates a certificate authority for one test. */
 export async function testAuthority(): Promise<{ readonly authority: Authority; readonly cert: string }> {
-  const { authority, files } = await Authority.make(Date.now());
+  const { authority, files } = await Authority.create(Date.now());
   return { authority, cert: files.cert };
 }
 
@@ -30,7 +30,7 @@ export async function putFiles(folder: string, { cert, key }: Issued, ca: string
 
 export interface Watched {
   readonly folder: string;
-  readonly watch: CertificateWatch;
+  readonly watch: CertificateWatcher;
   readonly notices: string[];
 }
 
@@ -41,7 +41,7 @@ export async function watched(t: Test, name: string, issued: Issued, ca: string)
   await putFiles(folder, issued, ca);
   const notices: string[] = [];
   const notice = (_level: string, message: string) => notices.push(message);
-  const watch = await CertificateWatch.open({ folder, notice, rereadMs: 3_600_000 });
+  const watch = await CertificateWatcher.open({ folder, notice, rereadMs: 3_600_000 });
   t.teardown(() => watch.close());
   return { folder, watch, notices };
 }

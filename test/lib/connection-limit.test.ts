@@ -3,7 +3,7 @@ import { createServer } from "node:net";
 import { Writable } from "node:stream";
 import { pino } from "pino";
 import t from "tap";
-import { ConnectionCap } from "../../src/lib/net/connection-limit.js";
+import { ConnectionLimit } from "../../src/lib/net/connection-limit.js";
 import { startTestServer } from "../api/harness/rest.js";
 import { until } from "../cluster/harness/wait.js";
 import { silentConnection, stayingConnections, takesTwoConnections } from "../support/silent-connection.js";
@@ -41,7 +41,7 @@ t.test("all addresses of a name share one limit", { timeout: 20_000 }, async (t)
 });
 
 /** A connection limit whose drops the test triggers by hand, with its log lines. */
-function scriptedCap(sayEveryMs: number) {
+function scriptedCap(logIntervalMs: number) {
   const told: unknown[] = [];
   const sink = new Writable({
     write: (chunk: Buffer, _encoding, done) => {
@@ -49,7 +49,7 @@ function scriptedCap(sayEveryMs: number) {
       done();
     },
   });
-  const cap = new ConnectionCap({ edge: "REST", connectionsMax: 2, logger: pino(sink), sayEveryMs });
+  const cap = new ConnectionLimit({ edge: "REST", connectionsMax: 2, logger: pino(sink), logIntervalMs });
   const server = createServer();
   cap.watch(server);
   return { cap, told, drop: () => server.emit("drop") };

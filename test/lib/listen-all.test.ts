@@ -1,12 +1,12 @@
 import t from "tap";
-import { bindEverywhere } from "../../src/lib/net/listen-all.js";
+import { listenAll } from "../../src/lib/net/listen-all.js";
 
 /** The result of one bind: an error code, or the port. */
 type Attempt = string | number;
 
 async function bound(port: number, attempts: Readonly<Record<string, Attempt>>) {
   const tried: string[] = [];
-  const result = await bindEverywhere({
+  const result = await listenAll({
     host: "several.test",
     port,
     lookup: async () => Object.keys(attempts),

@@ -4,10 +4,10 @@ import { orders } from "../../bench/endurance/orders.js";
 import { stores } from "../../bench/endurance/stores.js";
 import { twoFailures } from "../../bench/endurance/two-failures.js";
 import { endures } from "../cluster/harness/endurance.js";
-import { NodeHere } from "../cluster/harness/in-process-node.js";
+import { InProcessNode } from "../cluster/harness/in-process-node.js";
 
 t.test("three nodes become five and three again under load, the leader removed while it leads", (t) =>
-  endures(t, growth, { clients: 3, rounds: 1 }, { run: NodeHere.start }),
+  endures(t, growth, { clients: 3, rounds: 1 }, { run: InProcessNode.start }),
 );
 
 t.test("two of five nodes are killed under load: no call fails", (t) =>

@@ -5,7 +5,7 @@ import { askLauncher } from "../../cluster/control.js";
 import { NodeProcess, nodeCommand } from "../../cluster/node-process.js";
 import { localPorts } from "../../cluster/ports.js";
 import { serves } from "../../cluster/readiness.js";
-import { certifyNodes } from "../../src/lib/tls/issue-certificates.js";
+import { issueCertificates } from "../../src/lib/tls/issue-certificates.js";
 import { readClaim } from "../../src/node/data-dir/identity.js";
 import { damageLog } from "../cluster/harness/corrupt-log.js";
 import { folioCluster, freeOffset, host, next } from "../cluster/harness/folio-cluster.js";
@@ -14,7 +14,7 @@ import { until } from "../cluster/harness/wait.js";
 /** Starts a learner at node 5's ports, with a certificate from `folio certs --joiners`. */
 async function startLearner(dataDir: string, offset: number): Promise<NodeProcess> {
   const certs = join(dataDir, "certs");
-  await certifyNodes(certs, { nodes: [{ id: "auto", hosts: [host] }], days: 1, now: Date.now() });
+  await issueCertificates(certs, { nodes: [{ id: "auto", hosts: [host] }], days: 1, now: Date.now() });
   const { rest, grpc, peer } = localPorts(5, offset);
   const tls = join(certs, "node-auto");
   return NodeProcess.start({

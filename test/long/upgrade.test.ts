@@ -8,7 +8,7 @@ import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { folio } from "../cli/harness/command-line.js";
 import { startClientLoad } from "../cluster/harness/client-load.js";
 import { commandOfVersion, EARLIER_LEVELS, hasCommit } from "../cluster/harness/earlier-version.js";
-import { NodeHere } from "../cluster/harness/in-process-node.js";
+import { InProcessNode } from "../cluster/harness/in-process-node.js";
 import { faultsOf } from "../cluster/harness/load.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "../cluster/harness/real-cluster.js";
 import { errorsOf, until } from "../cluster/harness/wait.js";
@@ -68,7 +68,7 @@ function skipWithout(commit: string): string | false {
 
 /** This version's nodes are only stopped in order, so they need no process unless they get options. */
 function run(options: NodeProcessOptions): Promise<NodeRun> {
-  return isDeepStrictEqual(options.command, nodeCommand()) ? NodeHere.start(options) : NodeProcess.start(options);
+  return isDeepStrictEqual(options.command, nodeCommand()) ? InProcessNode.start(options) : NodeProcess.start(options);
 }
 
 const CRASHING = "65fb1376";

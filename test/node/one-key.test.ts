@@ -6,7 +6,7 @@ import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
 import { startTestServer } from "../api/harness/grpc.js";
 import { until } from "../cluster/harness/wait.js";
 import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
-import { centreWith, openStore } from "../shop/backend/lone-store.js";
+import { centralNodeWith, openStore } from "../shop/backend/lone-store.js";
 
 interface Asked {
   readonly surface: "stock" | "list" | "grpc" | "store";
@@ -19,7 +19,7 @@ type Sell = (asked: Asked, key: string, version: number) => Promise<number | und
 
 /** Three ports of one cluster, and a way to sell at each of them for store s1. */
 async function surfacesOf(test: Test): Promise<{ readonly sell: Sell; readonly version: () => number }> {
-  const replica = await centreWith(0);
+  const replica = await centralNodeWith(0);
   const { call } = await startStockServer(test, { replica });
   const store = await openStore(test, replica, test.testdir());
   test.teardown(() => store.stop());

@@ -3,7 +3,7 @@ import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { Journal } from "../../src/raft/state-machine/journal.js";
 import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
-import { valueIn } from "../../src/raft/storage/row-checksum.js";
+import { rowValue } from "../../src/raft/storage/row-checksum.js";
 import type { StateRow, StateStore } from "../../src/raft/storage/state-store.js";
 import type {
   ClosePeriod,
@@ -284,7 +284,7 @@ export class World {
     const every = { gte: '"', lt: "\x7f" };
     // Through the store, whose key filter must see every row.
     for (const [key] of this.#disk.rows(every)) this.#state.delete(key);
-    for (const [key, row] of other.#disk.rows(every)) this.#state.put(key, valueIn(row));
+    for (const [key, row] of other.#disk.rows(every)) this.#state.put(key, rowValue(row));
     await new Promise((resolve) => this.#state.checkpoint(resolve));
     this.#machine.reload();
     this.#journal = new Journal(this.#state, other.#journal.headHash);

@@ -1,6 +1,6 @@
 import type { Cluster, Member } from "../responses.js";
 import { type FullReport, hasCluster, type NodeReport } from "./node-report.js";
-import { largestOf, samplesOf } from "./parse-metrics.js";
+import { maxSample, parseSamples } from "./parse-metrics.js";
 
 export interface Finding {
   /** The subject: "the cluster", a node or a sequence. */
@@ -161,7 +161,7 @@ function checkVersions(cluster: Cluster): readonly Finding[] {
 }
 
 function checkIdempotencyKeys({ metrics }: NodeReport): readonly Finding[] {
-  const [count = 0, max = 0] = [largestOf(metrics, "idempotency_keys"), largestOf(metrics, "idempotency_keys_max")];
+  const [count = 0, max = 0] = [maxSample(metrics, "idempotency_keys"), maxSample(metrics, "idempotency_keys_max")];
   if (count <= KEYS_USED_MAX * max) return [];
   const remedy = "send a document_ref instead of a key, and keep one client per program";
   return [
@@ -170,7 +170,7 @@ function checkIdempotencyKeys({ metrics }: NodeReport): readonly Finding[] {
 }
 
 function checkFailedCommands({ metrics }: NodeReport, now: number): readonly Finding[] {
-  return samplesOf(metrics, "command_failure_timestamp_seconds")
+  return parseSamples(metrics, "command_failure_timestamp_seconds")
     .filter(({ value }) => now / 1000 - value < DAY_SECONDS)
     .map(({ labels }) => ({
       about: CLUSTER,
@@ -197,7 +197,7 @@ function checkBackup(cluster: Cluster, now: number): readonly Finding[] {
 }
 
 function checkCertificates(report: FullReport, nowSeconds: number) {
-  const shown = samplesOf(report.metrics, "tls_certificate_expiry_timestamp_seconds");
+  const shown = parseSamples(report.metrics, "tls_certificate_expiry_timestamp_seconds");
   const ending = shown.filter(({ value }) => value - nowSeconds <= CERTIFICATE_SECONDS_MIN);
   return ending.map(({ labels, value }) => {
     const hasExpired = value <= nowSeconds;
@@ -221,24 +221,24 @@ function checkMetrics(report: FullReport): readonly Finding[] {
     return [{ about, problem: `its metrics couldn't be read: it answers ${metricsRefusal}`, remedy }];
   }
   const findings: Finding[] = [];
-  if ((largestOf(metrics, "raft_state_divergence_total") ?? 0) > 0) {
+  if ((maxSample(metrics, "raft_state_divergence_total") ?? 0) > 0) {
     const remedy =
       "/ready tells which node is wrong: stop it, keep its folder, and replace its data with folio repair --rejoin";
     findings.push({ about, problem: "its data and another node's differ", remedy, alert: "FolioStateDiverged" });
   }
-  const ahead = largestOf(metrics, "cluster_time_ahead_seconds") ?? 0;
+  const ahead = maxSample(metrics, "cluster_time_ahead_seconds") ?? 0;
   if (ahead > TIME_AHEAD_SECONDS_MAX) {
     const remedy = "correct the clocks of all machines, then run folio clock set-back";
     const problem = `the cluster's time is ${Math.round(ahead)} s ahead of its clock`;
     findings.push({ about, problem, remedy, alert: "FolioClockAhead" });
   }
-  const free = largestOf(metrics, "storage_disk_free_bytes") ?? Number.POSITIVE_INFINITY;
-  if (free < DISK_FREE_MIN * (largestOf(metrics, "storage_disk_size_bytes") ?? 0)) {
+  const free = maxSample(metrics, "storage_disk_free_bytes") ?? Number.POSITIVE_INFINITY;
+  if (free < DISK_FREE_MIN * (maxSample(metrics, "storage_disk_size_bytes") ?? 0)) {
     const problem = `the disk with its data has ${Math.floor(free / 1024 ** 2)} MiB free`;
     const remedy = "free space: a node that cannot write stops";
     findings.push({ about, problem, remedy, alert: "FolioDiskFull" });
   }
-  for (const { labels, value } of samplesOf(metrics, "sequence_range_used_ratio")) {
+  for (const { labels, value } of parseSamples(metrics, "sequence_range_used_ratio")) {
     if (value <= RANGE_USED_MAX) continue;
     const remedy = `raise it: folio config set ${labels["prefix"]} --maximum NUMBER`;
     findings.push({
@@ -248,7 +248,7 @@ function checkMetrics(report: FullReport): readonly Finding[] {
       alert: "FolioNumbersRunOut",
     });
   }
-  if ((largestOf(metrics, "log_lines_dropped_total") ?? 0) > 0) {
+  if ((maxSample(metrics, "log_lines_dropped_total") ?? 0) > 0) {
     const remedy = "check that the disk of its log has space, and that the log's reader keeps up";
     findings.push({ about, problem: "lines are missing in its log", remedy, alert: "FolioLogLinesDropped" });
   }
@@ -256,6 +256,6 @@ function checkMetrics(report: FullReport): readonly Finding[] {
 }
 
 /** Formats a finding as one line. */
-export function lineOf({ about, problem, remedy }: Finding): string {
+export function formatFinding({ about, problem, remedy }: Finding): string {
   return `${about}: ${problem.replace(/\s+/g, " ").replace(/\.$/, "")}. To do: ${remedy}.`;
 }

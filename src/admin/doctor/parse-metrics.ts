@@ -4,7 +4,7 @@ export interface Sample {
 }
 
 /** Parses the samples of one metric from the Prometheus text format. */
-export function samplesOf(text: string, name: string): readonly Sample[] {
+export function parseSamples(text: string, name: string): readonly Sample[] {
   return text.split("\n").flatMap((line) => {
     if (!line.startsWith(name)) return [];
     const [, labels = "", value = ""] = /^(?:\{(.*)\})? (\S+)$/.exec(line.slice(name.length)) ?? [];
@@ -15,7 +15,7 @@ export function samplesOf(text: string, name: string): readonly Sample[] {
 }
 
 /** The largest value of all samples; undefined where there is none. */
-export function largestOf(text: string, name: string): number | undefined {
-  const values = samplesOf(text, name).map(({ value }) => value);
+export function maxSample(text: string, name: string): number | undefined {
+  const values = parseSamples(text, name).map(({ value }) => value);
   return values.length === 0 ? undefined : Math.max(...values);
 }

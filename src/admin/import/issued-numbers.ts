@@ -1,5 +1,5 @@
 import { segment } from "../../client/rest/path-segment.js";
-import { auditRecords, eventsWithNumbers, gapsOf, get, type Reader } from "../audit-reader.js";
+import { auditRecords, eventsWithNumbers, get, type Reader, readGaps } from "../audit-reader.js";
 import { errorCode } from "../errors.js";
 import { localDayReader } from "../number-lists/date-column.js";
 import type { AuditEntry, Gap } from "../responses.js";
@@ -38,7 +38,7 @@ export async function addIssuedNumbers(
     const isUndated = date === "" && record.kind === "takenOver";
     return { ...issue, date: date || localDay(Date.parse(issue.time)), isUndated };
   };
-  for await (const gap of gapsOf(client, prefix)) {
+  for await (const gap of readGaps(client, prefix)) {
     const ended = parseEnded(gap);
     const isLater = asOf !== undefined && Date.parse(ended.time) >= Date.parse(asOf);
     if (gap.state !== "skipped" && !isLater) reconciliation.end(ended);

@@ -6,7 +6,7 @@ import {
   numberName,
   roleOfName,
 } from "./column-names.js";
-import { joinedReading, numberReading } from "./number-text.js";
+import { numberJoiner, numberRepairer } from "./number-text.js";
 import { areIdentical, askForColumn, type Candidate, type ColumnChoice, choose } from "./question.js";
 import { type ColumnCriteria, describeColumns, findColumn, NoNumbers, type Table } from "./table.js";
 
@@ -61,9 +61,9 @@ export function findNumbers(table: Table, criteria: ColumnCriteria): NumberTable
   const hasCounters =
     name === undefined ? !main.hasNumbers && roleOfName(main.name) === "counter" : named.number === undefined;
   const fits = hasCounters ? () => false : criteria.fits;
-  const repair = numberReading(fits, main.sample);
+  const repair = numberRepairer(fits, main.sample);
   const parts = [main.place, ...numberParts.map((part) => findColumn(table, part))] as const;
-  const join = joinedReading(fits, parts.length);
+  const join = numberJoiner(fits, parts.length);
   return {
     ...table,
     hasCounters,
@@ -80,7 +80,7 @@ export function findNumbers(table: Table, criteria: ColumnCriteria): NumberTable
 /** Reads every row, since a column may be empty, or hold other documents' numbers, for thousands of them. */
 function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number | undefined): readonly Column[] {
   const { fits } = criteria;
-  const repair = numberReading(fits, ["1"]);
+  const repair = numberRepairer(fits, ["1"]);
   const mayBeFigure = isDigitsOnly(criteria);
   const isNumber = (text: string) => fits(text) || ((mayBeFigure || !FIGURE.test(text)) && fits(repair(text)));
   const columns = table.names.map((name, place): Column => {

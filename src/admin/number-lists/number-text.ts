@@ -14,7 +14,7 @@ const ZEROS_MAX = 16;
  * @param fits whether a text is a full number of the sequence; always false for a column of counters
  * @param sample other cells of the column, which show whether 1.000 means a thousand
  */
-export function numberReading(fits: (text: string) => boolean, sample: readonly string[]): (text: string) => string {
+export function numberRepairer(fits: (text: string) => boolean, sample: readonly string[]): (text: string) => string {
   const hasGroups = sample.some((text) => /^\d{1,3}$/.test(text) || (GROUPED.test(text) && !isDoubtful(text)));
   return (text) => {
     if (fits(text)) return text;
@@ -31,8 +31,8 @@ const JOINERS = ["-", "/", " ", ".", "_", ""];
  * Returns a function that joins a number from several cells, such as a series and a counter. The sequence's format
  * decides the separator and the padding.
  */
-export function joinedReading(fits: (text: string) => boolean, count: number): (parts: readonly string[]) => string {
-  const plain = numberReading(() => false, []);
+export function numberJoiner(fits: (text: string) => boolean, count: number): (parts: readonly string[]) => string {
+  const plain = numberRepairer(() => false, []);
   const ways = Array.from({ length: ZEROS_MAX + 1 }, (_, width) =>
     JOINERS.flatMap((joiner) =>
       Array.from({ length: count }, (_, place) => ({ width, joiner, padded: count - 1 - place })),

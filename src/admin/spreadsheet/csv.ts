@@ -1,6 +1,6 @@
 import { CsvError } from "csv-parse";
 import { parse } from "csv-parse/sync";
-import { shownByFormula } from "../../lib/spreadsheet-formula.js";
+import { formulaText } from "../../lib/spreadsheet-formula.js";
 import { ListError } from "./errors.js";
 import { COLUMNS_MAX, ROWS_MAX, type Rows } from "./rows.js";
 
@@ -33,7 +33,7 @@ export function csvRows(text: Buffer, named?: string): Rows {
           rows += 1;
           if (rows > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} rows: split it`);
           if (record.length > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} columns`, lines);
-          const cells = record.map((cell) => shownByFormula(cell.trim()));
+          const cells = record.map((cell) => formulaText(cell.trim()));
           if (cells.some((cell) => cell !== "")) visit(cells, lines);
           // Returning null keeps the parser from collecting the records.
           return null;

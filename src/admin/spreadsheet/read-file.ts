@@ -7,7 +7,7 @@ export const LIST_BYTES_MAX = 256 * 1024 * 1024;
  * @param path "-" for the standard input
  * @throws ListError if it cannot be read, or is too large
  */
-export async function listFile(path: string): Promise<Buffer> {
+export async function readListFile(path: string): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let length = 0;
   try {

@@ -1,4 +1,4 @@
-import { shownByFormula } from "../../lib/spreadsheet-formula.js";
+import { formulaText } from "../../lib/spreadsheet-formula.js";
 import type { CellFormat } from "./cell-format.js";
 import { ListError } from "./errors.js";
 import { COLUMNS_MAX, ROWS_MAX, type Sheet, type VisitRow } from "./rows.js";
@@ -86,7 +86,7 @@ function columnIndex(place: string): number | undefined {
 
 function displayedText({ type, value, formula, format }: OpenCell, texts: readonly string[]): string {
   // Some programs write formulas without their results.
-  if (value === "" && formula !== "") return shownByFormula(`=${formula}`);
+  if (value === "" && formula !== "") return formulaText(`=${formula}`);
   if (type === "s") return texts[Number(value)] ?? "";
   // An ISO 8601 date has no zone, and is the day that the sheet shows.
   if (type === "d") return value.slice(0, "YYYY-MM-DDThh:mm".length).replace("T00:00", "");

@@ -67,7 +67,7 @@ function checked(fields: Readonly<Record<string, unknown>>, trustedKey: string |
 }
 
 /** Whether a report is exactly what the signer of its checkpoint sealed. Its records are proved by the checkpoint instead. */
-export function isSealed(
+export function hasValidChecksum(
   { seal, records: _, ...report }: Readonly<Record<string, unknown>>,
   { publicKey }: SignedCheckpoint,
 ): boolean {

@@ -4,7 +4,7 @@ import { type Calendar, RecordDays, toCalendar } from "../../sequence/report/cal
 import { computeFigures, type Figures, periodSeries } from "../../sequence/report/figures.js";
 import { LISTED_MAX, PeriodRecords } from "../../sequence/report/period-records.js";
 import { type ExportedRecord, isDraw, readDay, readRanges, seriesId } from "../../sequence/report/records.js";
-import { isSealed, type SignedCheckpoint } from "./checkpoint.js";
+import { hasValidChecksum, type SignedCheckpoint } from "./checkpoint.js";
 import { UnsealedRules } from "./unsealed-report.js";
 
 /** A parsed report. Any field may have been edited, so none has a type. */
@@ -24,7 +24,7 @@ export function isReport(body: unknown): body is SavedReport {
 
 /** Computes a report's figures again from the records, and names each one that differs. */
 export class ReportCheck {
-  readonly isSealed: boolean;
+  readonly hasValidChecksum: boolean;
   /** The check needs all records from this one on; 0 includes those from before the chain. */
   readonly firstRecord: number;
   readonly #report: SavedReport;
@@ -36,13 +36,13 @@ export class ReportCheck {
 
   constructor(report: SavedReport, checkpoint: SignedCheckpoint | undefined, zone: ZoneLookup) {
     this.#report = report;
-    this.isSealed = SEALED_FIELDS.some((field) => field in report);
-    this.firstRecord = this.isSealed ? Number(report["first_record"]) : 0;
+    this.hasValidChecksum = SEALED_FIELDS.some((field) => field in report);
+    this.firstRecord = this.hasValidChecksum ? Number(report["first_record"]) : 0;
     if (checkpoint === undefined) this.#faults.push("the report has no checkpoint");
     else {
       const { prefix, record, time } = checkpoint;
       this.#faults.push(...differences({ prefix, record, time }, report, "", "its checkpoint says"));
-      if (this.isSealed && !isSealed(report, checkpoint))
+      if (this.hasValidChecksum && !hasValidChecksum(report, checkpoint))
         this.#faults.push("the report was edited: its signature doesn't fit");
     }
     this.#guard(() => this.#prepare(zone));
@@ -53,7 +53,7 @@ export class ReportCheck {
     const [first, last] = [readDay(report, "first_day"), readDay(report, "last_day")];
     if (first === undefined || last === undefined) throw new TypeError("first_day or last_day is no date");
     const days = { first, last };
-    if (this.isSealed) {
+    if (this.hasValidChecksum) {
       this.#records = new PeriodRecords(new RecordDays(report["calendars"] as Calendar[]), days);
       return;
     }
@@ -83,7 +83,7 @@ export class ReportCheck {
     this.#guard(() => {
       this.#records?.read(record);
       this.#unsealed?.read(record);
-      if (!this.isSealed) this.#readTexts(record);
+      if (!this.hasValidChecksum) this.#readTexts(record);
     });
   }
 

@@ -5,7 +5,7 @@ import type { RecordDays } from "../../sequence/report/calendar.js";
 import type { PeriodRange, PeriodSeries } from "../../sequence/report/figures.js";
 import { NumbersByDate } from "../../sequence/report/numbers-by-date.js";
 import { type ExportedRecord, readRanges, seriesId } from "../../sequence/report/records.js";
-import { placeFrom, replaceSlots, sizeOf, within } from "../../sequence/state/slot-ranges.js";
+import { indexFrom, replaceSlots, sizeOf, within } from "../../sequence/state/slot-ranges.js";
 
 /**
  * The rules of the versions whose reports have no seal, so that those reports stay verifiable. They used the newest settings for all
@@ -51,7 +51,7 @@ export class UnsealedRules {
       ({ name }) => seriesId({ ...name, epoch: 0 }) === seriesId(entry),
     );
     const counts = all.map(({ numbers }) => {
-      const near = numbers.slice(placeFrom(numbers, bounds.first), placeFrom(numbers, bounds.last) + 1);
+      const near = numbers.slice(indexFrom(numbers, bounds.first), indexFrom(numbers, bounds.last) + 1);
       const found = near.flatMap((range) => (range.group === entry["dated"] && within(range, bounds)) || []);
       const hasEnds = found.at(0)?.first === bounds.first && found.at(-1)?.last === bounds.last;
       return hasEnds ? found.reduce((sum, range) => sum + sizeOf(range), 0) : 0;
@@ -78,7 +78,7 @@ export class UnsealedRules {
   #neighbours({ name, ranges }: PeriodSeries) {
     const [first = 0, last = 0] = [ranges.at(0)?.first, ranges.at(-1)?.last];
     const others = this.#outside.series.get(seriesId(name))?.numbers ?? [];
-    const [begin, end] = [placeFrom(others, first), placeFrom(others, last)];
+    const [begin, end] = [indexFrom(others, first), indexFrom(others, last)];
     return { last, previous: others[begin - 1]?.last, next: others[end]?.first, between: others.slice(begin, end) };
   }
 

@@ -4,7 +4,7 @@ import type { ChainHead, CheckpointsQuery } from "../../sequence/query.js";
 import type { CheckpointSigner } from "../backend.js";
 import type { EndpointDependencies } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
 import { instant, nextPage } from "../schema/responses.js";
@@ -56,7 +56,7 @@ export async function signedCheckpoints(
   { prefix, after, limit }: Omit<CheckpointsQuery, "kind">,
 ) {
   const { answer } = await backend.query({ kind: "checkpoints", prefix, after, limit }, "linearizable");
-  const { heads, earlier, next, journal } = answerOf(answer, "checkpoints", prefix ?? "");
+  const { heads, earlier, next, journal } = expectAnswer(answer, "checkpoints", prefix ?? "");
   const { clusterId } = backend.cluster();
   const time = new Date().toISOString();
   const sign = (head: ChainHead) => signed({ clusterId, time, ...head }, signer);

@@ -4,7 +4,7 @@ import type { ExportQuery } from "../../sequence/query.js";
 import { RecordDays } from "../../sequence/report/calendar.js";
 import { NumbersByDate } from "../../sequence/report/numbers-by-date.js";
 import type { Backend, Consistency, ProposeOptions } from "../backend.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { Problem } from "../schema/problem.js";
 import { type ResolvedPeriod, resolvePeriod } from "./resolve-period.js";
 
@@ -112,7 +112,7 @@ class WrittenPages<Written> implements AsyncIterableIterator<Written, undefined>
   async #page(place: ExportPlace): Promise<RecordPage> {
     const query = { ...this.#query, ...place };
     const { answer } = await this.#backend.query(query, this.#consistency, this.#writing);
-    const { lines, next, until } = answerOf(answer, "export", query.prefix);
+    const { lines, next, until } = expectAnswer(answer, "export", query.prefix);
     this.#consistency = "local";
     this.#next = next === undefined ? undefined : { after: next, until };
     return { lines, next: this.#next };

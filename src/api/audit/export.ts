@@ -2,8 +2,8 @@ import { Readable } from "node:stream";
 import type { Logger } from "pino";
 import { Type } from "typebox";
 import type { Backend } from "../backend.js";
-import { whileWaiting } from "../rest/disconnect.js";
-import { begun } from "../rest/primed-stream.js";
+import { abortOnDisconnect } from "../rest/disconnect.js";
+import { primeStream } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";
 import { closedPeriodField, exportFormatField, instantField } from "../schema/fields.js";
 import { prefixParams } from "../schema/path-prefix.js";
@@ -63,10 +63,10 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
           ? () => true
           : documentFilter(await resolvePeriod(backend, prefix, documentPeriod, "document_period"));
       const write = await exportWriter(format);
-      const pages = exports.pages({ prefix, ...filter }, whileWaiting(reply), ({ lines, next }) =>
+      const pages = exports.pages({ prefix, ...filter }, abortOnDisconnect(reply), ({ lines, next }) =>
         write({ lines: lines.filter(isAsked), next }),
       );
-      const chunks = await begun(pages, (error) => {
+      const chunks = await primeStream(pages, (error) => {
         logger.error({ request_id: request.id, err: error }, "an export broke off");
       });
       reply

@@ -5,7 +5,7 @@ import type { Gap, GapPlace } from "../../sequence/slot-query.js";
 import type { SlotState } from "../../sequence/state/slot-states.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";
 import {
   gapStateField,
@@ -60,7 +60,7 @@ export const LIST_GAPS = defineEndpoint({
     const states = state === undefined ? GAP_STATES : [state];
     const after = place === "" ? undefined : gapPlaceOf(place);
     const { answer } = await backend.query({ kind: "gaps", prefix, after, limit, states }, "linearizable", readOptions);
-    const { gaps, next } = answerOf(answer, "gaps", prefix);
+    const { gaps, next } = expectAnswer(answer, "gaps", prefix);
     const known = gaps.length === 0 ? undefined : await backend.query({ kind: "definition", prefix }, "local");
     const definition = known?.answer.kind === "definition" ? known.answer.definition : undefined;
     const listed = gaps.map((gap) => gapOf(gap, definition));
@@ -112,7 +112,11 @@ export const LIST_UNCONFIRMED = defineEndpoint({
     if (since >= before) throw invalidField("drawn_before", "later than drawn_since");
     const after = place === "" ? undefined : gapPlaceOf(place);
     const query = { kind: "gaps", prefix, after, limit, states: ["issued"], unconfirmed: { since, before } } as const;
-    const { gaps, next } = answerOf((await backend.query(query, "linearizable", readOptions)).answer, "gaps", prefix);
+    const { gaps, next } = expectAnswer(
+      (await backend.query(query, "linearizable", readOptions)).answer,
+      "gaps",
+      prefix,
+    );
     const numbers = gaps.map((gap) => {
       const { state, since: time, reason, declare_by, ...entry } = gapOf({ ...gap, changes: [] }, undefined);
       const { first = "", last = "" } = gap.numbers ?? {};

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import {
   flagField,
   instantField,
@@ -34,7 +34,7 @@ export const LIST_RECORDS_RPC = defineEndpoint({
       "linearizable",
       readOptions,
     );
-    const { records, next = "" } = answerOf(answer, "audit", prefix ?? "");
+    const { records, next = "" } = expectAnswer(answer, "audit", prefix ?? "");
     return { records: records.map(eventOf), next };
   },
 });

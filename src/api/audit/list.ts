@@ -2,7 +2,7 @@ import { type Static, Type } from "typebox";
 import type { AuditQuery } from "../../sequence/query.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { auditExample } from "../schema/examples.js";
 import { messageIdField, orderField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
 import { nextPage } from "../schema/responses.js";
@@ -50,6 +50,6 @@ async function recordsOf(
   const about = prefix === undefined ? {} : { prefix };
   const query: AuditQuery = { kind: "audit", ...newestFirst, ...about, after, limit, filter: auditFilter(filter) };
   const { answer } = await backend.query(query, "linearizable", readOptions);
-  const { records, next } = answerOf(answer, "audit", prefix ?? "");
+  const { records, next } = expectAnswer(answer, "audit", prefix ?? "");
   return { records: records.map(recordOf), next: next ?? null };
 }

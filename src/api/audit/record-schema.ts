@@ -6,7 +6,7 @@ import type { NumberRange } from "../../sequence/result.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { snakeCase } from "../schema/problem.js";
 import { instant } from "../schema/responses.js";
-import { namedChange } from "../schema/setting-names.js";
+import { changeJson } from "../schema/setting-names.js";
 
 /** A record of the journal as the audit trail and the events show it. */
 
@@ -25,7 +25,7 @@ const AUDIT_VALUES: { readonly [Kind in keyof AuditValues]: AuditValue } = {
   flag: { schema: Type.Boolean(), write: asItIs },
   range: { schema: rangeSchema, write: rangeOf },
   ranges: { schema: Type.Array(rangeSchema), write: (ranges: readonly NumberRange[]) => ranges.map(rangeOf) },
-  settings: { schema: Type.Object({}, { additionalProperties: true }), write: namedChange },
+  settings: { schema: Type.Object({}, { additionalProperties: true }), write: changeJson },
 };
 
 const AUDITED = Object.entries(AUDIT_FIELDS).map(

@@ -1,7 +1,7 @@
 import { ALL_DAYS, type Days } from "../../sequence/definition/closed-periods.js";
 import type { PeriodAnswer } from "../../sequence/report/query.js";
 import type { Backend } from "../backend.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { invalidField } from "../schema/problem.js";
 
 export interface ResolvedPeriod extends PeriodAnswer {
@@ -20,7 +20,7 @@ export async function resolvePeriod(
   field = "period",
 ): Promise<ResolvedPeriod> {
   const { answer } = await backend.query({ kind: "period", prefix, period: period ?? "" }, "linearizable");
-  const resolved = answerOf(answer, "period", prefix);
+  const resolved = expectAnswer(answer, "period", prefix);
   const days = period === undefined ? ALL_DAYS : resolved.days;
   if (days === undefined) throw invalidField(field, "a period that exists, as 2026, 2026-Q4, 2026-11 or 2026-11-20");
   return { ...resolved, days };

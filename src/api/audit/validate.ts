@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
 import type { SeriesCount, SeriesPlace } from "../../sequence/slot-query.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { validationExample } from "../schema/examples.js";
 import {
   flagField,
@@ -58,7 +58,7 @@ export const VALIDATE_NUMBERS = defineEndpoint({
     const after = place === "" ? undefined : seriesPlaceOf(place);
     const query = { kind: "validation", prefix, after, limit, onlyRepeated: issued_twice } as const;
     const { answer } = await backend.query(query, "linearizable", readOptions);
-    const { series, isMore } = answerOf(answer, "validation", prefix ?? "");
+    const { series, isMore } = expectAnswer(answer, "validation", prefix ?? "");
     const last = isMore ? series.at(-1) : undefined;
     return {
       valid: series.every(({ problems }) => problems.length === 0),

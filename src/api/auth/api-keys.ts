@@ -83,7 +83,7 @@ interface ConfiguredKey {
 }
 
 /** What the servers need to authorize a request. */
-export type CallerAccess = Pick<ApiKeys, "tokens" | "authorise" | "waits">;
+export type CallerAccess = Pick<ApiKeys, "tokens" | "authorise" | "rateLimitDelay">;
 
 /** Longer than any real key, and short enough to hash cheaply. */
 const KEY_LENGTH_MAX = 512;
@@ -167,7 +167,7 @@ export class ApiKeys {
    * Counts a call against the key's own rate limit, if it has one.
    * @returns how many ms to wait if the limit is exceeded
    */
-  waits({ principal, callsPerMinute }: Authorisation & { readonly ok: true }): number | undefined {
+  rateLimitDelay({ principal, callsPerMinute }: Authorisation & { readonly ok: true }): number | undefined {
     if (callsPerMinute === undefined) return undefined;
     const { current, resetMs } = this.#keyLimiter.spend(principal);
     return current <= callsPerMinute ? undefined : resetMs;

@@ -3,7 +3,7 @@ import type { ClusterKeys, KeySettings } from "./api-keys.js";
 const CLUSTER_KEY = "a key that the cluster holds";
 
 /** Says which calls need a key, without revealing any. An accidentally empty variable shows nowhere else. */
-export function neededKeys(
+export function describeKeyRequirements(
   { clients, admins }: KeySettings,
   { roles, isClosed }: Pick<ClusterKeys, "roles" | "isClosed">,
   hasTokens: boolean,

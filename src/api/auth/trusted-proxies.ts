@@ -3,18 +3,18 @@ import { BlockList, isIP, isIPv4 } from "node:net";
 const FAMILY = { 4: "ipv4", 6: "ipv6" } as const;
 
 /** Stands for connections over a Unix socket, which have no address. They come from the node's own workers. */
-export const BY_FILE = "unix:";
+export const UNIX_SOCKET = "unix:";
 
 /** The proxies whose X-Forwarded-For is trusted. REST and gRPC share one instance. */
 export class TrustedProxies {
   readonly #addresses = new BlockList();
   readonly #trustsUnixSockets: boolean;
 
-  /** @param networks valid addresses (10.0.0.1) and networks (10.0.0.0/8), and BY_FILE */
+  /** @param networks valid addresses (10.0.0.1) and networks (10.0.0.0/8), and UNIX_SOCKET */
   constructor(networks: readonly string[]) {
-    this.#trustsUnixSockets = networks.includes(BY_FILE);
+    this.#trustsUnixSockets = networks.includes(UNIX_SOCKET);
     for (const network of networks) {
-      if (network === BY_FILE) continue;
+      if (network === UNIX_SOCKET) continue;
       const [address = "", bits] = network.split("/");
       const family = isIPv4(address) ? FAMILY[4] : FAMILY[6];
       if (bits === undefined) this.#addresses.addAddress(address, family);
@@ -36,7 +36,7 @@ export class TrustedProxies {
    * @param forwardedFor X-Forwarded-For, to which each proxy appends its peer. Anything left of the first untrusted
    * address may be forged.
    */
-  callerOf(peer: string, forwardedFor: string | undefined): string {
+  clientAddress(peer: string, forwardedFor: string | undefined): string {
     const hops = forwardedFor === undefined ? [] : forwardedFor.split(",").map((address) => address.trim());
     let caller = peer;
     while (this.has(caller)) {

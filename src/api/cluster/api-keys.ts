@@ -7,9 +7,9 @@ import { CALLER_NAME_EXPECTED, isCallerName } from "../auth/caller-name.js";
 import { ROLE_MEANINGS, ROLES } from "../auth/roles.js";
 import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { flagField, integer, prefixField, textField, word } from "../schema/fields.js";
-import { invalidField, problemOfRefusal, snakeCase } from "../schema/problem.js";
+import { invalidField, refusalProblem, snakeCase } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
 import { instant, nullable } from "../schema/responses.js";
 import { DrawActivity } from "../sequences/activity-reader.js";
@@ -101,7 +101,7 @@ export const LIST_KEYS = defineEndpoint({
   },
   handler: async ({ with_keyless: withKeyless = false }, { backend, isOpen, shared }) => {
     const { answer } = await backend.query({ kind: "keyHolders" }, "linearizable");
-    const { holders } = answerOf(answer, "keyHolders", "");
+    const { holders } = expectAnswer(answer, "keyHolders", "");
     return {
       callers: holders.map(({ name, role, limits, formerNames, keys, changedAt, changedBy }) => ({
         name,
@@ -210,7 +210,7 @@ function validName(name: string, field: string): string {
 
 async function change(keyChange: KeyChange, { propose, isOpen }: RestContext): Promise<Static<typeof holderResponse>> {
   const problem = keyChange.role === undefined ? undefined : limitsProblem(keyChange.role, keyChange.limits ?? {});
-  if (problem !== undefined) throw problemOfRefusal(problem, snakeCase);
+  if (problem !== undefined) throw refusalProblem(problem, snakeCase);
   const wasOpen = isOpen();
   const { name, role, limits } = await propose(
     { digest: "", overlapMs: 0, ...keyChange, kind: "changeKey" },

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import type { Logger } from "pino";
 import { Type } from "typebox";
 import type { Administration, Consistency } from "../backend.js";
-import { begun } from "../rest/primed-stream.js";
+import { primeStream } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";
 import { consistencyField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
@@ -35,7 +35,7 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
       },
     },
     async (request, reply) => {
-      const chunks = await begun(administration.backup(request.query.consistency), (error) => {
+      const chunks = await primeStream(administration.backup(request.query.consistency), (error) => {
         logger.error({ request_id: request.id, err: error }, "a backup failed while it was being sent");
       });
       if (chunks === undefined) throw new Problem("NOT_EXECUTED", "this node has no state to copy yet");

@@ -1,6 +1,6 @@
 import type { onRequestHookHandler } from "fastify";
 import { Type } from "typebox";
-import { letMonitors } from "../rest/hooks/monitoring-auth.js";
+import { requireMonitoringKey } from "../rest/hooks/monitoring-auth.js";
 import type { RestApp, RestOptions } from "../rest/types.js";
 import { nullableInteger, problemResponses } from "../schema/responses.js";
 
@@ -17,7 +17,7 @@ const OPEN = { tags: ["health"] };
  * /livez, /ready, /health and /metrics have no rate limit. Only the last two can require a key, because probes send none.
  */
 export function healthRoutes(app: RestApp, { backend, metrics, version, monitors }: RestOptions): void {
-  const onRequest = letMonitors(monitors);
+  const onRequest = requireMonitoringKey(monitors);
   const live = Type.Object({ status: Type.String() });
   for (const path of LIVE_PATHS) {
     const summary = "200 while the process runs";

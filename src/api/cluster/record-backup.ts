@@ -6,7 +6,7 @@ import { instant } from "../schema/responses.js";
 
 const whole = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
 
-export const NOTE_BACKUP = defineEndpoint({
+export const RECORD_BACKUP = defineEndpoint({
   name: "noteBackup",
   route: "POST /cluster/backups",
   access: "administrator",

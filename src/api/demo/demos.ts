@@ -1,6 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { type DemoNumbers, PLACES, type Place } from "./drawer.js";
-import { countOf, type DemoReport, judge, verdictText } from "./report.js";
+import { checkNumbers, type DemoReport, pluralize, verdictText } from "./report.js";
 
 /** The names and order of the steps match what the older service's pages show. */
 
@@ -38,14 +38,14 @@ export interface ManyCalls {
 /** Many callers draw at the same time. */
 export async function concurrentDemo(numbers: DemoNumbers, { callers, calls }: ManyCalls): Promise<DemoReport> {
   const { drawn, failures, elapsedMs } = await drawAtOnce(numbers, { callers, calls });
-  const verdict = judge(drawn);
+  const verdict = checkNumbers(drawn);
   const success = failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
-  const summary = `${countOf(callers, "caller")} drew ${countOf(drawn.length, "number")} at the same time, ${verdictText(verdict)}.`;
+  const summary = `${pluralize(callers, "caller")} drew ${pluralize(drawn.length, "number")} at the same time, ${verdictText(verdict)}.`;
   const steps = [
-    `${countOf(callers, "caller")} ask for numbers at the same time, ${countOf(calls, "call")} in all.`,
+    `${pluralize(callers, "caller")} ask for numbers at the same time, ${pluralize(calls, "call")} in all.`,
     `It took ${Math.round(elapsedMs)} ms.`,
     `Numbers drawn: ${drawn.length} of ${calls}`,
-    ...failures.slice(0, 1).map((reason) => `ERROR: ${countOf(failures.length, "call")} failed: ${reason}`),
+    ...failures.slice(0, 1).map((reason) => `ERROR: ${pluralize(failures.length, "call")} failed: ${reason}`),
     verdictText(verdict),
     `${Math.round((drawn.length / elapsedMs) * 1000)} numbers a second`,
   ];
@@ -70,7 +70,7 @@ export async function gapsDemo(numbers: DemoNumbers): Promise<DemoReport> {
   const next = await draw(SECOND);
   await draw(SECOND);
   await draw(SECOND);
-  const verdict = judge(drawn);
+  const verdict = checkNumbers(drawn);
   const success = next === abandoned && verdict.missing === 0;
   const summary = success
     ? `${abandoned} was released and drawn again by the next invoice: no gap is left.`
@@ -81,13 +81,13 @@ export async function gapsDemo(numbers: DemoNumbers): Promise<DemoReport> {
 /** Draws as fast as possible, and reports throughput and latency. */
 export async function loadDemo(numbers: DemoNumbers, many: ManyCalls): Promise<DemoReport> {
   const { drawn, failures, elapsedMs, latenciesMs } = await drawAtOnce(numbers, many);
-  const verdict = judge(drawn);
+  const verdict = checkNumbers(drawn);
   const sorted = latenciesMs.sort((a, b) => a - b);
   const sum = sorted.reduce((total, each) => total + each, 0);
   const shown = (ms = 0) => `${ms.toFixed(1)} ms`;
   const perSecond = Math.round((drawn.length / elapsedMs) * 1000);
   const steps = [
-    `${countOf(many.callers, "caller")} ask for ${countOf(many.calls, "number")}.`,
+    `${pluralize(many.callers, "caller")} ask for ${pluralize(many.calls, "number")}.`,
     `It took ${Math.round(elapsedMs)} ms.`,
     `Successful: ${drawn.length}`,
     failures.length === 0 ? "Refused: 0" : `ERROR: ${failures.length} failed: ${failures[0]}`,
@@ -97,7 +97,7 @@ export async function loadDemo(numbers: DemoNumbers, many: ManyCalls): Promise<D
     verdictText(verdict),
   ];
   const success = failures.length === 0 && verdict.twice === 0;
-  const summary = `${countOf(drawn.length, "number")} at ${perSecond} a second, ${verdict.twice === 0 ? "none twice" : "ERROR: some twice"}.`;
+  const summary = `${pluralize(drawn.length, "number")} at ${perSecond} a second, ${verdict.twice === 0 ? "none twice" : "ERROR: some twice"}.`;
   return { name: "Load Test Demo", steps, sequences: drawn, success, summary };
 }
 

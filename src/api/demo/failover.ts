@@ -2,7 +2,7 @@ import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Administration, Backend, MemberView } from "../backend.js";
 import { type DemoNumbers, PLACES } from "./drawer.js";
-import { countOf, type DemoReport, judge, verdictText } from "./report.js";
+import { checkNumbers, type DemoReport, pluralize, verdictText } from "./report.js";
 
 const CALLERS = 16;
 const BEFORE_MS = 1000;
@@ -51,11 +51,11 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
   ending.abort();
   const { drawn, longestMs, failures } = await drawing;
 
-  const verdict = judge(drawn);
+  const verdict = checkNumbers(drawn);
   const success = next !== undefined && failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
-  steps.push(`${countOf(drawn.length, "number")} were drawn meanwhile, ${verdictText(verdict)}.`);
+  steps.push(`${pluralize(drawn.length, "number")} were drawn meanwhile, ${verdictText(verdict)}.`);
   steps.push(`No caller waited longer than ${Math.round(longestMs)} ms.`);
-  if (failures.length > 0) steps.push(`ERROR: ${countOf(failures.length, "call")} failed: ${failures[0]}`);
+  if (failures.length > 0) steps.push(`ERROR: ${pluralize(failures.length, "call")} failed: ${failures[0]}`);
   const summary = success
     ? `The leader died, and numbers went on after ${Math.round(longestMs)} ms: ${drawn.length} drawn, none twice, none missing.`
     : "The leader died, and something went wrong: see the steps.";

@@ -16,7 +16,7 @@ export interface Verdict {
   readonly missing: number;
 }
 
-export function judge(numbers: readonly number[]): Verdict {
+export function checkNumbers(numbers: readonly number[]): Verdict {
   const sorted = [...numbers].sort((a, b) => a - b);
   const first = sorted[0] ?? 0;
   const last = sorted.at(-1) ?? 0;
@@ -35,6 +35,6 @@ export function verdictText({ first, last, twice, missing }: Verdict): string {
 }
 
 /** Pluralizes: 1 number, 2 numbers. */
-export function countOf(count: number, one: string): string {
+export function pluralize(count: number, one: string): string {
   return `${count} ${one}${count === 1 ? "" : "s"}`;
 }

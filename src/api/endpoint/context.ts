@@ -3,7 +3,7 @@ import type { Administration, Backend, CheckpointSigner, ProposeOptions, Securit
 import { type Caller, requestProvenance } from "../schema/caller.js";
 import { snakeCase } from "../schema/problem.js";
 import { NumberFormatter } from "./number-formatter.js";
-import { type ResultKind, resultOf } from "./results.js";
+import { expectResult, type ResultKind } from "./results.js";
 
 type WithoutProvenance<One> = One extends unknown ? Omit<One, "provenance"> : never;
 
@@ -69,7 +69,7 @@ export function createContext(dependencies: EndpointDependencies, call: Call, re
     ...call,
     propose: async (command, kind, fieldName = snakeCase) => {
       const authored = { ...command, provenance: requestProvenance(request, call.caller) } as Command;
-      return resultOf(await dependencies.backend.propose(authored, call.writeOptions), kind, fieldName);
+      return expectResult(await dependencies.backend.propose(authored, call.writeOptions), kind, fieldName);
     },
   };
 }

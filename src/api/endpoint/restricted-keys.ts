@@ -4,7 +4,7 @@ import type { DefinitionsQuery } from "../../sequence/query.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { Backend, Consistency } from "../backend.js";
 import { Problem } from "../schema/problem.js";
-import { answerOf } from "./results.js";
+import { expectAnswer } from "./results.js";
 
 /** A caller and its restrictions. */
 interface RestrictedCaller {
@@ -73,7 +73,7 @@ export async function visibleDefinitions(
 ): Promise<{ readonly definitions: readonly Definition[]; readonly next?: string | undefined }> {
   if (readablePrefixes === undefined) {
     const { answer } = await backend.query({ kind: "definitions", after, limit, start }, consistency);
-    return answerOf(answer, "definitions", after);
+    return expectAnswer(answer, "definitions", after);
   }
   const own = [...new Set(readablePrefixes)].sort().filter((prefix) => prefix > after && prefix.startsWith(start));
   const page = own.slice(0, limit);

@@ -1,7 +1,7 @@
 import { invariant } from "../../lib/assert.js";
 import type { Absent, QueryAnswer } from "../../sequence/query.js";
 import type { CommandResult, Refused } from "../../sequence/result.js";
-import { noSequence, problemOfRefusal } from "../schema/problem.js";
+import { noSequence, refusalProblem } from "../schema/problem.js";
 
 export type ResultKind = Exclude<CommandResult, Refused>["kind"];
 
@@ -9,18 +9,18 @@ export type ResultKind = Exclude<CommandResult, Refused>["kind"];
  * Narrows a command's result to the expected kind, and throws a refusal as a problem.
  * @param fieldName translates a field of the command to the request's name for it
  */
-export function resultOf<Kind extends ResultKind>(
+export function expectResult<Kind extends ResultKind>(
   result: CommandResult,
   kind: Kind,
   fieldName: (field: string) => string,
 ): Extract<CommandResult, { readonly kind: Kind }> {
-  if (result.kind === "refused") throw problemOfRefusal(result, fieldName);
+  if (result.kind === "refused") throw refusalProblem(result, fieldName);
   invariant(result.kind === kind, () => `expected a result of kind ${kind}, not ${result.kind}`);
   return result as Extract<CommandResult, { readonly kind: Kind }>;
 }
 
 /** Narrows a query's answer to the expected kind. A missing sequence is a 404. */
-export function answerOf<Kind extends Exclude<QueryAnswer, Absent>["kind"]>(
+export function expectAnswer<Kind extends Exclude<QueryAnswer, Absent>["kind"]>(
   answer: QueryAnswer,
   kind: Kind,
   prefix: string,

@@ -2,7 +2,7 @@ import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 import { type EventsAnswer, type EventsQuery, LATEST } from "../../sequence/query.js";
 import type { Backend, Consistency } from "../backend.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { invalidField, Problem } from "../schema/problem.js";
 
 /** How often the journal is checked while a client waits. Events of one interval are read together. */
@@ -93,7 +93,7 @@ export class EventFeed {
   async #read(query: EventsQuery, consistency: Consistency, signal: AbortSignal): Promise<EventsAnswer> {
     const { answer } = await this.#backend.query(query, consistency, { isAborted: () => signal.aborted });
     if (answer.kind === "foreignCursor") throw invalidField("after", CURSOR_EXPECTED);
-    const page = answerOf(answer, "events", query.prefix ?? "");
+    const page = expectAnswer(answer, "events", query.prefix ?? "");
     const isInFuture = query.after !== LATEST && Number.parseInt(query.after, 10) > page.appliedIndex;
     // This node is up to date, so a later cursor can't be valid. Waiting for it would skip the events before it.
     if (isInFuture && consistency === "linearizable") throw invalidField("after", CURSOR_EXPECTED);

@@ -9,7 +9,7 @@ import { type EventTickets, TICKET_SECONDS } from "../auth/event-tickets.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { untilClosed } from "../rest/disconnect.js";
-import { begun } from "../rest/primed-stream.js";
+import { primeStream } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";
 import { eventsExample } from "../schema/examples.js";
 import {
@@ -20,7 +20,7 @@ import {
   prefixField,
   waitSecondsField,
 } from "../schema/fields.js";
-import { Problem, problemOf } from "../schema/problem.js";
+import { Problem, toProblem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { EventFeed } from "./feed.js";
@@ -94,11 +94,14 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
         );
         return { events: records.map(numberedRecordOf), next };
       }
-      const pages = await begun(feed.follow(query, { quietMs: STREAM_QUIET_MS, signal }, streamedPage), (error) => {
-        if (problemOf(error).code === "INTERNAL_ERROR") {
-          logger.error({ request_id: request.id, err: error }, "an event stream failed");
-        }
-      });
+      const pages = await primeStream(
+        feed.follow(query, { quietMs: STREAM_QUIET_MS, signal }, streamedPage),
+        (error) => {
+          if (toProblem(error).code === "INTERNAL_ERROR") {
+            logger.error({ request_id: request.id, err: error }, "an event stream failed");
+          }
+        },
+      );
       if (pages === undefined) throw new Problem("NOT_EXECUTED", "The node is shutting down.");
       reply.header("content-type", EVENT_STREAM).header("x-accel-buffering", "no");
       return reply.send(

@@ -32,13 +32,13 @@ export function admit(call: Call, gate: Gate, needed: Role, bearer?: Bearer): Om
 }
 
 export function authoriseCall(call: Call, gate: Gate, needed: Role, bearer?: Bearer): Authorisation {
-  return gate.access.authorise(textOf(call.metadata, "x-api-key"), needed, bearer);
+  return gate.access.authorise(metadataText(call.metadata, "x-api-key"), needed, bearer);
 }
 
 /** Counts one call against the rate limits, and rejects it if it isn't authorized. @throws as `admit` */
 export function admitAs(authorisation: Authorisation, call: Call, gate: Gate): Omit<Caller, "requestId"> {
   if (gate.limiter !== undefined) {
-    const spent = gate.limiter.spend(budgetKey(authorisation, addressOf(call, gate.proxies)));
+    const spent = gate.limiter.spend(budgetKey(authorisation, clientAddress(call, gate.proxies)));
     if (!spent.allowed) {
       const message = `more than ${spent.limit} calls in the current window; wait for the next one`;
       throw new Problem("RATE_LIMIT_EXCEEDED", message, { retryAfterMs: spent.resetMs });
@@ -48,7 +48,7 @@ export function admitAs(authorisation: Authorisation, call: Call, gate: Gate): O
   if (call.metadata.get("idempotency-key").length > 0) {
     throw invalidField("idempotency-key", "absent from metadata: draws have the field idempotency_key");
   }
-  const waitsMs = gate.access.waits(admitted);
+  const waitsMs = gate.access.rateLimitDelay(admitted);
   if (waitsMs !== undefined) throw keyLimitProblem(admitted, waitsMs);
   return admitted;
 }
@@ -80,7 +80,7 @@ export function requireInScope<Request>(
 
 /** Verifies the bearer token; undefined if there is none, or this node accepts no tokens. */
 export function verifyBearer(call: Call, { access: { tokens } }: Gate): Promise<Bearer> | undefined {
-  const token = tokens === undefined ? undefined : tokenIn(textOf(call.metadata, "authorization"));
+  const token = tokens === undefined ? undefined : tokenIn(metadataText(call.metadata, "authorization"));
   return token === undefined ? undefined : tokens?.bearer(token);
 }
 
@@ -113,17 +113,17 @@ export function proposeOptionsWithin(remainingMs: number): ProposeOptions | unde
   return { deadlineMs: Math.max(1, Math.floor(remainingMs - reserveMs)) };
 }
 
-export function textOf(metadata: Metadata, name: string): string | undefined {
+export function metadataText(metadata: Metadata, name: string): string | undefined {
   const value = metadata.get(name)[0];
   return typeof value === "string" ? value : undefined;
 }
 
 /** The client's address, for rate limits and logs. */
-export function addressOf(call: Pick<Call, "metadata" | "getPeer">, proxies: TrustedProxies | undefined): string {
+export function clientAddress(call: Pick<Call, "metadata" | "getPeer">, proxies: TrustedProxies | undefined): string {
   const peer = call.getPeer();
   // grpc-js gives "address:port", with IPv6 addresses bare.
   const colon = peer.lastIndexOf(":");
   const address = colon < 0 ? peer : peer.slice(0, colon);
   const forwardedFor = call.metadata.get("x-forwarded-for");
-  return proxies === undefined ? address : proxies.callerOf(address, forwardedFor.join(",") || undefined);
+  return proxies === undefined ? address : proxies.clientAddress(address, forwardedFor.join(",") || undefined);
 }

@@ -8,7 +8,7 @@ const DETAIL_LENGTH_MAX = 1000;
 
 /** Converts a problem to a gRPC status. Its trailer is a google.rpc.Status with an ErrorInfo and, if waiting helps, a RetryInfo. */
 export function toGrpcStatus(problem: Problem, requestId: string): StatusObject {
-  const { status: code, message, field, retryAfterSeconds } = failureOf(problem);
+  const { status: code, message, field, retryAfterSeconds } = toStreamedFailure(problem);
   const entries = Object.entries({ field, request_id: requestId }).filter(([, value]) => value !== "");
   const errorInfo = encode(
     problem.code,
@@ -38,7 +38,7 @@ function encode(...fields: readonly (number | string | Uint8Array | readonly Uin
 }
 
 /** Converts a problem to the failure of one draw on a stream. */
-export function failureOf(problem: Problem): StreamedFailure {
+export function toStreamedFailure(problem: Problem): StreamedFailure {
   return {
     status: status[problem.grpcStatus],
     code: problem.code,

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type ListenOptions, type Server, type Socket } from "node:net";
-import type { ConnectionCap } from "../../lib/net/connection-limit.js";
-import { bindEverywhere, type Lookup } from "../../lib/net/listen-all.js";
+import type { ConnectionLimit } from "../../lib/net/connection-limit.js";
+import { type Lookup, listenAll } from "../../lib/net/listen-all.js";
 import type { IdleConnections } from "./idle-connections.js";
 
 /** A live session answers a ping every 30 seconds (server.ts). */
@@ -10,7 +10,7 @@ const SILENT_MS_MAX = 120_000;
 interface ListenerOptions {
   readonly take: (socket: Socket) => void;
   /** undefined: no connection limit. */
-  readonly cap: ConnectionCap | undefined;
+  readonly cap: ConnectionLimit | undefined;
   /** Lets the limit evict idle connections for new ones. */
   readonly idle?: IdleConnections;
   /** Resolves host names; undefined: the system's resolver. */
@@ -43,7 +43,7 @@ export class Listener {
    */
   listen(host: string, port: number): Promise<number> {
     const bind = (address: string, wanted: number) => this.#listenAt({ host: address, port: wanted });
-    return bindEverywhere({ host, port, lookup: this.#options.lookup, bind });
+    return listenAll({ host, port, lookup: this.#options.lookup, bind });
   }
 
   /** Stops accepting connections. @returns when the existing ones have closed */
@@ -53,7 +53,7 @@ export class Listener {
   }
 
   /** Listens on a Unix socket. */
-  async listenByFile(path: string): Promise<void> {
+  async listenOnUnixSocket(path: string): Promise<void> {
     await this.#listenAt({ path });
   }
 

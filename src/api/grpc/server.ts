@@ -3,9 +3,9 @@ import type { ServerOptions } from "@grpc/grpc-js";
 import { type Server, ServerCredentials } from "@grpc/grpc-js";
 import type { Logger } from "pino";
 import { listenFailure } from "../../lib/errors.js";
-import { ConnectionCap } from "../../lib/net/connection-limit.js";
+import { ConnectionLimit } from "../../lib/net/connection-limit.js";
 import type { Lookup } from "../../lib/net/listen-all.js";
-import { SecurePort } from "../../lib/tls/tls-acceptor.js";
+import { TlsAcceptor } from "../../lib/tls/tls-acceptor.js";
 import type { CallerSecurity } from "../../lib/tls/tls-server.js";
 import { IdleConnections } from "./idle-connections.js";
 import { Listener } from "./listener.js";
@@ -65,9 +65,9 @@ export interface GrpcServer {
    */
   listen(host: string, port: number): Promise<number>;
   /** Listens on a Unix socket. */
-  listenByFile(path: string): Promise<void>;
+  listenOnUnixSocket(path: string): Promise<void>;
   /** Sends clients to other nodes: accepts no more connections or calls. Calls in flight continue. */
-  sendAway(): void;
+  disconnectClients(): void;
   /**
    * Reports NOT_SERVING, accepts no more connections or calls, and waits for calls in flight. Cancels them after
    * `drainMs`.
@@ -86,9 +86,9 @@ export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServ
   const { connectionsMax, logger, isHandedOver, ends } = options;
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   const limits = { edge: "gRPC", logger, isHandedOver };
-  const cap = connectionsMax === undefined ? undefined : new ConnectionCap({ ...limits, connectionsMax });
+  const cap = connectionsMax === undefined ? undefined : new ConnectionLimit({ ...limits, connectionsMax });
   const serve = (socket: Socket) => injector.injectConnection(socket);
-  const secure = options.tls && new SecurePort({ ...options.tls, protocol: "h2", minVersion: "TLSv1.2" }, serve);
+  const secure = options.tls && new TlsAcceptor({ ...options.tls, protocol: "h2", minVersion: "TLSv1.2" }, serve);
   const take = secure === undefined ? serve : (socket: Socket) => secure.take(socket);
   const listener = new Listener({ take, cap, idle: new IdleConnections(server), lookup: options.lookup });
   /**
@@ -110,10 +110,10 @@ export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServ
       });
       return bound;
     },
-    listenByFile: async (path) => {
-      await listener.listenByFile(path);
+    listenOnUnixSocket: async (path) => {
+      await listener.listenOnUnixSocket(path);
     },
-    sendAway: () => {
+    disconnectClients: () => {
       void listener.refuse();
       injector.drain(NEVER_MS);
       options.leaves?.();

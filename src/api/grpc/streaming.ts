@@ -3,7 +3,7 @@ import type { StreamingRpc } from "../endpoint/rpc.js";
 import { Problem } from "../schema/problem.js";
 import { admit, authoriseCall, requireAdmitted, requireInScope, verifyBearer } from "./call-context.js";
 import type { Malformed } from "./strict-decode.js";
-import { answered, assignRequestId, displayName, fail, type ServerContext, startCall, wellFormed } from "./unary.js";
+import { assignRequestId, displayName, fail, recordCall, type ServerContext, startCall, wellFormed } from "./unary.js";
 
 /** A client that reads nothing for this long is disconnected. */
 export const STALLED_MS = 60_000;
@@ -34,7 +34,7 @@ export function streaming<Request, Response>(
         await send(call, response, cancellation.signal);
       }
       call.end();
-      answered(record);
+      recordCall(record);
     } catch (error) {
       if (cancellation.signal.aborted) return;
       const sendStatus = (status: StatusObject) => call.emit("error", status);

@@ -16,8 +16,16 @@ import { RequestLog, type RequestLogOptions, requestIdGenerator } from "../obser
 import type { CallSpan } from "../observability/spans.js";
 import type { Caller } from "../schema/caller.js";
 import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../schema/fields.js";
-import { invalidField, Problem, problemOf } from "../schema/problem.js";
-import { addressOf, admit, type Gate, readDeadline, requireInScope, textOf, verifyBearer } from "./call-context.js";
+import { invalidField, Problem, toProblem } from "../schema/problem.js";
+import {
+  admit,
+  clientAddress,
+  type Gate,
+  metadataText,
+  readDeadline,
+  requireInScope,
+  verifyBearer,
+} from "./call-context.js";
 import { toGrpcStatus } from "./error-status.js";
 import { Malformed } from "./strict-decode.js";
 
@@ -61,14 +69,14 @@ export function unary<Request, Response>(
     const record = startCall(rpcName, role, call, server);
     try {
       assignRequestId(record);
-      const caller = callerOf(rpc.access === "open" ? NO_CALLER : admit(call, server, role, bearer), record);
+      const caller = requestCaller(rpc.access === "open" ? NO_CALLER : admit(call, server, role, bearer), record);
       const context = { caller, proposeOptions: readDeadline(call), isAborted: () => call.cancelled };
       const request = wellFormed(call.request);
       requireInScope(caller, request, rpc);
       rpc.run(request, context).then(
         (response) => {
           respond(null, response);
-          answered(record);
+          recordCall(record);
         },
         (error: unknown) => fail(respond, error, record),
       );
@@ -91,7 +99,7 @@ export function displayName(name: string): string {
 /** Starts timing and tracing a call. */
 export function startCall(rpc: string, role: Role, call: AnyCall, server: ServerContext, requestId = ""): CallRecord {
   const span = server.requestLog.isTracing
-    ? server.requestLog.begin(rpc, textOf(call.metadata, "traceparent"))
+    ? server.requestLog.begin(rpc, metadataText(call.metadata, "traceparent"))
     : undefined;
   return { rpc, role, requestId, server, call, startedMs: performance.now(), span };
 }
@@ -113,7 +121,7 @@ export function assignRequestId(record: CallRecord): void {
   record.call.sendMetadata(initial);
 }
 
-export function callerOf(admitted: Omit<Caller, "requestId">, { requestId, span }: CallRecord): Caller {
+export function requestCaller(admitted: Omit<Caller, "requestId">, { requestId, span }: CallRecord): Caller {
   const { principal, earlierPrincipals, isAdministrator = false, keyId, isRestricted, readablePrefixes } = admitted;
   const traceparent = span?.traceparent;
   return {
@@ -145,10 +153,13 @@ export interface CallRecord {
 }
 
 /** Records a finished call in the metrics and the log. */
-export function answered({ rpc, requestId, server, call, startedMs, span, role }: CallRecord, problem?: Problem): void {
+export function recordCall(
+  { rpc, requestId, server, call, startedMs, span, role }: CallRecord,
+  problem?: Problem,
+): void {
   const seconds = (performance.now() - startedMs) / 1000;
   const status = problem === undefined ? "OK" : problem.grpcStatus;
-  const describe = () => ({ request_id: requestId, caller: addressOf(call, server.proxies) });
+  const describe = () => ({ request_id: requestId, caller: clientAddress(call, server.proxies) });
   const { requestLog } = server;
   requestLog.answered(
     { edge: "grpc", method: rpc, route: "", status, problem: problem?.code, seconds },
@@ -162,14 +173,14 @@ export function answered({ rpc, requestId, server, call, startedMs, span, role }
 export function fail(respond: (status: StatusObject) => void, error: unknown, record: CallRecord): void {
   const problem = problemFor(error, record);
   respond(toGrpcStatus(problem, record.requestId));
-  answered(record, problem);
+  recordCall(record, problem);
   if (error instanceof InvariantViolation) record.server.crash(error);
 }
 
 /** Turns an error into the caller's problem, and logs it if needed. */
 export function problemFor(error: unknown, { server, rpc, requestId, call }: CallRecord): Problem {
-  const problem = problemOf(error);
-  const context = { rpc, request_id: requestId, caller: addressOf(call, server.proxies), code: problem.code };
+  const problem = toProblem(error);
+  const context = { rpc, request_id: requestId, caller: clientAddress(call, server.proxies), code: problem.code };
   // A cancelled call isn't this node's fault.
   if (problem.code === "INTERNAL_ERROR" && !call.cancelled) {
     server.logger.error({ ...context, err: error }, "request failed");

@@ -4,7 +4,7 @@ import type { TakeOver } from "../../sequence/command.js";
 import type { CommandResult } from "../../sequence/result.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf, resultOf } from "../endpoint/results.js";
+import { expectAnswer, expectResult } from "../endpoint/results.js";
 import { requestProvenance } from "../schema/caller.js";
 import {
   countField,
@@ -15,7 +15,7 @@ import {
   reasonField,
   textField,
 } from "../schema/fields.js";
-import { invalidField, Problem, problemOf } from "../schema/problem.js";
+import { invalidField, Problem, toProblem } from "../schema/problem.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { toImportCommands } from "./parse-numbers.js";
 import { importedSeriesSchema, listedCount, summarizeSeries, type Taken } from "./series-summary.js";
@@ -95,7 +95,7 @@ export const TAKE_OVER = defineEndpoint({
     const { prefix, numbers, reason, behind = [], dry_run: isDryRun = false } = given;
     if (behind.length > 0 && !isDryRun) throw invalidField("behind", "left out unless dry_run is true");
     const known = await backend.query({ kind: "definition", prefix }, "linearizable");
-    const { definition } = answerOf(known.answer, "definition", prefix);
+    const { definition } = expectAnswer(known.answer, "definition", prefix);
     const about = { kind: "takeOver", prefix, reason, provenance: requestProvenance(given, caller) } as const;
     const commands = toImportCommands(definition, numbers, nameInNumbers).map(
       (one): TakeOver => ({ ...about, ...one }),
@@ -120,7 +120,7 @@ async function runImport(
   let done = 0;
   for (const [place, outcome] of outcomes.entries()) {
     if (outcome.status === "rejected") throw failureAfter(done, outcome.reason);
-    const one = resultOf(outcome.value, "takenOver", (field) => nameInNumbers(place, field));
+    const one = expectResult(outcome.value, "takenOver", (field) => nameInNumbers(place, field));
     done += one.count;
     taken.push(one);
   }
@@ -150,7 +150,7 @@ async function settled<Value>(proposed: Promise<Value>): Promise<PromiseSettledR
 /** NOT_EXECUTED would be wrong for the call if some of its commands have run. */
 function failureAfter(done: number, reason: unknown): Problem {
   const isPart = done > 0 && reason instanceof OperatingFailure && reason.code === "NOT_EXECUTED";
-  if (!isPart) return problemOf(reason);
+  if (!isPart) return toProblem(reason);
   return new Problem(
     "OUTCOME_UNKNOWN",
     `${done} numbers were taken over, then: ${reason.message} Send all of them again.`,
@@ -167,11 +167,11 @@ async function dryRunImport(
   const { level } = backend.cluster();
   const query = { kind: "takeOverRehearsal", prefix, commands: [...before, ...commands], level } as const;
   const { answer } = await backend.query(query, "linearizable");
-  const { results } = answerOf(answer, "takeOverRehearsal", prefix);
+  const { results } = expectAnswer(answer, "takeOverRehearsal", prefix);
   // Earlier calls have already checked their numbers. Without their dates and documents, those might be rejected here.
   return results
     .slice(before.length)
-    .map((result, place) => resultOf(result, "takenOver", (field) => nameInNumbers(place, field)));
+    .map((result, place) => expectResult(result, "takenOver", (field) => nameInNumbers(place, field)));
 }
 
 function answerTo(prefix: string, taken: readonly Taken[]): Static<typeof answer> {

@@ -7,7 +7,7 @@ import type { StatusAnswer } from "../../sequence/query.js";
 import type { CommandResult } from "../../sequence/result.js";
 import { RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
 import type { Backend, QueryResult } from "../backend.js";
-import { answerOf, resultOf } from "../endpoint/results.js";
+import { expectAnswer, expectResult } from "../endpoint/results.js";
 import { KEY_HEADER } from "../rest/request-context.js";
 import { SITES_SEQUENCE } from "./site-responses.js";
 
@@ -46,7 +46,7 @@ export class SiteNumbers {
     const result = await (scope.documentType === SUPPRESSED
       ? this.#hold(request, provenance)
       : this.#propose(request, provenance, 0));
-    const drawn = result.kind === "reserved" ? result : resultOf(result, "drawn", fieldName);
+    const drawn = result.kind === "reserved" ? result : expectResult(result, "drawn", fieldName);
     const { step } = drawn.definition;
     const counters = drawn.ranges.flatMap(({ first, last }) =>
       Array.from({ length: (last - first) / step + 1 }, (_, place) => first + place * step),
@@ -91,7 +91,7 @@ export class SiteNumbers {
   async #heldMs(prefix: string): Promise<number> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
     const { suppressedSeconds } =
-      answer.kind === "absent" ? defaultDefinition(prefix, 0) : answerOf(answer, "definition", prefix).definition;
+      answer.kind === "absent" ? defaultDefinition(prefix, 0) : expectAnswer(answer, "definition", prefix).definition;
     return suppressedSeconds * 1000;
   }
 
@@ -102,7 +102,7 @@ export class SiteNumbers {
   ): Promise<Omit<QueryResult, "answer"> & { readonly answer: StatusFigures }> {
     const reading = await this.#backend.query({ kind: "status", prefix, scope }, "local");
     if (reading.answer.kind === "absent") return { ...reading, answer: UNUSED };
-    return { ...reading, answer: answerOf(reading.answer, "status", prefix) };
+    return { ...reading, answer: expectAnswer(reading.answer, "status", prefix) };
   }
 
   /** The status of several series, added up. */
@@ -124,12 +124,12 @@ export class SiteNumbers {
   async reset(prefix: string, series: readonly ScopeValues[], provenance: Provenance): Promise<void> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
     if (answer.kind === "absent") return;
-    const { start, step } = answerOf(answer, "definition", prefix).definition;
+    const { start, step } = expectAnswer(answer, "definition", prefix).definition;
     const newValue = Math.max(0, start - step);
     const reset = { kind: "reset", provenance, prefix, period: "", newValue, force: true } as const;
     for (const scope of series) {
       const done = await this.#backend.propose({ ...reset, scope, reason: "reset of all sites" });
-      resultOf(done, "reset", fieldName);
+      expectResult(done, "reset", fieldName);
     }
   }
 
@@ -146,7 +146,7 @@ export class SiteNumbers {
     }
     const change = { gapPolicy: "reuse" } as const;
     const opening = { kind: "configure", provenance, prefix: SITES_SEQUENCE, change, ifAbsent: true } as const;
-    resultOf(await this.#backend.propose(opening), "configured", fieldName);
+    expectResult(await this.#backend.propose(opening), "configured", fieldName);
     this.#isOpen = true;
   }
 }

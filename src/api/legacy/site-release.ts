@@ -3,7 +3,7 @@ import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import type { ScopeValues } from "../../sequence/definition/template/template.js";
 import type { FoundNumber } from "../../sequence/query.js";
 import type { Backend, ProposeOptions } from "../backend.js";
-import { answerOf, resultOf } from "../endpoint/results.js";
+import { expectAnswer, expectResult } from "../endpoint/results.js";
 import { isEqual } from "../numbers/resolve-number.js";
 import { Problem } from "../schema/problem.js";
 import { fieldName } from "./site-numbers.js";
@@ -36,7 +36,7 @@ export async function releaseForSite(
     const query = { kind: "counter", prefix, counter, period: "", scope } as const;
     const readDraws = async (drawsMost?: number) => {
       const limited = drawsMost === undefined ? query : { ...query, drawsMost };
-      return answerOf((await backend.query(limited, "linearizable", options)).answer, "number", prefix).numbers;
+      return expectAnswer((await backend.query(limited, "linearizable", options)).answer, "number", prefix).numbers;
     };
     const [holder] = await readDraws(1);
     if (holder === undefined) throw new Problem("NOT_FOUND", `number ${counter} of ${prefix} was never drawn`);
@@ -56,7 +56,7 @@ export async function releaseForSite(
     );
     // Another draw has taken the number since the lookup.
     const changedHands = result.kind === "refused" && result.field === "messageId";
-    if (!changedHands || attempt === ATTEMPTS_MAX) return !resultOf(result, "released", fieldName).repeated;
+    if (!changedHands || attempt === ATTEMPTS_MAX) return !expectResult(result, "released", fieldName).repeated;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { type Problem, problemOf } from "../schema/problem.js";
+import { type Problem, toProblem } from "../schema/problem.js";
 import { exactTime, plainTime } from "./site-responses.js";
 
 /** Reports a failure in the shape of the normal response. */
@@ -12,7 +12,7 @@ export async function attempt(
   try {
     return send(reply, await work());
   } catch (error) {
-    const problem = problemOf(error);
+    const problem = toProblem(error);
     // Rethrow unexpected errors, so that they are logged.
     if (problem.code === "INTERNAL_ERROR") throw error;
     request.problem = problem;

@@ -4,14 +4,14 @@ import { type Static, type TProperties, Type } from "typebox";
 import { defaultDefinition } from "../../sequence/definition/definition.js";
 import type { AuditRecord } from "../../sequence/query.js";
 import type { Backend, ProposeOptions } from "../backend.js";
-import { answerOf } from "../endpoint/results.js";
-import { whileWaiting } from "../rest/disconnect.js";
-import { callerOf, idempotencyKeyOf, readDeadline } from "../rest/request-context.js";
+import { expectAnswer } from "../endpoint/results.js";
+import { abortOnDisconnect } from "../rest/disconnect.js";
+import { readDeadline, readIdempotencyKey, requestCaller } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
 import { strayValidator, withoutBody } from "../rest/validator.js";
 import { provenance } from "../schema/caller.js";
 import { FULL_NUMBERS_MAX, nameField, pageLimitField, prefixField, reasonField } from "../schema/fields.js";
-import { problemOf } from "../schema/problem.js";
+import { toProblem } from "../schema/problem.js";
 import { idempotencyHeaders } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { strayLog } from "../schema/unknown-fields.js";
@@ -75,7 +75,7 @@ export async function siteRoutes(app: RestApp, options: SiteOptions): Promise<vo
       typed.setValidatorCompiler(strayValidator(strayLog(options.logger)));
       // Other errors get the usual problem document.
       typed.setErrorHandler((error, request, reply) => {
-        const problem = problemOf(error);
+        const problem = toProblem(error);
         if (problem.code !== "VALIDATION_ERROR") throw error;
         return sendOlderError(problem, request, reply);
       });
@@ -111,7 +111,7 @@ class SiteRoutes {
       app.get(
         url,
         { config, schema: { ...described(url, "get", summary), querystring: open(fields) } },
-        async (request, reply) => send(reply, await answer(request, whileWaiting(reply))),
+        async (request, reply) => send(reply, await answer(request, abortOnDisconnect(reply))),
       );
     read("/stats", "How much was drawn, by site and partition", ofSeries, (request, readOptions) =>
       this.#stats(seriesSelector(request), readOptions),
@@ -150,7 +150,7 @@ class SiteRoutes {
         },
       },
       async (request, reply) =>
-        send(reply, await this.#auditNumber(request, Number(request.params.sequenceNumber), whileWaiting(reply))),
+        send(reply, await this.#auditNumber(request, Number(request.params.sequenceNumber), abortOnDisconnect(reply))),
     );
   }
 
@@ -197,7 +197,7 @@ class SiteRoutes {
         preValidation: withoutBody,
       },
       async (request, reply) => {
-        const author = provenance({}, callerOf(request));
+        const author = provenance({}, requestCaller(request));
         const message = "the counter was restarted; the audit trail is kept";
         return attempt(request, reply, {}, async () => {
           const selector = seriesSelector(request);
@@ -220,8 +220,8 @@ class SiteRoutes {
     const echo = { siteId, partitionId, invoiceType, requestId, ...this.#node, strategy: STRATEGY };
     const scope = { site: siteId, partition: partitionId, documentType: invoiceType };
     return attempt(request, reply, echo, async () => {
-      const idempotencyKey = idempotencyKeyOf(request) ?? "";
-      const author = provenance({ correlationId: requestId }, callerOf(request));
+      const idempotencyKey = readIdempotencyKey(request) ?? "";
+      const author = provenance({ correlationId: requestId }, requestCaller(request));
       const drawn = await this.#numbers.draw({ prefix, scope, count, idempotencyKey }, author);
       const processingTimeMs = Math.round(performance.now() - began);
       this.#calls.add(processingTimeMs);
@@ -257,8 +257,8 @@ class SiteRoutes {
     const { sequenceNumber, siteId, partitionId, invoiceType = "", reason, prefix = SITES_SEQUENCE } = fields;
     const scope = { site: siteId, partition: partitionId, documentType: invoiceType };
     return attempt(request, reply, { sequenceNumber }, async () => {
-      const author = provenance({}, callerOf(request));
-      const idempotencyKey = idempotencyKeyOf(request) ?? "";
+      const author = provenance({}, requestCaller(request));
+      const idempotencyKey = readIdempotencyKey(request) ?? "";
       const released = { prefix, counter: sequenceNumber, scope, reason, idempotencyKey };
       const changed = await releaseForSite(this.#backend, released, author, readDeadline(request));
       if (!changed) reply.header("idempotency-replayed", "true");
@@ -284,7 +284,7 @@ class SiteRoutes {
     const { answer } = await this.#backend.query(query, "linearizable", readOptions);
     if (answer.kind === "absent") return [];
     const counters: number[] = [];
-    for (const { first, last, count, ...gap } of answerOf(answer, "gaps", prefix).gaps) {
+    for (const { first, last, count, ...gap } of expectAnswer(answer, "gaps", prefix).gaps) {
       if (scopeKey !== undefined && scopeKey !== gap.scopeKey) continue;
       const step = count === 1 ? 1 : (last - first) / (count - 1);
       for (let counter = first; counter <= last && counters.length < GAPS_MAX; counter += step) counters.push(counter);
@@ -299,7 +299,7 @@ class SiteRoutes {
     const query = { kind: "validation", prefix, after: undefined, limit: 1000, onlyRepeated: true } as const;
     const { answer } = await this.#backend.query(query, "linearizable", readOptions);
     if (answer.kind === "absent") return [];
-    const series = answerOf(answer, "validation", prefix).series.filter(
+    const series = expectAnswer(answer, "validation", prefix).series.filter(
       (one) => scopeKey === undefined || scopeKey === one.scopeKey,
     );
     const counters = new Set(series.flatMap(({ repeated }) => repeated.map(({ counter }) => counter)));
@@ -346,7 +346,7 @@ class SiteRoutes {
     const query = { kind: "audit", prefix, newestFirst: true, after: "", limit, filter } as const;
     const { answer } = await this.#backend.query(query, "linearizable", readOptions);
     if (answer.kind === "absent") return [];
-    const { records } = answerOf(answer, "audit", prefix);
+    const { records } = expectAnswer(answer, "audit", prefix);
     const known = await this.#backend.query({ kind: "definition", prefix }, "local");
     // A deleted sequence keeps its audit trail.
     const definition = known.answer.kind === "definition" ? known.answer.definition : defaultDefinition(prefix, 0);
@@ -362,7 +362,7 @@ class SiteRoutes {
       const query = { kind: "counter", prefix, counter, period: "", scope } as const;
       const { answer } = await this.#backend.query(query, "linearizable", readOptions);
       if (answer.kind === "absent") return [];
-      for (const { draw, changes } of answerOf(answer, "number", prefix).numbers) {
+      for (const { draw, changes } of expectAnswer(answer, "number", prefix).numbers) {
         records.push(draw, ...changes.map((change) => withScopeOfDraw(draw, change)));
       }
     }

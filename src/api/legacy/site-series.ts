@@ -1,8 +1,8 @@
 import type { ScopeValues } from "../../sequence/definition/template/template.js";
-import { equalScope, normalForms } from "../../sequence/state/normalize.js";
+import { normalForms, normalizedScope } from "../../sequence/state/normalize.js";
 import { scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/state/series-identity.js";
 import type { Backend } from "../backend.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import type { SiteStatistics } from "./site-statistics.js";
 
 /** If a sequence has more series than this, the caller must name one. */
@@ -30,13 +30,13 @@ export async function findSeries(
 ): Promise<FoundSeries> {
   const { answer } = await backend.query({ kind: "definition", prefix }, "local");
   if (answer.kind === "absent") return { series: [place], scopeKey: undefined };
-  const { scope } = answerOf(answer, "definition", prefix).definition;
+  const { scope } = expectAnswer(answer, "definition", prefix).definition;
   if (scope === "global") return { series: [place], scopeKey: undefined };
   if (seriesFields(scope).every((field) => place[field] !== "")) {
     const { level } = backend.cluster();
     return {
       series: [place],
-      scopeKey: scopeKeyOf(scope, equalScope({ scope: place, ...normalForms(place, "") }, level)),
+      scopeKey: scopeKeyOf(scope, normalizedScope({ scope: place, ...normalForms(place, "") }, level)),
     };
   }
   await statistics.read();

@@ -1,6 +1,6 @@
 import type { AuditFilter, AuditRecord } from "../../sequence/query.js";
 import type { Backend, ClusterView } from "../backend.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { plainTime, STRATEGY } from "./site-responses.js";
 
 const PAGE = 1000;
@@ -48,7 +48,7 @@ export class SiteStatistics {
   async #catchUp(): Promise<void> {
     for (let pages = 0; pages < PAGES_PER_READ; pages++) {
       const query = { kind: "events", prefix: this.#prefix, after: this.#after, limit: PAGE, filter: COUNTED } as const;
-      const { records, next, isMore } = answerOf((await this.#backend.query(query, "local")).answer, "events", "");
+      const { records, next, isMore } = expectAnswer((await this.#backend.query(query, "local")).answer, "events", "");
       this.#after = next;
       for (const record of records) {
         if (record.kind === "reset") {

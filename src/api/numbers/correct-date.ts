@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { isDay } from "../schema/calendar-day.js";
 import {
   DAY_EXPECTED,
@@ -13,7 +13,7 @@ import {
 } from "../schema/fields.js";
 import { invalidField, Problem, snakeCase } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
-import { namedNumber } from "./resolve-number.js";
+import { resolveNumber } from "./resolve-number.js";
 
 export const CORRECT_DATE = defineEndpoint({
   name: "correctDate",
@@ -57,7 +57,7 @@ export const CORRECT_DATE = defineEndpoint({
       reservation: _,
       counter = 0,
       ...number
-    } = await namedNumber({ prefix, ...wanted }, context.backend, undefined);
+    } = await resolveNumber({ prefix, ...wanted }, context.backend, undefined);
     const { oldDocumentDate, earlier } = await context.propose(
       { kind: "correctDate", ...number, counter, documentDate, reason },
       "dateCorrected",
@@ -70,7 +70,7 @@ export const CORRECT_DATE = defineEndpoint({
 
 async function numberOfDocument(prefix: string, documentRef: string, { backend, formatter }: EndpointContext) {
   const { answer } = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
-  const { drawn } = answerOf(answer, "document", prefix);
+  const { drawn } = expectAnswer(answer, "document", prefix);
   if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
   if (drawn.count > 1) throw invalidField("document_ref", "a document with one number; correct several by full_number");
   return { full_number: formatter.written(drawn)[0]?.fullNumber ?? "", message_id: drawn.messageId };

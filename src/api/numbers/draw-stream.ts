@@ -19,21 +19,21 @@ import {
   timeLeftMs,
   verifyBearer,
 } from "../grpc/call-context.js";
-import { failureOf } from "../grpc/error-status.js";
+import { toStreamedFailure } from "../grpc/error-status.js";
 import { STALLED_MS } from "../grpc/streaming.js";
 import type { Malformed } from "../grpc/strict-decode.js";
 import {
-  answered,
   type CallRecord,
-  callerOf,
   fail,
   problemFor,
+  recordCall,
+  requestCaller,
   type ServerContext,
   startCall,
   wellFormed,
 } from "../grpc/unary.js";
 import { counterField, requestIdField } from "../schema/fields.js";
-import { invalidField, Problem, problemOf } from "../schema/problem.js";
+import { invalidField, Problem, toProblem } from "../schema/problem.js";
 
 const NAME = "StreamNext";
 const ROLE = "drawer";
@@ -128,7 +128,7 @@ class DrawStream {
       for (const draw of draws) this.#draw(draw, authorisation);
       this.#updateFlow();
     } catch (error) {
-      this.#stop(problemOf(error));
+      this.#stop(toProblem(error));
     }
   }
 
@@ -140,13 +140,13 @@ class DrawStream {
     try {
       const timeoutMs = readEnvelope(draw).timeout_ms || Number.POSITIVE_INFINITY;
       if (request === undefined) throw invalidField("request", "a GetNextRequest");
-      const caller = callerOf(admitAs(authorisation, call, server), record);
+      const caller = requestCaller(admitAs(authorisation, call, server), record);
       const proposeOptions = proposeOptionsWithin(Math.min(timeLeftMs(call), timeoutMs));
       requireInScope(caller, request, rpc);
       rpc.runEach(request, { caller, proposeOptions }).then(
         (number) => {
           this.#responses.push({ requestId, number, failure: undefined });
-          answered(record);
+          recordCall(record);
         },
         (error: unknown) => this.#fail(record, error),
       );
@@ -157,9 +157,9 @@ class DrawStream {
 
   #fail(record: CallRecord, error: unknown): void {
     const problem = problemFor(error, record);
-    answered(record, problem);
+    recordCall(record, problem);
     if (error instanceof InvariantViolation) record.server.crash(error);
-    this.#responses.push({ requestId: record.requestId, number: undefined, failure: failureOf(problem) });
+    this.#responses.push({ requestId: record.requestId, number: undefined, failure: toStreamedFailure(problem) });
   }
 
   #send(responses: readonly StreamedAnswer[]): void {

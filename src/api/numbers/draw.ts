@@ -14,14 +14,14 @@ import {
   remainingField,
   remainingInt64,
 } from "../endpoint/number-formatter.js";
-import { resultOf } from "../endpoint/results.js";
+import { expectResult } from "../endpoint/results.js";
 import type { RpcNamed } from "../endpoint/rpc.js";
-import { callerOf, idempotencyKeyOf, KEY_HEADER, readDeadline } from "../rest/request-context.js";
+import { KEY_HEADER, readDeadline, readIdempotencyKey, requestCaller } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
 import { isDay } from "../schema/calendar-day.js";
 import { type Caller, requestProvenance, requestScope } from "../schema/caller.js";
 import { DAY_EXPECTED, FULL_NUMBERS_MAX, flagField, idempotencyKeyField, prefixField } from "../schema/fields.js";
-import { optionalPrefix, prefixOf, prefixParams } from "../schema/path-prefix.js";
+import { optionalPrefix, prefixParams, requireSamePrefix } from "../schema/path-prefix.js";
 import { invalidField, snakeCase } from "../schema/problem.js";
 import { idempotencyHeaders, noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
@@ -65,8 +65,8 @@ export function addDrawRoutes(app: RestApp, backend: DrawBackend): void {
   const formatter = new NumberFormatter();
   const draw = async (fields: DrawRequest, reply: FastifyReply, size?: DrawSize): Promise<Drawn> => {
     const { request } = reply;
-    const command = drawCommand(fields, callerOf(request), idempotencyKeyOf(request), size);
-    const drawn = resultOf(await backend.propose(command, readDeadline(request)), "drawn", restFieldName);
+    const command = drawCommand(fields, requestCaller(request), readIdempotencyKey(request), size);
+    const drawn = expectResult(await backend.propose(command, readDeadline(request)), "drawn", restFieldName);
     reply.header("cache-control", "no-store");
     if (drawn.replayed) reply.header("idempotency-replayed", "true");
     return drawn;
@@ -84,11 +84,11 @@ export function addDrawRoutes(app: RestApp, backend: DrawBackend): void {
   const config = { access: "drawer" } as const;
   app.post("/next", { config, schema: NEXT }, ({ body }, reply) => next(body, reply));
   app.get("/next/:prefix", { config, schema: NEXT_BY_GET, exposeHeadRoute: false }, ({ params, query }, reply) =>
-    next({ ...query, prefix: prefixOf(params, query) }, reply),
+    next({ ...query, prefix: requireSamePrefix(params, query) }, reply),
   );
   app.post("/batch", { config, schema: BATCH }, ({ body }, reply) => batch(body, reply));
   app.post("/batch/:prefix", { config, schema: BATCH_OF_PREFIX }, ({ params, body }, reply) =>
-    batch({ ...body, prefix: prefixOf(params, body) }, reply),
+    batch({ ...body, prefix: requireSamePrefix(params, body) }, reply),
   );
 }
 
@@ -158,7 +158,7 @@ export function drawRpcs(backend: DrawBackend): { readonly [Name in "getNext" | 
         const request = readNext(message);
         return backend
           .propose(drawCommand(request, caller, request.idempotency_key), proposeOptions)
-          .then((result) => nextMessage(resultOf(result, "drawn", snakeCase), formatter, backend.isLeader));
+          .then((result) => nextMessage(expectResult(result, "drawn", snakeCase), formatter, backend.isLeader));
       },
     },
     getNextBatch: {
@@ -168,7 +168,7 @@ export function drawRpcs(backend: DrawBackend): { readonly [Name in "getNext" | 
         // Contiguous by default, because start_counter and end_counter describe one range.
         const { count, contiguous = true, idempotency_key: key } = request;
         const command = drawCommand(request, caller, key, { count, batch: true, contiguous });
-        const drawn = resultOf(await backend.propose(command, proposeOptions), "drawn", snakeCase);
+        const drawn = expectResult(await backend.propose(command, proposeOptions), "drawn", snakeCase);
         return batchMessage(drawn, formatter, backend.isLeader);
       },
     },

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { prefixField, textField } from "../schema/fields.js";
 import { batchMessage } from "./draw.js";
 
@@ -11,7 +11,7 @@ export const FIND_DOCUMENT_RPC = defineEndpoint({
   request: { prefix: prefixField, document_ref: Type.String({ ...textField, minLength: 1 }) },
   handler: async ({ prefix, document_ref: documentRef }, { backend, formatter }) => {
     const { answer } = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
-    const drawn = answer.kind === "absent" ? undefined : answerOf(answer, "document", prefix).drawn;
+    const drawn = answer.kind === "absent" ? undefined : expectAnswer(answer, "document", prefix).drawn;
     return { found: drawn !== undefined, numbers: drawn && batchMessage(drawn, formatter) };
   },
 });

@@ -4,7 +4,7 @@ import { recordOf, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { foundNumberExample } from "../schema/examples.js";
 import { counterField, FULL_NUMBERS_MAX, fullNumberField, prefixField, textField } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
@@ -74,7 +74,7 @@ async function numbersOf(
   prefix: string,
 ): Promise<Static<typeof batchResponse>> {
   const reading = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
-  const { drawn } = answerOf(reading.answer, "document", prefix);
+  const { drawn } = expectAnswer(reading.answer, "document", prefix);
   if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
   return batchBody(formatter, drawn, drawn.count <= FULL_NUMBERS_MAX);
 }
@@ -86,7 +86,7 @@ async function drawsOf(
   const { prefix } = query;
   const fullNumber = query.kind === "number" ? query.fullNumber : String(query.counter);
   const reading = await backend.query(query, "linearizable", readOptions);
-  const { numbers } = answerOf(reading.answer, "number", prefix ?? "");
+  const { numbers } = expectAnswer(reading.answer, "number", prefix ?? "");
   if (numbers.length > 0) return { full_number: fullNumber, numbers: numbers.map(foundOf) };
   throw new Problem(
     "NOT_FOUND",

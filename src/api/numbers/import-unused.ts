@@ -5,7 +5,7 @@ import { placeReader } from "../../sequence/draws/locate-number.js";
 import { FILL_LEVEL } from "../../sequence/slots/fills.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import type { Backend, ProposeOptions } from "../backend.js";
-import { answerOf, resultOf } from "../endpoint/results.js";
+import { expectAnswer, expectResult } from "../endpoint/results.js";
 import { toImportCommands } from "../import/parse-numbers.js";
 import { requestScope } from "../schema/caller.js";
 import type { NumberFields } from "./resolve-number.js";
@@ -38,7 +38,7 @@ export async function importUnused(
       { kind: "gaps", prefix, after, limit: 1, states: ["skipped"] },
       "linearizable",
     );
-    return answerOf(answer, "gaps", prefix).gaps[0];
+    return expectAnswer(answer, "gaps", prefix).gaps[0];
   };
   let gap = await gapAt(0);
   if (gap !== undefined && gap.epoch > 0) gap = await gapAt(gap.epoch);
@@ -50,7 +50,7 @@ export async function importUnused(
   };
   const field = () => (read === undefined ? "counter" : "full_number");
   for (const number of toImportCommands(definition, [listed], field)) {
-    resultOf(
+    expectResult(
       await backend.propose({ kind: "takeOver", prefix, reason, provenance, ...number }, options),
       "takenOver",
       field,

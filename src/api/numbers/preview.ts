@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { prefixField, previewCountField } from "../schema/fields.js";
 import { scopeProperties } from "../schema/requests.js";
@@ -26,7 +26,7 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   handler: async ({ prefix, count = COUNT_DEFAULT, ...place }, { backend }) => {
     const query = { kind: "preview", prefix, scope: requestScope(place), count } as const;
     const { answer } = await backend.query(query, "linearizable");
-    const { fullNumbers, period } = answerOf(answer, "preview", prefix);
+    const { fullNumbers, period } = expectAnswer(answer, "preview", prefix);
     return { prefix, period, count: fullNumbers.length, full_numbers: [...fullNumbers] };
   },
 });

@@ -1,10 +1,10 @@
 import type { Provenance } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import type { AuditRecord, FoundNumber } from "../../sequence/query.js";
-import type { NumberNamed } from "../../sequence/settlement/number.js";
+import type { NumberRef } from "../../sequence/settlement/number.js";
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import type { Backend } from "../backend.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { invalidField, Problem } from "../schema/problem.js";
 
@@ -30,11 +30,11 @@ export interface NumberFields {
  * @param releasing the caller's provenance if the number is being released
  * @throws Problem if there is no such number, or it belongs to another draw
  */
-export async function namedNumber(
+export async function resolveNumber(
   given: NumberFields,
   backend: Backend,
   releasing: Provenance | undefined,
-): Promise<NumberNamed & { readonly reservation: string }> {
+): Promise<NumberRef & { readonly reservation: string }> {
   const { reservation_id: id, counter, full_number: fullNumber = "", message_id: messageId = "" } = given;
   if (id !== undefined) {
     const [prefix = "", reservation = ""] = id.split("~");
@@ -83,7 +83,7 @@ async function livesOf(given: NumberFields, backend: Backend): Promise<readonly 
           scope: requestScope(given),
           drawsMost: DRAWS_MOST,
         } as const);
-  return answerOf((await backend.query(query, "linearizable")).answer, "number", prefix).numbers;
+  return expectAnswer((await backend.query(query, "linearizable")).answer, "number", prefix).numbers;
 }
 
 function neverDrawn({ prefix, counter, full_number: fullNumber }: NumberFields): Problem {

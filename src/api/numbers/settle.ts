@@ -23,7 +23,7 @@ import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { nullableInteger, nullableText } from "../schema/responses.js";
 import { fieldsValidator } from "../schema/validator.js";
 import { importUnused } from "./import-unused.js";
-import { type NumberFields, namedNumber } from "./resolve-number.js";
+import { type NumberFields, resolveNumber } from "./resolve-number.js";
 
 /** Confirm, release and void: each settles one drawn number, and the first two also a reservation. */
 
@@ -147,7 +147,7 @@ async function settle(
   { backend, caller, formatter, propose, writeOptions }: EndpointContext,
 ): Promise<Static<typeof response>> {
   const author = requestProvenance(request, caller);
-  const find = () => namedNumber(request, backend, action === "release" ? author : undefined);
+  const find = () => resolveNumber(request, backend, action === "release" ? author : undefined);
   const { reservation, ...target } = await find().catch(async (error: unknown) => {
     const mayBeGap = action !== "confirm" && error instanceof Problem && error.code === "NOT_FOUND";
     if (mayBeGap && (await importUnused(request, backend, author, writeOptions))) return find();

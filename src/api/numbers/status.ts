@@ -3,7 +3,7 @@ import { numbersLeft } from "../../sequence/draws/remaining.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { statusExample } from "../schema/examples.js";
 import { consistencyField, prefixField } from "../schema/fields.js";
@@ -120,5 +120,5 @@ export async function readStatus(
   { prefix, consistency = "linearizable", ...scope }: Fields<typeof request>,
 ) {
   const result = await backend.query({ kind: "status", prefix, scope: requestScope(scope) }, consistency);
-  return { reading: result, status: answerOf(result.answer, "status", prefix) };
+  return { reading: result, status: expectAnswer(result.answer, "status", prefix) };
 }

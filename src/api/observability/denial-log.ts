@@ -7,7 +7,7 @@ const LINES_PER_WINDOW = 20;
 const WINDOW_MS = 60_000;
 
 /** A change that a caller was not allowed to make. */
-export interface RefusedChange {
+export interface DeniedChange {
   /** The role that the call needs. */
   readonly role: Role;
   /** The client's address. */
@@ -28,7 +28,7 @@ interface Window {
 }
 
 /** Logs denied changes. Beyond a limit for each minute, it only counts them. */
-export class RefusalLog {
+export class DenialLog {
   readonly #logger: Pick<Logger, "warn">;
   readonly #windowMs: number;
   readonly #windows = new Map<Role, Window>();
@@ -45,14 +45,14 @@ export class RefusalLog {
       status,
       principal = known,
       ...why
-    }: Omit<RefusedChange, "request_id" | "method" | "url"> & { readonly status: number },
+    }: Omit<DeniedChange, "request_id" | "method" | "url"> & { readonly status: number },
   ): void {
     if (method === "GET" || (status !== 401 && status !== 403)) return;
     const who = principal ? { principal } : {};
     this.refused({ ...why, ...who, request_id: id, method, url: routeOptions.url });
   }
 
-  refused(change: RefusedChange): void {
+  refused(change: DeniedChange): void {
     const { role } = change;
     const window = this.#windows.get(role) ?? this.#open(role);
     if (window.lines < LINES_PER_WINDOW) {

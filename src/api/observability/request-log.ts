@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { Logger } from "pino";
 import type { Role } from "../auth/roles.js";
 import type { Problem } from "../schema/problem.js";
-import { RefusalLog } from "./denial-log.js";
+import { DenialLog } from "./denial-log.js";
 import type { FinishedRequest, RequestMetrics } from "./request-metrics.js";
 import type { CallSpan, SpanAttributes, Tracing } from "./spans.js";
 
@@ -63,13 +63,13 @@ function spanAttributes({ edge, method, route, status, problem }: FinishedReques
 export class RequestLog {
   readonly #tracing: Tracing | undefined;
   readonly #metrics: Pick<RequestMetrics, "answered"> | undefined;
-  readonly #refusals: RefusalLog;
+  readonly #refusals: DenialLog;
   readonly #write: ((fields: object) => void) | undefined;
 
   constructor({ logger, logRequests = false, requestMetrics, tracing }: RequestLogOptions) {
     this.#tracing = tracing;
     this.#metrics = requestMetrics;
-    this.#refusals = new RefusalLog(logger);
+    this.#refusals = new DenialLog(logger);
     if (logRequests) {
       const always = logger.child({}, { level: "info" });
       this.#write = (fields) => always.info(fields, "answered");

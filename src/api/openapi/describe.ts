@@ -30,7 +30,7 @@ interface Operation {
 
 type PathItem = Readonly<Record<string, Operation>>;
 
-export function explained<Document extends { readonly paths?: unknown }>(document: Document): Document {
+export function withFieldPurposes<Document extends { readonly paths?: unknown }>(document: Document): Document {
   const paths = mapValues(Object(document.paths) as Readonly<Record<string, PathItem>>, (item) =>
     mapValues(item, operation),
   );

@@ -1,11 +1,11 @@
-import { calledSetting, DEFINITION_SETTINGS, SETTING_NAMES } from "../../sequence/definition/definition.js";
+import { DEFINITION_SETTINGS, publicSettingName, SETTING_NAMES } from "../../sequence/definition/definition.js";
 
 /**
  * The purpose of each request field, by name. The documentation shows it before the allowed values. A test fails for a
  * field that is missing here.
  */
 export const FIELD_PURPOSES: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(SETTING_NAMES.map((name) => [calledSetting(name), DEFINITION_SETTINGS[name].purpose])),
+  ...Object.fromEntries(SETTING_NAMES.map((name) => [publicSettingName(name), DEFINITION_SETTINGS[name].purpose])),
 
   prefix: "The sequence",
   id: "The node",

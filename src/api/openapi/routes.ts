@@ -5,7 +5,7 @@ import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { FastifyRequest } from "fastify";
 import { mayActAs, type Role } from "../auth/roles.js";
 import type { RestApp, RestOptions } from "../rest/types.js";
-import { explained } from "./describe.js";
+import { withFieldPurposes } from "./describe.js";
 import { portable } from "./portable.js";
 
 const INTRODUCTION =
@@ -62,7 +62,7 @@ export async function collectSchemas(app: RestApp, { version, access, plugins = 
       return { schema: { ...schema, security: locks(needed) }, url };
     },
     transformObject: (document) =>
-      "openapiObject" in document ? portable(explained(document.openapiObject)) : document.swaggerObject,
+      "openapiObject" in document ? portable(withFieldPurposes(document.openapiObject)) : document.swaggerObject,
   });
 }
 

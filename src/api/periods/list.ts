@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import { dayText } from "../../sequence/definition/closed-periods.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { prefixField } from "../schema/fields.js";
 
 const closing = Type.Object({
@@ -27,7 +27,7 @@ export const LIST_CLOSINGS = defineEndpoint({
   },
   handler: async ({ prefix }, { backend }) => {
     const { answer } = await backend.query({ kind: "closings", prefix }, "linearizable");
-    const { closings } = answerOf(answer, "closings", prefix);
+    const { closings } = expectAnswer(answer, "closings", prefix);
     const days = closings.map(({ first, last, mode }) => ({
       first_day: dayText(first),
       last_day: dayText(last),

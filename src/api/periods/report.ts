@@ -6,7 +6,7 @@ import { localDate } from "../../sequence/definition/time-zone.js";
 import { signedCheckpoints } from "../audit/checkpoints.js";
 import { resolvePeriod } from "../audit/resolve-period.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
 import { periodReport } from "./report-schema.js";
@@ -54,7 +54,7 @@ export const REPORT_PERIOD = defineEndpoint({
     const { record = 0, time = new Date().toISOString() } = checkpoints[0] ?? {};
     const { definition, days, calendars } = await resolvePeriod(backend, prefix, period);
     const query = { kind: "periodReport", prefix, days, calendars, record, time: Date.parse(time) } as const;
-    const found = answerOf((await backend.query(query, "local", readOptions)).answer, "periodReport", prefix);
+    const found = expectAnswer((await backend.query(query, "local", readOptions)).answer, "periodReport", prefix);
     const report = {
       prefix,
       description: definition.description,

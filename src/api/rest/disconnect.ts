@@ -2,7 +2,7 @@ import type { FastifyReply } from "fastify";
 import type { ProposeOptions } from "../backend.js";
 
 /** Query options that stop a slow read when the connection closes. */
-export function whileWaiting({ raw }: FastifyReply): Pick<ProposeOptions, "isAborted"> {
+export function abortOnDisconnect({ raw }: FastifyReply): Pick<ProposeOptions, "isAborted"> {
   return { isAborted: () => raw.destroyed };
 }
 

@@ -2,8 +2,8 @@ import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
 import { InvariantViolation } from "../../lib/assert.js";
-import { Problem, type ProblemCode, problemOf } from "../schema/problem.js";
-import { addressOf } from "./request-context.js";
+import { Problem, type ProblemCode, toProblem } from "../schema/problem.js";
+import { clientAddress } from "./request-context.js";
 import type { RestApp, RestOptions } from "./types.js";
 
 export const MEDIA_TYPE = "application/problem+json";
@@ -20,7 +20,7 @@ export function handleErrors(app: RestApp, options: Reporting): void {
 /** Handles errors that occur before routing, such as a URL that can't be decoded. */
 export function frameworkProblem(error: FastifyError, request: FastifyRequest, reply: FastifyReply): void {
   reply.header("x-request-id", request.id);
-  sendProblem(problemOfFastify(error) ?? problemOf(error), request, reply);
+  sendProblem(fromFastifyError(error) ?? toProblem(error), request, reply);
 }
 
 function replyToError(
@@ -29,9 +29,9 @@ function replyToError(
   reply: FastifyReply,
   { logger, crash, proxies }: Reporting,
 ): FastifyReply {
-  const problem = problemOfFastify(error, request.routeOptions.bodyLimit) ?? problemOf(error);
+  const problem = fromFastifyError(error, request.routeOptions.bodyLimit) ?? toProblem(error);
   const { id, method, url } = request;
-  const context = { request_id: id, caller: addressOf(request, proxies), method, url, code: problem.code };
+  const context = { request_id: id, caller: clientAddress(request, proxies), method, url, code: problem.code };
   if (problem.code === "INTERNAL_ERROR") logger.error({ ...context, err: error }, "request failed");
   else logger.debug({ ...context, detail: problem.message }, "request refused");
   sendProblem(problem, request, reply);
@@ -48,10 +48,10 @@ export function sendProblem(problem: Problem, request: FastifyRequest, reply: Fa
     .code(problem.status)
     .header("cache-control", "no-store")
     .header("content-type", MEDIA_TYPE)
-    .send(documentOf(problem, request.id));
+    .send(problemDocument(problem, request.id));
 }
 
-export function documentOf(problem: Problem, requestId: string): string {
+export function problemDocument(problem: Problem, requestId: string): string {
   return JSON.stringify({
     type: `urn:folio:problem:${problem.code.toLowerCase().replaceAll("_", "-")}`,
     title: problem.title,
@@ -64,7 +64,7 @@ export function documentOf(problem: Problem, requestId: string): string {
 }
 
 /** Converts fastify's own 4xx errors, which concern the request as a whole. */
-export function problemOfFastify(error: unknown, bodyBytesMax = BODY_LIMIT_BYTES): Problem | undefined {
+export function fromFastifyError(error: unknown, bodyBytesMax = BODY_LIMIT_BYTES): Problem | undefined {
   if (!(error instanceof Error) || error instanceof Problem) return undefined;
   const { statusCode } = error as Partial<FastifyError>;
   if (statusCode === undefined || statusCode < 400 || statusCode > 499) return undefined;
@@ -107,7 +107,7 @@ export function handleClientError(error: NodeJS.ErrnoException, socket: Socket, 
     return;
   }
   const problem = parserProblem(error.code);
-  const body = documentOf(problem, requestId);
+  const body = problemDocument(problem, requestId);
   const head = [
     `HTTP/1.1 ${problem.status} ${STATUS_CODES[problem.status] ?? ""}`,
     `X-Request-ID: ${requestId}`,

@@ -37,7 +37,7 @@ export interface Condition {
  * Parses the condition of a change. ETags are as GET returns them, but a single one may lack its quotes.
  * @throws Problem VALIDATION_ERROR
  */
-export function conditionOf(headers: IncomingHttpHeaders): Condition {
+export function parseCondition(headers: IncomingHttpHeaders): Condition {
   const { "if-match": ifMatch, "if-none-match": ifNoneMatch } = headers;
   if (ifNoneMatch === undefined) return { wanted: parseIfMatch(ifMatch), header: "If-Match" };
   if (ifNoneMatch !== "*") throw invalidField("If-None-Match", "*, to create the definition only if there is none");
@@ -78,7 +78,7 @@ function versionsIn(tags: readonly string[]): number[] {
  * @returns undefined: any version
  * @throws Problem PRECONDITION_FAILED
  */
-export async function expectedVersionOf(
+export async function resolveExpectedVersion(
   { wanted, header }: Condition,
   current: () => Promise<number | undefined>,
 ): Promise<number | undefined> {
@@ -97,7 +97,7 @@ export async function expectedVersionOf(
  * If-Match also applies to reads, so that a client learns when its version is outdated.
  * @throws Problem VALIDATION_ERROR or PRECONDITION_FAILED
  */
-export function requireWanted(current: number, headers: IncomingHttpHeaders): void {
+export function requireIfMatch(current: number, headers: IncomingHttpHeaders): void {
   const wanted = parseIfMatch(headers["if-match"]);
   if (wanted !== undefined && wanted !== "any" && !wanted.includes(current))
     throw preconditionFailed("If-Match", current);

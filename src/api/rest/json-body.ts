@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { invalidField, type Problem } from "../schema/problem.js";
 import { displayName } from "../schema/validator.js";
 import { findDuplicateKey } from "./duplicate-json-keys.js";
-import { whenDue } from "./scheduler.js";
+import { parseWhenDue } from "./scheduler.js";
 import type { RestApp } from "./types.js";
 
 /** Property names that could pollute a prototype. No request has such a field. */
@@ -34,7 +34,7 @@ export function acceptJsonOnly(app: RestApp): void {
     };
     // Many clients send the type with every call. Routes that need a body reject its absence.
     if (body.length === 0) done(null, undefined);
-    else whenDue(body.length, read);
+    else parseWhenDue(body.length, read);
   });
 }
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, Server } from "node:net";
-import type { ConnectionCap } from "../../lib/net/connection-limit.js";
-import { bindEverywhere, type Lookup } from "../../lib/net/listen-all.js";
+import type { ConnectionLimit } from "../../lib/net/connection-limit.js";
+import { type Lookup, listenAll } from "../../lib/net/listen-all.js";
 import { type CallerSecurity, secureServer } from "../../lib/tls/tls-server.js";
 import type { RestApp } from "./types.js";
 
@@ -12,7 +12,7 @@ import type { RestApp } from "./types.js";
  * @param cap undefined: no connection limit
  * @param lookup undefined: the system's resolver
  */
-export function listenEverywhere(app: RestApp, cap: ConnectionCap | undefined, lookup: Lookup | undefined): void {
+export function listenEverywhere(app: RestApp, cap: ConnectionLimit | undefined, lookup: Lookup | undefined): void {
   const extraServers: Server[] = [];
   const closed: Promise<unknown>[] = [];
   cap?.watch(app.server);
@@ -32,7 +32,7 @@ export function listenEverywhere(app: RestApp, cap: ConnectionCap | undefined, l
     extraServers.push(server);
     return boundPort(server);
   };
-  app.decorate("listenAt", (host, port) => bindEverywhere({ host, port, lookup, bind }));
+  app.decorate("listenAt", (host, port) => listenAll({ host, port, lookup, bind }));
   app.addHook("preClose", (done) => {
     // Close right after pending connections were accepted: the system resets any still in its backlog.
     setImmediate(() => {

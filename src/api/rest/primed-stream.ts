@@ -3,7 +3,7 @@
  * when the reader stops.
  * @returns undefined if there are no chunks
  */
-export async function begun<Chunk>(
+export async function primeStream<Chunk>(
   chunks: AsyncIterable<Chunk>,
   failed: (error: unknown) => void,
 ): Promise<AsyncIterable<Chunk> | undefined> {

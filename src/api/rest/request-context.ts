@@ -4,7 +4,7 @@ import type { ProposeOptions } from "../backend.js";
 import type { Caller } from "../schema/caller.js";
 import { invalidField } from "../schema/problem.js";
 
-export function callerOf(request: FastifyRequest): Caller {
+export function requestCaller(request: FastifyRequest): Caller {
   const { principal, earlierPrincipals, id: requestId, isAdministrator, keyId, readablePrefixes, span } = request;
   return {
     principal,
@@ -18,12 +18,12 @@ export function callerOf(request: FastifyRequest): Caller {
 }
 
 /** The client's address, for rate limits and logs. */
-export function addressOf(request: FastifyRequest, proxies: TrustedProxies | undefined): string {
+export function clientAddress(request: FastifyRequest, proxies: TrustedProxies | undefined): string {
   const peer = request.socket.remoteAddress ?? "";
   const forwardedFor = request.headers["x-forwarded-for"];
   return proxies === undefined
     ? peer
-    : proxies.callerOf(peer, forwardedFor === undefined ? undefined : String(forwardedFor));
+    : proxies.clientAddress(peer, forwardedFor === undefined ? undefined : String(forwardedFor));
 }
 
 const WAIT_PREFERENCE = /(?:^|[,;]\s*)wait=(\d{1,6}(?:\.\d{1,3})?)(?:$|[\s,;])/;
@@ -46,7 +46,7 @@ export const KEY_HEADER = "idempotency-key";
  * Reads the Idempotency-Key header, which the route's schema has validated.
  * @throws Problem VALIDATION_ERROR if it was sent twice
  */
-export function idempotencyKeyOf(request: FastifyRequest): string | undefined {
+export function readIdempotencyKey(request: FastifyRequest): string | undefined {
   const key = request.headers[KEY_HEADER];
   if (typeof key !== "string") return undefined;
   // Node joins repeated headers with a comma, which would make a key that the caller never sent.

@@ -31,7 +31,7 @@ function endTurn(): void {
 }
 
 /** Parses a short body at once, and queues a long one. */
-export function whenDue(length: number, read: () => void): void {
+export function parseWhenDue(length: number, read: () => void): void {
   if (length <= LONG_BODY_LENGTH) read();
   else void yieldToEventLoop().then(read);
 }

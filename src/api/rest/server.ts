@@ -1,6 +1,6 @@
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
 import { type FastifyRequest, fastify } from "fastify";
-import { ConnectionCap } from "../../lib/net/connection-limit.js";
+import { ConnectionLimit } from "../../lib/net/connection-limit.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import { RequestLog, requestIdGenerator } from "../observability/request-log.js";
 import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../schema/fields.js";
@@ -9,7 +9,7 @@ import { BODY_LIMIT_BYTES, frameworkProblem, handleClientError, handleErrors } f
 import { PARAMETER_LENGTH_MAX } from "./hooks/not-found.js";
 import { acceptJsonOnly } from "./json-body.js";
 import { enableTls, listenEverywhere } from "./listen.js";
-import { addressOf } from "./request-context.js";
+import { clientAddress } from "./request-context.js";
 import { responseSerializer } from "./serializer.js";
 import { endConnectionsOnClose } from "./shutdown.js";
 import type { RestApp, RestOptions } from "./types.js";
@@ -103,9 +103,9 @@ function checkQueryEncoding({ url }: FastifyRequest): Problem | undefined {
   }
 }
 
-function connectionCap({ connectionsMax, logger, isHandedOver }: ServerOptions): ConnectionCap | undefined {
+function connectionCap({ connectionsMax, logger, isHandedOver }: ServerOptions): ConnectionLimit | undefined {
   if (connectionsMax === undefined) return undefined;
-  return new ConnectionCap({ edge: "REST", connectionsMax, logger, isHandedOver });
+  return new ConnectionLimit({ edge: "REST", connectionsMax, logger, isHandedOver });
 }
 
 /** The route label of requests that matched none. */
@@ -133,7 +133,7 @@ function logResponses(app: RestApp, options: ServerOptions): void {
       problem: problem?.code,
       seconds: reply.elapsedTime / 1000,
     } as const;
-    const described = () => ({ request_id: id, caller: addressOf(request, options.proxies), url });
+    const described = () => ({ request_id: id, caller: clientAddress(request, options.proxies), url });
     log.answered(call, described, request.span);
     if (problem === undefined) return done();
     const { access = "reader" } = request.routeOptions.config;

@@ -14,7 +14,7 @@ export function rejectUnknownQueries(app: RestApp): void {
 }
 
 /** For routes that use `strayValidator`: rejects body fields that are sent in the query. */
-export function refuseStrayQueries(app: RestApp): void {
+export function rejectStrayQueries(app: RestApp): void {
   app.addHook("onRoute", (route) => {
     const body = route.schema?.body as TSchema | undefined;
     if (body !== undefined) route.schema = { querystring: queryBeside(body), ...route.schema };
@@ -42,7 +42,7 @@ const SAFETY_HEADERS = {
 } as const;
 
 /** Rejects Idempotency-Key and If-Match where they aren't supported, rather than silently dropping their protection. */
-export function refuseLostHeaders(app: RestApp): void {
+export function rejectUnsupportedHeaders(app: RestApp): void {
   app.addHook("onRoute", (route) => {
     if (!isChanging(route)) return;
     const unsupported = Object.entries(SAFETY_HEADERS).filter(([name]) => !takesHeader(route, name));

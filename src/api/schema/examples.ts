@@ -1,8 +1,8 @@
 import {
-  type CalledSetting,
-  calledSetting,
   DEFINITION_SETTINGS,
   type DefinitionSettings,
+  type PublicSettingName,
+  publicSettingName,
   SETTING_NAMES,
   type SettingName,
 } from "../../sequence/definition/definition.js";
@@ -92,8 +92,8 @@ export const activityExample = {
 export const definitionExample = {
   prefix: "LEX",
   ...(Object.fromEntries(
-    SETTING_NAMES.map((name) => [calledSetting(name), DEFINITION_SETTINGS[name].initial]),
-  ) as unknown as { readonly [Name in SettingName as CalledSetting<Name>]: DefinitionSettings[Name] }),
+    SETTING_NAMES.map((name) => [publicSettingName(name), DEFINITION_SETTINGS[name].initial]),
+  ) as unknown as { readonly [Name in SettingName as PublicSettingName<Name>]: DefinitionSettings[Name] }),
   ...settingsExample,
   version: 1,
   explicit: true,

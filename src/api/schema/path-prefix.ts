@@ -12,7 +12,7 @@ export const prefixParams = Type.Object({ prefix: prefixField }, noExtraProperti
 export const optionalPrefix = { prefix: Type.Optional(prefixField) };
 
 /** @throws Problem VALIDATION_ERROR if the path and the fields name different prefixes */
-export function prefixOf(params: Static<typeof prefixParams>, fields: { readonly prefix?: string }): string {
+export function requireSamePrefix(params: Static<typeof prefixParams>, fields: { readonly prefix?: string }): string {
   const { prefix } = params;
   if (fields.prefix !== undefined && fields.prefix !== prefix) {
     throw invalidField("prefix", `${prefix} as in the path, or absent`);

@@ -131,7 +131,7 @@ export function invalidFields(errors: readonly FieldError[]): Problem {
  * Converts a refusal by the domain to a problem.
  * @param fieldName translates a field of the command to the request's name for it
  */
-export function problemOfRefusal(refused: Refused, fieldName: (field: string) => string): Problem {
+export function refusalProblem(refused: Refused, fieldName: (field: string) => string): Problem {
   const { code, field: domainName, detail } = refused;
   if (domainName === "") return new Problem(code, detail);
   const field = fieldName(domainName);
@@ -156,7 +156,7 @@ export function noSequence(prefix: string, { wasDeleted = false }: Absent): Prob
 }
 
 /** Converts any error to a problem. An unexpected one becomes an INTERNAL_ERROR without details. */
-export function problemOf(error: unknown): Problem {
+export function toProblem(error: unknown): Problem {
   if (error instanceof Problem) return error;
   if (error instanceof OperatingFailure) {
     return new Problem(error.code, error.message, { retryAfterMs: error.retryAfterMs });

@@ -1,7 +1,7 @@
 import type { ConfigInfo } from "../../generated/sequentialid/sequential_id.js";
 import {
-  type CalledSetting,
-  calledSetting,
+  type PublicSettingName,
+  publicSettingName,
   SETTING_NAMES,
   type SettingChange,
   type SettingName,
@@ -11,7 +11,7 @@ import { snakeCase } from "./problem.js";
 /** Settings that ConfigInfo has under other names. */
 const GRPC_ALIASES = { template: "format", start: "initialValue", maximum: "maxValue" } as const;
 
-export type RestName<Name extends SettingName> = CalledSetting<Name>;
+export type RestName<Name extends SettingName> = PublicSettingName<Name>;
 export type GrpcName<Name extends SettingName> = Name extends keyof typeof GRPC_ALIASES
   ? (typeof GRPC_ALIASES)[Name]
   : Name;
@@ -24,23 +24,23 @@ type PublicNames = {
 const inGrpc: ReadonlyMap<string, string> = new Map(Object.entries(GRPC_ALIASES));
 
 const names: Readonly<Record<string, unknown>> = Object.fromEntries(
-  SETTING_NAMES.map((name) => [name, { rest: calledSetting(name), grpc: inGrpc.get(name) ?? name }]),
+  SETTING_NAMES.map((name) => [name, { rest: publicSettingName(name), grpc: inGrpc.get(name) ?? name }]),
 );
 
 /** The public names of a definition's settings. */
-export const EDGE_NAMES = names as PublicNames;
+export const PUBLIC_NAMES = names as PublicNames;
 
 export type ByRestName<Value extends Readonly<Record<SettingName, unknown>>> = {
   [Name in SettingName as RestName<Name>]: Value[Name];
 };
 
 /** Converts the settings in a validated body to the domain's change. Absent settings stay absent. */
-export function changeOf(body: Readonly<Partial<ByRestName<Required<SettingChange>>>>): SettingChange {
-  const entries = SETTING_NAMES.map((name) => [name, body[EDGE_NAMES[name].rest]]);
+export function toSettingChange(body: Readonly<Partial<ByRestName<Required<SettingChange>>>>): SettingChange {
+  const entries = SETTING_NAMES.map((name) => [name, body[PUBLIC_NAMES[name].rest]]);
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 
-const SETTINGS: ReadonlyMap<string, { readonly rest: string }> = new Map(Object.entries(EDGE_NAMES));
+const SETTINGS: ReadonlyMap<string, { readonly rest: string }> = new Map(Object.entries(PUBLIC_NAMES));
 
 /** Translates a field of a command to its REST name. */
 export function restName(field: string): string {
@@ -48,7 +48,7 @@ export function restName(field: string): string {
 }
 
 /** Gives a journalled change REST's field names, and drops the expanded time zone table. */
-export function namedChange(change: Readonly<Record<string, unknown>>): Record<string, unknown> {
+export function changeJson(change: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const named: Record<string, unknown> = {};
   for (const [field, value] of Object.entries(change)) {
     if (field !== "zoneTransitions") named[restName(field)] = value;

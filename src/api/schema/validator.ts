@@ -1,6 +1,6 @@
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
 import { Compile } from "typebox/schema";
-import { isNearly } from "../../lib/similar-names.js";
+import { isOneEditAway } from "../../lib/similar-names.js";
 import { type FieldError, invalidFields } from "./problem.js";
 import { noExtraProperties } from "./requests.js";
 
@@ -117,7 +117,7 @@ export function nearName(name: string, known: readonly string[]): string | undef
   const sent = plainName(name);
   const same = known.find((one) => plainName(one) === sent);
   const isTypoOf = (one: string) =>
-    (sent.length === one.length || Math.max(sent.length, one.length) >= NEAR_LENGTH_MIN) && isNearly(sent, one);
+    (sent.length === one.length || Math.max(sent.length, one.length) >= NEAR_LENGTH_MIN) && isOneEditAway(sent, one);
   return same ?? known.find((one) => isTypoOf(plainName(one)));
 }
 

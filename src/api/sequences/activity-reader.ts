@@ -1,7 +1,7 @@
 import type { AuditFilter, AuditRecord } from "../../sequence/query.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { Backend } from "../backend.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { DrawTally } from "./activity-counter.js";
 
 const PAGE = 1000;
@@ -76,7 +76,7 @@ export class DrawActivity {
       limit: PAGE,
       filter: { ...DRAWS, from },
     } as const;
-    const { records, next } = answerOf((await this.#backend.query(query, "local")).answer, "audit", "");
+    const { records, next } = expectAnswer((await this.#backend.query(query, "local")).answer, "audit", "");
     this.#add(records);
     this.#oldest = next ?? this.#oldest;
     this.#countedSince = next === undefined ? 0 : (records.at(-1)?.time ?? this.#countedSince);
@@ -84,7 +84,7 @@ export class DrawActivity {
 
   async #events(after: string) {
     const query = { kind: "events", after, limit: PAGE, filter: DRAWS } as const;
-    return answerOf((await this.#backend.query(query, "local")).answer, "events", "");
+    return expectAnswer((await this.#backend.query(query, "local")).answer, "events", "");
   }
 
   #add(records: readonly AuditRecord[]): void {

@@ -7,22 +7,22 @@ import type { Configured } from "../../sequence/result.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields, type RestContext } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import {
   conditionHeaders,
-  conditionOf,
-  expectedVersionOf,
   isUnchanged,
+  parseCondition,
   readingHeaders,
-  requireWanted,
+  requireIfMatch,
+  resolveExpectedVersion,
   versionTag,
 } from "../rest/etag.js";
 import { definitionExample, settingsExample } from "../schema/examples.js";
 import { flagField, prefixField, settingFields, versionField } from "../schema/fields.js";
 import { invalidField, Problem, snakeCase } from "../schema/problem.js";
 import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties } from "../schema/requests.js";
-import { changeOf, EDGE_NAMES, restName } from "../schema/setting-names.js";
-import { definitionOf, definitionResponse, settingProperties, toConfigInfo } from "./definition-schema.js";
+import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
+import { definitionJson, definitionResponse, settingProperties, toConfigInfo } from "./definition-schema.js";
 import { overlapField, requireNoOverlap } from "./overlap-check.js";
 import { startHint } from "./start-hint.js";
 import { ZoneCache } from "./zone-transitions.js";
@@ -40,9 +40,9 @@ const read = {
   example: { response: definitionExample },
   handler: async ({ prefix }: { readonly prefix: string }, { backend, reply }: RestContext) => {
     const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable");
-    const { definition } = answerOf(answer, "definition", prefix);
+    const { definition } = expectAnswer(answer, "definition", prefix);
     const { headers } = reply.request;
-    requireWanted(definition.version, headers);
+    requireIfMatch(definition.version, headers);
     if (isUnchanged(definition.version, headers)) reply.code(304);
     return withEtag(definition, reply);
   },
@@ -68,11 +68,11 @@ const write = {
   handler: async (request: Fields<typeof writeRequest>, context: RestContext) => {
     const { prefix, allow_overlap: allowsOverlap = false } = request;
     const { backend, reply, shared } = context;
-    const condition = conditionOf(reply.request.headers);
+    const condition = parseCondition(reply.request.headers);
     const currentVersion = async () => (await findDefinition(backend, prefix))?.version;
     if (request.create_if_not_exists === false && (await currentVersion()) === undefined) throw notCreated(prefix);
-    const expectedVersion = await expectedVersionOf(condition, currentVersion);
-    const command = configureCommand({ prefix, change: changeOf(request), expectedVersion }, shared(ZoneCache));
+    const expectedVersion = await resolveExpectedVersion(condition, currentVersion);
+    const command = configureCommand({ prefix, change: toSettingChange(request), expectedVersion }, shared(ZoneCache));
     const fieldName = (field: string) => (field === "expectedVersion" ? condition.header : restName(field));
     const { definition, message } = await configure(command, context, { allowsOverlap, fieldName });
     return { ...withEtag(definition, reply), message };
@@ -85,7 +85,7 @@ const oldPath = {
 } as const;
 
 /** The fields of ConfigInfo, as pairs of the setting and its name in the message. */
-const CONFIG_FIELDS = SETTING_NAMES.map((name) => [name, snakeCase(EDGE_NAMES[name].grpc)] as const);
+const CONFIG_FIELDS = SETTING_NAMES.map((name) => [name, snakeCase(PUBLIC_NAMES[name].grpc)] as const);
 const configSettings: TProperties = Object.fromEntries(
   CONFIG_FIELDS.map(([name, field]) => [field, Type.Optional(settingFields[name])]),
 );
@@ -171,7 +171,7 @@ export function describeConfigured({ definition, created }: Configured): string 
 
 export async function findDefinition(backend: Backend, prefix: string): Promise<Definition | undefined> {
   const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable");
-  return answer.kind === "absent" ? undefined : answerOf(answer, "definition", prefix).definition;
+  return answer.kind === "absent" ? undefined : expectAnswer(answer, "definition", prefix).definition;
 }
 
 export function notCreated(prefix: string): Problem {
@@ -182,7 +182,7 @@ export function notCreated(prefix: string): Problem {
 
 function withEtag(definition: Definition, reply: FastifyReply) {
   reply.header("etag", versionTag(definition.version)).header("cache-control", "no-cache");
-  return definitionOf(definition);
+  return definitionJson(definition);
 }
 
 /** Translates a field of the command to its path in UpdateConfigRequest. */

@@ -12,14 +12,16 @@ import { definitionWarning } from "../../sequence/definition/expiry-warning.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { settingFields } from "../schema/fields.js";
 import { instant } from "../schema/responses.js";
-import { type ByRestName, EDGE_NAMES, type GrpcName } from "../schema/setting-names.js";
+import { type ByRestName, type GrpcName, PUBLIC_NAMES } from "../schema/setting-names.js";
 
 /** Converts definitions to and from their REST and gRPC forms. */
 
 function byRestName<Value extends Readonly<Record<SettingName, unknown>>>(
   valueFor: (name: SettingName) => unknown,
 ): ByRestName<Value> {
-  return Object.fromEntries(SETTING_NAMES.map((name) => [EDGE_NAMES[name].rest, valueFor(name)])) as ByRestName<Value>;
+  return Object.fromEntries(
+    SETTING_NAMES.map((name) => [PUBLIC_NAMES[name].rest, valueFor(name)]),
+  ) as ByRestName<Value>;
 }
 
 /** The settings in a request that changes a definition. */
@@ -47,7 +49,7 @@ export const definitionResponse = Type.Object({
   warning: Type.Optional(Type.String({ description: "A problem that needs an administrator's attention" })),
 });
 
-export function definitionOf(definition: Definition): Static<typeof definitionResponse> {
+export function definitionJson(definition: Definition): Static<typeof definitionResponse> {
   const warning = definitionWarning(definition, Date.now());
   return {
     prefix: definition.prefix,
@@ -69,7 +71,7 @@ type Whole<Message> = { readonly [Field in keyof Required<Message>]: Message[Fie
 
 /** Converts a definition to a ConfigInfo message. */
 export function toConfigInfo(definition: Definition): Whole<ConfigInfo> {
-  const settings = SETTING_NAMES.map((name) => [EDGE_NAMES[name].grpc, wireValue(name, definition[name])]);
+  const settings = SETTING_NAMES.map((name) => [PUBLIC_NAMES[name].grpc, wireValue(name, definition[name])]);
   return {
     prefix: definition.prefix,
     version: BigInt(definition.version),

@@ -3,11 +3,11 @@ import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { definitionExample } from "../schema/examples.js";
 import { flagField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
 import { nullableText } from "../schema/responses.js";
-import { definitionOf, definitionResponse } from "./definition-schema.js";
+import { definitionJson, definitionResponse } from "./definition-schema.js";
 
 const listed = Type.Object({
   ...definitionResponse.properties,
@@ -39,7 +39,7 @@ export const LIST_SEQUENCES = defineEndpoint({
     { backend, caller },
   ) => {
     const { definitions, next } = await visibleDefinitions(caller, backend, { after, limit, start }, "linearizable");
-    const sequences = definitions.map(definitionOf);
+    const sequences = definitions.map(definitionJson);
     if (with_status !== true) return { sequences, next: next ?? null };
     const statuses = await Promise.all(definitions.map(({ prefix }) => shortStatus(backend, prefix)));
     return { sequences: sequences.map((one, index) => ({ ...one, ...statuses[index] })), next: next ?? null };
@@ -51,6 +51,6 @@ async function shortStatus(backend: Backend, prefix: string) {
   const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
   // Deleted meanwhile.
   if (answer.kind === "absent") return {};
-  const { nextFullNumber, totalGenerated } = answerOf(answer, "status", prefix);
+  const { nextFullNumber, totalGenerated } = expectAnswer(answer, "status", prefix);
   return { status: { next_full_number: nextFullNumber ?? null, total_generated: totalGenerated } };
 }

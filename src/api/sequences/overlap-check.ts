@@ -5,7 +5,7 @@ import type { SharedNumber } from "../../sequence/definition/overlap-index.js";
 import { changeDefinition } from "../../sequence/definition-checks/validate.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import type { Caller } from "../schema/caller.js";
 import { Problem } from "../schema/problem.js";
 
@@ -30,7 +30,7 @@ export async function requireNoOverlap(
   }: { readonly field: string; readonly options: ProposeOptions | undefined; readonly caller: Caller },
 ): Promise<void> {
   const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", options);
-  const current = answer.kind === "absent" ? undefined : answerOf(answer, "definition", prefix).definition;
+  const current = answer.kind === "absent" ? undefined : expectAnswer(answer, "definition", prefix).definition;
   const next = changeDefinition(prefix, current, change, 0);
   // Apply reports a definition that is invalid in itself.
   if ("kind" in next) return;
@@ -49,14 +49,14 @@ export async function sharedNumbers(
   caller: Caller,
 ): Promise<readonly (string | undefined)[]> {
   const { answer } = await backend.query({ kind: "sharedNumbers", definitions }, "local");
-  const { shared } = answerOf(answer, "sharedNumbers", "");
+  const { shared } = expectAnswer(answer, "sharedNumbers", "");
   return definitions.map(({ prefix }, index) => {
     const number = shared[index];
     const other = number && mayRead(caller, number.prefix) ? number.prefix : "another sequence";
-    return number && sharedSentence(prefix, { ...number, prefix: other });
+    return number && overlapMessage(prefix, { ...number, prefix: other });
   });
 }
 
-export function sharedSentence(prefix: string, { prefix: other, fullNumber }: SharedNumber): string {
+export function overlapMessage(prefix: string, { prefix: other, fullNumber }: SharedNumber): string {
   return `${prefix} and ${other} could both write numbers such as ${fullNumber}: choose a template that tells them apart, or send allow_overlap if you mean it`;
 }

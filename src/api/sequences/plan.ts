@@ -4,14 +4,14 @@ import type { Configure } from "../../sequence/command.js";
 import { type Definition, defaultDefinition, SETTING_NAMES } from "../../sequence/definition/definition.js";
 import type { RehearsedConfigure } from "../../sequence/query.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { answerOf } from "../endpoint/results.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { requestProvenance } from "../schema/caller.js";
 import { settingsExample } from "../schema/examples.js";
 import { flagField, prefixField } from "../schema/fields.js";
-import { problemOfRefusal } from "../schema/problem.js";
+import { refusalProblem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
-import { changeOf, EDGE_NAMES, restName } from "../schema/setting-names.js";
+import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
 import { configureCommand } from "./configure.js";
 import { settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
@@ -79,7 +79,10 @@ export const PLAN_SEQUENCES = defineEndpoint({
     const provenance = requestProvenance({}, caller);
     const commands: Configure[] = [];
     for (const { prefix, ...settings } of request.sequences) {
-      commands.push({ ...configureCommand({ prefix, change: changeOf(settings) }, shared(ZoneCache)), provenance });
+      commands.push({
+        ...configureCommand({ prefix, change: toSettingChange(settings) }, shared(ZoneCache)),
+        provenance,
+      });
       // Expanding a zone takes about 30 ms, so yield to the event loop after each.
       if (settings.time_zone !== undefined) await setImmediate();
     }
@@ -87,7 +90,7 @@ export const PLAN_SEQUENCES = defineEndpoint({
       { kind: "rehearsal", commands, level: backend.cluster().level },
       "linearizable",
     );
-    const { outcomes } = answerOf(answer, "rehearsal", "");
+    const { outcomes } = expectAnswer(answer, "rehearsal", "");
     const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
     const conflicts = (await sharedNumbers(backend, definitions, caller)).values();
     const sequences = outcomes.map((outcome, index) => {
@@ -121,7 +124,7 @@ function refusal({ prefix, before }: RehearsedConfigure, code: string, detail: s
 
 function describeOutcome(dryRun: RehearsedConfigure): Static<typeof planned> {
   const { prefix, before, result, nextNumbers } = dryRun;
-  if (result.kind === "refused") return refusal(dryRun, result.code, problemOfRefusal(result, restName).message);
+  if (result.kind === "refused") return refusal(dryRun, result.code, refusalProblem(result, restName).message);
   const version = before?.version ?? 0;
   const outcome = before === undefined ? "created" : result.changed === false ? "unchanged" : "changed";
   const changes = differences(before ?? defaultDefinition(prefix, 0), result.definition);
@@ -130,7 +133,7 @@ function describeOutcome(dryRun: RehearsedConfigure): Static<typeof planned> {
 
 function differences(before: Definition, after: Definition): Static<typeof planned>["changes"] {
   const changes = SETTING_NAMES.filter((name) => before[name] !== after[name]).map((name) => ({
-    setting: EDGE_NAMES[name].rest as string,
+    setting: PUBLIC_NAMES[name].rest as string,
     from: before[name] as unknown,
     to: after[name] as unknown,
   }));
@@ -138,7 +141,7 @@ function differences(before: Definition, after: Definition): Static<typeof plann
   const hasNewRules = JSON.stringify(before.zoneTransitions) !== JSON.stringify(after.zoneTransitions);
   if (hasNewRules && before.timeZone === after.timeZone) {
     changes.push({
-      setting: EDGE_NAMES.timeZone.rest,
+      setting: PUBLIC_NAMES.timeZone.rest,
       from: before.timeZone,
       to: `${after.timeZone}, with newer rules`,
     });

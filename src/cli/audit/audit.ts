@@ -4,7 +4,7 @@ import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
 import type { FolioRestClient, QueryValue } from "../../client/rest/client.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { AUDIT_CHOICES, type AuditChoice, isOfCluster, kindsChosen } from "../../sequence/audit-trail.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { from, until } from "../base/dates.js";
 import { pageLimit } from "../base/option-values.js";
 import { type Listing, writePages } from "../output/output.js";
@@ -95,7 +95,7 @@ export function auditCommand(): Command {
     .option("--generated-by <text>", "only this person")
     .option("--correlation-id <text>", "only this transaction")
     .option("--document-ref <text>", "only this document");
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "folio audit INV --limit 20",
     "folio audit INV --kind reset -o json",
     "folio audit --newest-first --limit 10 -o table",

@@ -16,13 +16,13 @@ import {
 } from "../../admin/period-report.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { BackupTarget } from "../base/atomic-file.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period as periodValue } from "../base/dates.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { widthOf } from "../output/box-table.js";
 import { writeListing } from "../output/output.js";
-import { shown } from "../output/tables.js";
+import { formatCell } from "../output/tables.js";
 
 interface CloseOptions extends ConnectionOptions {
   readonly reason: string;
@@ -46,7 +46,7 @@ function aboutPeriod(name: string, description: string): Command {
 /** `folio report PREFIX PERIOD` */
 export function reportCommand(): Command {
   const command = aboutPeriod("report", "show a month's numbers, its gaps, and what changed since it was closed");
-  return talksToServer(command, ["folio report INV 2026-11", "folio report INV 2026-11 -o csv > gaps.csv"]).action(
+  return addServerOptions(command, ["folio report INV 2026-11", "folio report INV 2026-11 -o csv > gaps.csv"]).action(
     async (prefix: string, period: string, options: ConnectionOptions) => {
       writeReport(await readReport(prefix, period, options), options);
     },
@@ -64,7 +64,7 @@ export function closeCommand(): Command {
     .option("--hard", "close it permanently, up to today: nothing can change its numbers")
     .option("--folder <folder>", "where to save the report and the auditor's file", ".")
     .option("-y, --yes", "don't ask");
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio close INV 2026-11",
     "FOLIO_API_KEY=admin-demo folio close INV 2026 --hard --yes --folder closings",
   ]).action(close);
@@ -176,14 +176,16 @@ function writeReport(report: PeriodReport, { output }: ConnectionOptions, name?:
 
 function reportText(report: PeriodReport, name?: string): string {
   const { title, subtitle, sections } = reportDocument(report, name);
-  return `${[shown(title), subtitle, ...sections.flatMap(sectionLines)].join("\n")}\n`;
+  return `${[formatCell(title), subtitle, ...sections.flatMap(sectionLines)].join("\n")}\n`;
 }
 
 /** Unlike a table on a terminal, nothing is cut off. */
 function sectionLines({ heading, columns, rows, notes }: ReportSection): readonly string[] {
-  const cells = (columns === undefined || rows.length === 0 ? rows : [columns, ...rows]).map((row) => row.map(shown));
+  const cells = (columns === undefined || rows.length === 0 ? rows : [columns, ...rows]).map((row) =>
+    row.map(formatCell),
+  );
   const widths = (cells[0] ?? []).map((_, place) => Math.max(...cells.map((row) => widthOf(row[place] ?? ""))));
   const padded = (cell: string, place: number) => cell + " ".repeat((widths[place] ?? 0) - widthOf(cell));
-  const lines = [...cells.map((row) => row.map(padded).join("  ").trimEnd()), ...notes.map(shown)];
+  const lines = [...cells.map((row) => row.map(padded).join("  ").trimEnd()), ...notes.map(formatCell)];
   return ["", heading, ...lines.map((line) => `  ${line}`)];
 }

@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import type { Responses } from "../../api/endpoints.js";
 import { segment } from "../../client/rest/path-segment.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
 interface CorrectDateOptions extends ConnectionOptions {
@@ -18,7 +18,7 @@ export function correctDateCommand(): Command {
     .argument("<date>", "the correct date, as YYYY-MM-DD")
     .requiredOption("--reason <text>", "why, for the audit trail (required)")
     .option("--generated-by <text>", "your name, for the audit trail");
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio correct-date INV INV2026-0042 2026-11-30 --reason 'dated 30 November on paper'",
   ]).action(async (prefix: string, number: string, date: string, options: CorrectDateOptions) => {
     const body = {

@@ -4,7 +4,7 @@ import { property } from "../../admin/json.js";
 import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
 import type { QueryValue } from "../../client/rest/client.js";
 import { AUDIT_CHOICES } from "../../sequence/audit-trail.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { writeCsv } from "../output/csv.js";
 import { writeLine } from "../output/output.js";
 import { writeCells } from "../output/tables.js";
@@ -44,7 +44,7 @@ export function eventsCommand(): Command {
     )
     .option("--site <text>", "only this site")
     .option("--document-ref <text>", "only this document");
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "folio events --follow --after latest",
     "folio events INV -o json > invoices.ndjson",
     "folio events --after 12-0 --follow -o json | your-program",

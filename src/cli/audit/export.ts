@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { Command, Option } from "commander";
 import { segment } from "../../client/rest/path-segment.js";
-import { visibleText } from "../../lib/escape-invisible.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { BackupTarget } from "../base/atomic-file.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { from, period, until } from "../base/dates.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { pageLimit } from "../base/option-values.js";
@@ -39,7 +39,7 @@ export function exportCommand(): Command {
       ).choices(["ndjson", "csv", "xlsx"]),
     )
     .option("--force", "replace an existing file");
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "folio export INV invoices.ndjson",
     "folio export INV 2026.xlsx --period 2026",
   ]).action(async (prefix: string, path: string | undefined, options: ExportOptions) => {
@@ -68,7 +68,7 @@ export function exportCommand(): Command {
     }
     if (format !== "ndjson") {
       const hint = `\`folio verify\` only checks NDJSON: folio export ${prefix} ${prefix}.ndjson`;
-      process.stderr.write(`${visibleText(path)} is a table for spreadsheets. ${hint}\n`);
+      process.stderr.write(`${escapeInvisible(path)} is a table for spreadsheets. ${hint}\n`);
     }
   });
 }
@@ -90,7 +90,7 @@ export function summaryCommand(): Command {
     .description("show first and last number, total and cancelled, by document month")
     .argument("<prefix>", "the sequence")
     .option("--period <period>", "only documents of this year, quarter, month, week or day, such as 2026-11", period);
-  return talksToServer(command, ["folio summary INV --period 2026", "folio summary INV -o csv > 2026.csv"]).action(
+  return addServerOptions(command, ["folio summary INV --period 2026", "folio summary INV -o csv > 2026.csv"]).action(
     async (prefix: string, options: SummaryOptions) => {
       const { period, deadline = SUMMARY_DEADLINE_MS } = options;
       const path = `/summary/${segment(prefix)}`;
@@ -127,7 +127,7 @@ export function checkpointsCommand(): Command {
     .argument("[prefix]", "the sequence; default: all")
     .option("--limit <count>", "sequences per page, 1 to 1000; default: 100, in csv all", pageLimit)
     .option("--after <prefix>", "sequences after this one: `next` of the previous page");
-  return talksToServer(command, ["folio checkpoints INV -o json > INV-checkpoint.json"]).action(
+  return addServerOptions(command, ["folio checkpoints INV -o json > INV-checkpoint.json"]).action(
     async (prefix: string | undefined, options: CheckpointsOptions) => {
       const client = connect(options);
       await writePages(options, CHECKPOINTS, ({ limit, after }) => {

@@ -2,7 +2,7 @@ import { Command, Option } from "commander";
 import { exitCode } from "../../admin/exit-code.js";
 import { list, property } from "../../admin/json.js";
 import { segment } from "../../client/rest/path-segment.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { pageLimit, period } from "../base/option-values.js";
 import { type Listing, writePages } from "../output/output.js";
 
@@ -25,7 +25,7 @@ export function gapsCommand(): Command {
     .description("show gaps: who caused them, when and why")
     .argument("<prefix>", "the sequence")
     .addOption(new Option("--state <state>", "only these").choices(["reserved", "released", "void", "skipped"]));
-  return talksToServer(command, ["folio gaps INV", "folio gaps INV --state void -o json"]).action(
+  return addServerOptions(command, ["folio gaps INV", "folio gaps INV --state void -o json"]).action(
     async (prefix: string, options: PageOptions) => {
       const client = connect(options);
       const path = `/gaps/${segment(prefix)}`;
@@ -72,7 +72,7 @@ export function unconfirmedCommand(): Command {
     .requiredOption("--before <time>", "drawn before this time (RFC 3339), or longer ago than 30m, 24h, 7d", timeOrAge)
     .option("--since <time>", "not drawn before this time, such as when you began to confirm numbers", timeOrAge);
   const examples = ["folio unconfirmed INV --before 1h", "folio unconfirmed INV --before 2026-12-01T00:00:00Z -o csv"];
-  return talksToServer(command, examples).action(
+  return addServerOptions(command, examples).action(
     async (prefix: string, options: PageOptions & { readonly before: string; readonly since?: string }) => {
       const client = connect(options);
       const call = { method: "GET", path: `/unconfirmed/${segment(prefix)}`, repeatability: "read" } as const;
@@ -112,7 +112,7 @@ export function validateCommand(): Command {
     .description("check that every number is accounted for and none was issued twice")
     .argument("[prefix]", "the sequence; default: all")
     .option("--issued-twice", "only series that issued a number twice without a release in between");
-  return talksToServer(command, ["folio validate INV", "folio validate --issued-twice"]).action(
+  return addServerOptions(command, ["folio validate INV", "folio validate --issued-twice"]).action(
     async (prefix: string | undefined, options: PageOptions) => {
       const client = connect(options);
       await writePages(options, SERIES, async ({ limit, after }) => {

@@ -2,8 +2,8 @@ import { Command } from "commander";
 import { exitCodeHelp } from "../../admin/exit-code.js";
 import type { Body } from "../../admin/responses.js";
 import { segment } from "../../client/rest/path-segment.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
-import { refuseUnknown } from "../base/unknown-command.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { type Listing, writeLine, writeListing, writeRecord } from "../output/output.js";
 
 interface CloseOptions extends ConnectionOptions {
@@ -19,13 +19,13 @@ export function periodsCommand(): Command {
     .addCommand(listCommand())
     .addCommand(closeCommand())
     .addCommand(openCommand())
-    .hook("preSubcommand", refuseUnknown)
+    .hook("preSubcommand", rejectUnknownCommand)
     .addHelpText("after", exitCodeHelp);
 }
 
 function listCommand(): Command {
   const command = new Command("list").description("show the days that are closed").argument("<prefix>", "the sequence");
-  return talksToServer(command, ["folio periods list INV"]).action(
+  return addServerOptions(command, ["folio periods list INV"]).action(
     async (prefix: string, options: ConnectionOptions) => {
       const path = `/periods/${segment(prefix)}`;
       const body = await connect(options).call({ method: "GET", path, repeatability: "read" });
@@ -48,7 +48,7 @@ function closeCommand(): Command {
   const command = aboutPeriod("close")
     .description("allow only administrators to draw numbers for the period (operators)")
     .option("--hard", "close it permanently, up to and including today; later days can be reopened");
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026-11 --reason 'month-end closing'",
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026 --hard --reason 'audited'",
   ]).action((prefix: string, period: string, options: CloseOptions) =>
@@ -58,7 +58,7 @@ function closeCommand(): Command {
 
 function openCommand(): Command {
   const command = aboutPeriod("open").description("allow draws for the period again (operators)");
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio periods open INV 2026-11 --reason 'a late invoice'",
   ]).action((prefix: string, period: string, options: CloseOptions) => change(prefix, period, "open", options));
 }

@@ -12,9 +12,9 @@ import { ExportCheck, type ExportReport, type Fault } from "../../admin/verify/e
 import { isReport, ReportCheck, type SavedReport } from "../../admin/verify/report.js";
 import { expandZone } from "../../api/sequences/zone-transitions.js";
 import { readSnapshotFile, SNAPSHOT_TITLE } from "../../raft/storage/snapshot/file.js";
-import { aboutFile, asCommandFailure } from "../base/file-errors.js";
-import { choosesOutput, type OutputFormat, writeJson, writeLine } from "../output/output.js";
-import { shown, writeRows } from "../output/tables.js";
+import { asCommandFailure, explainFileError } from "../base/file-errors.js";
+import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
+import { formatCell, writeRows } from "../output/tables.js";
 
 interface VerifyOptions {
   readonly checkpoint: readonly string[];
@@ -34,7 +34,7 @@ export function verifyCommand(): Command {
     .option("--checkpoint <file>", "the saved output of `folio checkpoints`, or a report; may be repeated", added, [])
     .option("--part", "the export was made with --from or --period: it need not begin with the first record")
     .option("--key <public-key>", "only accept checkpoints signed with this key");
-  return choosesOutput(command)
+  return addOutputOption(command)
     .addHelpText(
       "after",
       `\nExamples:\n  $ folio verify INV-2026-11.json\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json\n${exitCodeHelp}`,
@@ -59,7 +59,7 @@ async function verify(path: string, options: VerifyOptions): Promise<void> {
   if (!isSound) process.exitCode = exitCode.conflict;
   if (options.output === "json") return writeJson({ ...jsonOf(report, isSound), checked_reports: checked });
   writeReport(report);
-  for (const note of isSound ? notes : []) writeLine(shown(note));
+  for (const note of isSound ? notes : []) writeLine(formatCell(note));
 }
 
 interface SavedCheckpoints {
@@ -115,7 +115,7 @@ async function verifyExport(
       if (record !== undefined) for (const { check } of reports) check.read(record);
     }
   } catch (error) {
-    throw asCommandFailure(aboutFile(path, error));
+    throw asCommandFailure(explainFileError(path, error));
   }
   const found = chain.end();
   if (found.prefix === "") {
@@ -151,7 +151,9 @@ async function readReport(path: string): Promise<{ text: string; body: SavedRepo
   const text = await readFile(path, "utf8").catch((error: unknown) => {
     const way = `is too large to read at once. Verify an export, with the report as its --checkpoint`;
     const isTooLarge = error instanceof RangeError || Object(error).code === "ERR_STRING_TOO_LONG";
-    throw isTooLarge ? new CommandFailure(exitCode.usage, `${path} ${way}`) : asCommandFailure(aboutFile(path, error));
+    throw isTooLarge
+      ? new CommandFailure(exitCode.usage, `${path} ${way}`)
+      : asCommandFailure(explainFileError(path, error));
   });
   try {
     const body: unknown = JSON.parse(text);
@@ -170,7 +172,7 @@ async function verifyBackup(path: string, checkpoints: readonly SignedCheckpoint
       if (part.kind === "rows") for (const row of part.rows) found.read(row);
     }
   } catch (error) {
-    throw asCommandFailure(aboutFile(path, error));
+    throw asCommandFailure(explainFileError(path, error));
   }
   const { entries, last, provenTo, faults } = found.end();
   const isSound = faults.length === 0;
@@ -207,7 +209,7 @@ async function readStart(path: string): Promise<string> {
     for await (const piece of createReadStream(path, { end: 200, encoding: "latin1" })) text += piece;
     return text;
   } catch (error) {
-    throw asCommandFailure(aboutFile(path, error));
+    throw asCommandFailure(explainFileError(path, error));
   }
 }
 
@@ -223,7 +225,7 @@ async function checkpointsIn(path: string, key: string | undefined): Promise<Sav
     return { checkpoints, report: isReport(body) ? body : undefined };
   } catch (error) {
     if (error instanceof CheckpointFault) throw new CommandFailure(exitCode.usage, `${path}: ${error.message}`);
-    throw asCommandFailure(aboutFile(path, error));
+    throw asCommandFailure(explainFileError(path, error));
   }
 }
 

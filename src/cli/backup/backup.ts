@@ -3,14 +3,14 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
 import { FolioError } from "../../client/error.js";
 import { invariant } from "../../lib/assert.js";
-import { shareRead } from "../../raft/state-machine/journal.js";
+import { scanProgress } from "../../raft/state-machine/journal.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import { BackupTarget } from "../base/atomic-file.js";
-import { type ConnectionOptions, connect, isUnknownCall, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { count, period } from "../base/option-values.js";
-import { endBy, stopSignals } from "../base/signals.js";
+import { exitWithSignal, stopSignals } from "../base/signals.js";
 import { writeRecord } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { backupPaths, pruneBackups, sweepPartials } from "./backup-folder.js";
@@ -37,7 +37,7 @@ export function backupCommand(): Command {
     .option("--force", "replace an existing file")
     .option("--every <period>", "keep running and make a backup every period: 30m, 24h, 7d", period)
     .option("--keep <count>", "keep only this many of this cluster's backups in the folder", count);
-  return talksToServer(command, [
+  return addServerOptions(command, [
     'FOLIO_API_KEY="$ADMIN_KEY" folio backup folio-$(date +%F).backup',
     "folio backup /backups/folio.backup --force --server 10.0.0.2:8080",
     "folio backup /backups --every 24h --keep 7",
@@ -81,7 +81,7 @@ async function backUpRepeatedly(folder: string, everyMs: number, options: Backup
 function exitOnSignal(): void {
   const end = (signal: NodeJS.Signals): void => {
     for (const one of stopSignals) process.off(one, end);
-    endBy(signal);
+    exitWithSignal(signal);
   };
   for (const signal of stopSignals) process.on(signal, end);
 }
@@ -142,7 +142,7 @@ async function receive(chunks: AsyncIterable<Uint8Array>, file: FileHandle, titl
     else if (part.kind === "end") size = part;
     else {
       progress.rows(part.rows.length);
-      progress.reached(shareRead(part.rows.at(-1)?.key ?? "", header?.position.index ?? 0));
+      progress.reached(scanProgress(part.rows.at(-1)?.key ?? "", header?.position.index ?? 0));
     }
   }
   progress.done({ isResult: true });

@@ -11,7 +11,7 @@ import { requireStores, requireUnused } from "../base/data-dir.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { nodeId, safetyDistance } from "../base/option-values.js";
 import { ask } from "../base/prompt.js";
-import { choosesOutput, type OutputFormat, writeJson, writeLine } from "../output/output.js";
+import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
 import { clusterReport, eventsNotice, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
 
@@ -38,7 +38,7 @@ export function recoverCommand(): Command {
         .default(0),
     )
     .option("--yes", "do not ask");
-  return choosesOutput(command)
+  return addOutputOption(command)
     .addHelpText("after", HELP)
     .action(async (options: RecoverOptions) => {
       const report = await run(options).catch((error: unknown) => {

@@ -1,16 +1,16 @@
 import { Command, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
-import { CertificateFault } from "../../lib/tls/certificates.js";
+import { CertificateError } from "../../lib/tls/certificates.js";
 import { parseJoin } from "../../node/config/parsers.js";
 import { askLeader } from "../../node/join/leader-client.js";
 import { PeerClient } from "../../raft/transport/grpc/client.js";
-import { peersOf } from "../../raft/transport/grpc/tls.js";
+import { loadPeerSecurity } from "../../raft/transport/grpc/tls.js";
 import type { PeerCalls } from "../../raft/transport/transport.js";
 import { requireFolder, requireUnused, setAside } from "../base/data-dir.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { milliseconds, nodeId } from "../base/option-values.js";
-import { choosesOutput, type OutputFormat, writeJson, writeLine } from "../output/output.js";
+import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
 import { type FormerMember, requireLost, WITHOUT_MAJORITY } from "./lost-member.js";
 import { peerAddress } from "./new-cluster.js";
 import { rejoinSteps } from "./rejoin-steps.js";
@@ -40,7 +40,7 @@ export function repairCommand(): Command {
       ),
     )
     .option("--deadline <ms>", "how long to wait for the cluster to remove the node", milliseconds, DEADLINE_MS);
-  return choosesOutput(command)
+  return addOutputOption(command)
     .addHelpText("after", HELP)
     .action(async (options: RepairOptions) => {
       const repair = await run(options).catch((error: unknown) => {
@@ -61,7 +61,7 @@ Example:
 ${exitCodeHelp}`;
 
 function asUsage(error: unknown): never {
-  if (!(error instanceof CertificateFault)) throw error;
+  if (!(error instanceof CertificateError)) throw error;
   throw new CommandFailure(exitCode.usage, `--peer-tls-dir: ${error.message}`);
 }
 
@@ -89,7 +89,7 @@ async function run({ dataDir, nodeId, join, peerTlsDir, deadline }: RepairOption
   // A typo in the path must not look like a lost disk.
   await requireFolder(dataDir);
   await requireUnused(dataDir);
-  const calls = new PeerClient(await peersOf(peerTlsDir).catch(asUsage));
+  const calls = new PeerClient(await loadPeerSecurity(peerTlsDir).catch(asUsage));
   const former = await requireLost({ nodeId, dataDir, join }, calls);
   // Remove the member first: until that succeeds, its data may be the best copy left.
   await removeMember(nodeId, { calls, join }, deadline);

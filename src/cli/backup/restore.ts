@@ -10,9 +10,9 @@ import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import { systemClock, systemRandomness } from "../../raft/system-clock.js";
 import { requireEmpty, requireUnused } from "../base/data-dir.js";
-import { aboutFile, asCommandFailure } from "../base/file-errors.js";
+import { asCommandFailure, explainFileError } from "../base/file-errors.js";
 import { nodeId, safetyDistance } from "../base/option-values.js";
-import { choosesOutput, type OutputFormat, writeJson, writeLine, writeRecord } from "../output/output.js";
+import { addOutputOption, type OutputFormat, writeJson, writeLine, writeRecord } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { writeProperties } from "../output/tables.js";
 import { mayBeStale, newestBackup } from "./backup-folder.js";
@@ -46,7 +46,7 @@ export function restoreCommand(): Command {
     )
     .option("--keep-keys", "keep the backup's API keys; without it all are revoked")
     .option("--dry-run", "only verify the backup and describe it");
-  return choosesOutput(command)
+  return addOutputOption(command)
     .addHelpText("after", HELP)
     .action((source: string, options: RestoreOptions) =>
       run(source, options).catch((error: unknown) => {
@@ -108,7 +108,7 @@ async function verify(file: string): Promise<SnapshotHeader> {
       if (part.kind === "header") header = part.header;
     }
   } catch (error) {
-    throw aboutFile(file, error);
+    throw explainFileError(file, error);
   }
   invariant(header !== undefined, "a snapshot begins with its header");
   return header;

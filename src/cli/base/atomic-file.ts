@@ -5,7 +5,7 @@ import { dirname, sep } from "node:path";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { syncDirectory } from "../../raft/storage/durable-directory.js";
-import { endBy, stopSignals } from "./signals.js";
+import { exitWithSignal, stopSignals } from "./signals.js";
 
 /** Error codes of file systems that have no hard links. */
 const NO_LINKS: readonly unknown[] = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EMLINK"];
@@ -23,7 +23,7 @@ export class BackupTarget {
   readonly #onSignal = (signal: NodeJS.Signals): void => {
     rmSync(this.#partial, { force: true });
     this.#removeSignalHandlers();
-    endBy(signal);
+    exitWithSignal(signal);
   };
 
   private constructor(file: FileHandle, at: { path: string; partial: string; replaces: boolean }) {

@@ -5,8 +5,8 @@ import { FolioError } from "../../client/error.js";
 import { defaultRetryLimits } from "../../client/failover.js";
 import { FolioRestClient } from "../../client/rest/client.js";
 import { plainList, plainText } from "../../node/config/unquote.js";
-import { choosesOutput, type OutputFormat } from "../output/output.js";
-import { takesKey } from "./key-option.js";
+import { addOutputOption, type OutputFormat } from "../output/output.js";
+import { addKeyOption } from "./key-option.js";
 import { CLUSTER_FOLDER, localServers } from "./local-cluster.js";
 import { milliseconds } from "./option-values.js";
 
@@ -25,8 +25,8 @@ export interface ConnectionOptions {
  * Adds the connection options, and appends the examples and exit codes to the command's help.
  * @param variable the environment variable that --server falls back to
  */
-export function talksToServer(command: Command, examples: readonly string[], variable = "FOLIO_SERVER"): Command {
-  takesKey(command)
+export function addServerOptions(command: Command, examples: readonly string[], variable = "FOLIO_SERVER"): Command {
+  addKeyOption(command)
     .addOption(
       new Option(
         "--server <addresses>",
@@ -42,21 +42,21 @@ export function talksToServer(command: Command, examples: readonly string[], var
         `the timeout, including retries; default: ${defaultRetryLimits.deadlineMs}, but fails at once if no node is reachable`,
       ).argParser(milliseconds),
     );
-  return choosesOutput(command, "the server's response, unchanged", ["table", "json", "csv"]).addHelpText(
+  return addOutputOption(command, "the server's response, unchanged", ["table", "json", "csv"]).addHelpText(
     "after",
     `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}\n${exitCodeHelp}`,
   );
 }
 
 /** The nodes given by --server, or those of the local cluster. */
-export interface NamedNodes {
+export interface ResolvedServers {
   readonly servers: readonly string[];
   /** The CA certificate in PEM; undefined uses Node's built-in ones. */
   readonly ca: string | undefined;
 }
 
 /** @throws FolioError VALIDATION_ERROR */
-export function namedNodes(options: Pick<ConnectionOptions, "server" | "ca">): NamedNodes {
+export function resolveServers(options: Pick<ConnectionOptions, "server" | "ca">): ResolvedServers {
   const { servers, ca = options.ca } =
     options.server === undefined ? localServers() : { servers: parseServers(options.server) };
   if (servers.length === 0) throw new FolioError("VALIDATION_ERROR", "--server is empty", { field: "server" });
@@ -65,7 +65,7 @@ export function namedNodes(options: Pick<ConnectionOptions, "server" | "ca">): N
 
 /** @param presetMs the timeout if the user sets none */
 export function connect(options: ConnectionOptions, presetMs: number = defaultRetryLimits.deadlineMs): FolioRestClient {
-  const { servers, ca } = namedNodes(options);
+  const { servers, ca } = resolveServers(options);
   return new FolioRestClient({
     servers,
     deadlineMs: options.deadline ?? presetMs,

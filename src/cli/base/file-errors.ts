@@ -6,7 +6,7 @@ import { StorageFailure } from "../../raft/storage/log-store.js";
 import { SnapshotDamaged } from "../../raft/storage/snapshot/errors.js";
 
 /** Turns an error from reading a user's file into a failure that names the file. */
-export function aboutFile(path: string, error: unknown): unknown {
+export function explainFileError(path: string, error: unknown): unknown {
   if (error instanceof SnapshotDamaged) {
     const finding = `${error.message.charAt(0).toLowerCase()}${error.message.slice(1)}`;
     return new CommandFailure(exitCode.usage, `${path} is not a sound backup: ${finding}`);

@@ -13,7 +13,7 @@ const SHELL_SYNTAX = /^~|\$\{?\w|%\w+%|\s#|^["'“‘]|["'”’]$|\p{C}/u;
  * @param written DATA_DIR exactly as set in the environment
  * @throws ConfigError
  */
-export function nodeFolder(meant: string, written = meant): string {
+export function findDataDir(meant: string, written = meant): string {
   if (written === meant && hasData(meant)) return meant;
   const spellings = new Set([meant, written, ...commonSpellings(meant)]);
   const [found, other] = [...spellings].filter(hasData);

@@ -10,7 +10,7 @@ const FROM_STDIN = "-";
 const HELP = "sent as X-API-Key; other users can see a command's options, so prefer FOLIO_API_KEY, or - to be prompted";
 
 /** Adds --api-key. @param preset the default key */
-export function takesKey(command: Command, preset?: string): Command {
+export function addKeyOption(command: Command, preset?: string): Command {
   const option = new Option("--api-key <key>", HELP).env("FOLIO_API_KEY").argParser(plainText);
   return command
     .addOption(preset === undefined ? option : option.default(preset))

@@ -2,6 +2,6 @@
 export const PROGRAM_NAME = "npx folio-numbers";
 
 /** Quotes text as one shell word. Windows only understands double quotes. */
-export function quotedWord(text: string, platform: NodeJS.Platform = process.platform): string {
+export function shellQuote(text: string, platform: NodeJS.Platform = process.platform): string {
   return platform === "win32" ? `"${text.replaceAll('"', '\\"')}"` : `'${text}'`;
 }

@@ -7,7 +7,7 @@ export interface ScopeOptions {
 }
 
 /** Adds the options that choose one of a sequence's counters. */
-export function takesScope(command: Command): Command {
+export function addScopeOptions(command: Command): Command {
   return command
     .option("--site <text>", "the site, if the sequence has a counter for each")
     .option("--partition <text>", "the partition, if the sequence has a counter for each")

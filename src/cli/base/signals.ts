@@ -19,12 +19,12 @@ export const stopSignals: readonly NodeJS.Signals[] = [
  * Ctrl-C and service managers signal the whole process group. A worker ignores that and keeps serving until its node
  * stops it.
  */
-export function outliveStops(): void {
+export function ignoreStopSignals(): void {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => undefined);
 }
 
 /** Ignores SIGHUP under nohup. Without a listener it would end the process. */
-export function outliveTerminal(): void {
+export function ignoreHangup(): void {
   if (!writesToTerminal) process.on("SIGHUP", () => undefined);
 }
 
@@ -33,7 +33,10 @@ export function outliveTerminal(): void {
  *
  * @param own this process; Windows can't send most of the signals that it delivers
  */
-export function endBy(signal: NodeJS.Signals, own: Pick<NodeJS.Process, "pid" | "kill" | "exit"> = process): void {
+export function exitWithSignal(
+  signal: NodeJS.Signals,
+  own: Pick<NodeJS.Process, "pid" | "kill" | "exit"> = process,
+): void {
   try {
     own.kill(own.pid, signal);
   } catch {

@@ -4,7 +4,7 @@ import { PROGRAM_NAME } from "./program-name.js";
 /**
  * Reports an unknown subcommand, which Commander would pass to the default command and reject as "too many arguments".
  */
-export function refuseUnknown(group: Command): void {
+export function rejectUnknownCommand(group: Command): void {
   const [name] = group.args;
   const names = group.commands.map((command) => command.name());
   if (name === undefined || name.startsWith("-") || names.includes(name)) return;
@@ -54,7 +54,7 @@ const DANGEROUS_OPTIONS: ReadonlySet<string> = new Set([
 const SUGGESTION = /\n\(Did you mean (?:one of )?(.*)\?\)/;
 
 /** Users copy suggestions, so never suggest a destructive command for a typo. */
-export function withoutDanger(message: string): string {
+export function withoutUnsafeSuggestions(message: string): string {
   return message.replace(SUGGESTION, (_, names: string) => {
     const kept = names
       .split(", ")

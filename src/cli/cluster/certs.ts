@@ -1,8 +1,8 @@
 import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { CertificateFault } from "../../lib/tls/certificates.js";
-import { certifyNodes, type NodeToCertify } from "../../lib/tls/issue-certificates.js";
+import { CertificateError } from "../../lib/tls/certificates.js";
+import { issueCertificates, type NodeToCertify } from "../../lib/tls/issue-certificates.js";
 import { ConfigError, hostOf, parsePeers } from "../../node/config/parsers.js";
 import { plainList } from "../../node/config/unquote.js";
 import { asCommandFailure } from "../base/file-errors.js";
@@ -33,7 +33,7 @@ export function certsCommand(): Command {
     .action(async (folder: string, options: CertsOptions) => {
       const nodes = nodesIn(options);
       try {
-        const { isNew, validUntil } = await certifyNodes(folder, { nodes, days: options.days, now: Date.now() });
+        const { isNew, validUntil } = await issueCertificates(folder, { nodes, days: options.days, now: Date.now() });
         writeLine(
           `${isNew ? "A new authority" : "The authority that was there"} has certified ${nodes.filter(({ id }) => id !== "auto").length} nodes, until ${day(validUntil)}:`,
         );
@@ -43,7 +43,7 @@ export function certsCommand(): Command {
         }
         writeLine(`Callers trust ${folder}/ca.crt. Keep ${folder}/ca.key for the next ones, and away from the nodes.`);
       } catch (error) {
-        if (error instanceof CertificateFault) throw new CommandFailure(exitCode.usage, error.message);
+        if (error instanceof CertificateError) throw new CommandFailure(exitCode.usage, error.message);
         throw asCommandFailure(error);
       }
     });

@@ -1,8 +1,8 @@
 import { Command } from "commander";
 import { exitCodeHelp } from "../../admin/exit-code.js";
 import type { Body } from "../../admin/responses.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
-import { refuseUnknown } from "../base/unknown-command.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
 /** `folio clock set-back` */
@@ -10,7 +10,7 @@ export function clockCommand(): Command {
   return new Command("clock")
     .description("correct the cluster's clock after it ran fast (administrators)")
     .addCommand(setBackCommand())
-    .hook("preSubcommand", refuseUnknown)
+    .hook("preSubcommand", rejectUnknownCommand)
     .addHelpText("after", exitCodeHelp);
 }
 
@@ -24,7 +24,7 @@ function setBackCommand(): Command {
     .description("set it to the leader's clock; correct the clocks of all nodes first")
     .requiredOption("--reason <text>", "why, for the audit trail (required)")
     .option("--client-id <text>", "who sets it back, for the audit trail");
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio clock set-back --reason 'a wrong time server'",
   ]).action(async ({ reason, clientId, ...options }: SetBackOptions) => {
     const body = (await connect(options).call({

@@ -5,10 +5,10 @@ import type { Body } from "../../admin/responses.js";
 import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
 import type { RestCall } from "../../client/rest/client.js";
 import { plainList } from "../../node/config/unquote.js";
-import { type ConnectionOptions, connect, isUnknownCall, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
 import { counter, overlapHours } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
-import { refuseUnknown } from "../base/unknown-command.js";
+import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { writeLine, writeListing, writeRecord } from "../output/output.js";
 import type { Column } from "../output/tables.js";
 
@@ -40,7 +40,7 @@ export function keysCommand(): Command {
     .addCommand(revokeCommand("revoke"))
     .addCommand(createCommand("make"), { hidden: true })
     .addCommand(revokeCommand("end"), { hidden: true })
-    .hook("preSubcommand", refuseUnknown)
+    .hook("preSubcommand", rejectUnknownCommand)
     .addHelpText("after", `${ROLES_HELP}\n${exitCodeHelp}`);
 }
 
@@ -48,7 +48,7 @@ function listCommand(): Command {
   const command = new Command("list").description(
     "list the clients that have keys, except those in API_KEYS and ADMIN_API_KEYS",
   );
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys list"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys list"]).action(
     async (options: ConnectionOptions) => {
       const body = await connect(options).call({ method: "GET", path: "/keys", repeatability: "read" });
       writeListing(options.output, body, { list: "callers", what: "keys", columns });
@@ -79,7 +79,7 @@ function createCommand(commandName: string): Command {
       .description("create a client's first key and show it once")
       .argument("<name>", "the client's name in the audit trail"),
   );
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys create erp --role drawer --prefixes INV,CN"])
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys create erp --role drawer --prefixes INV,CN"])
     .addHelpText("after", ROLES_HELP)
     .action(
       async (
@@ -98,7 +98,7 @@ function rotateCommand(): Command {
     .description("create a new key for a caller and show it once; older keys stay valid for a while")
     .argument("<name>", "the caller")
     .option("--overlap <hours>", "how long older keys stay valid; 0: they expire at once", overlapHours, 24);
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys rotate erp --overlap 48"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys rotate erp --overlap 48"]).action(
     async (name: string, { overlap, ...options }: ConnectionOptions & { readonly overlap: number }) => {
       const body = { overlap_seconds: overlap * 3600 };
       writeKey(options, await change(options, { method: "POST", path: `${pathOf(name)}/rotate`, body }));
@@ -113,7 +113,7 @@ function changeCommand(): Command {
       .argument("<name>", "the caller")
       .option("--name <name>", "the client's new name; it keeps its keys and history"),
   );
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys change erp --name erp-emea"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys change erp --name erp-emea"]).action(
     async (name: string, given: ConnectionOptions & Allowed & { readonly name?: string }) => {
       const { name: newName, role, prefixes, sites, callsPerMinute, ...options } = given;
       await warnOfLockout(role, options);
@@ -127,7 +127,7 @@ function revokeCommand(commandName: string): Command {
   const command = new Command(commandName)
     .description("revoke all keys of a client immediately")
     .argument("<name>", "the caller");
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio keys revoke erp"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys revoke erp"]).action(
     async (name: string, options: ConnectionOptions) => {
       writeHolder(options, await change(options, { method: "DELETE", path: pathOf(name) }), "has no key any more");
     },

@@ -4,7 +4,7 @@ import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import type { Cluster, Member } from "../../admin/responses.js";
 import type { ConnectionOptions } from "../base/connection.js";
-import { lookAtNodes } from "../doctor/probe-nodes.js";
+import { probeNodes } from "../doctor/probe-nodes.js";
 
 export const WAIT_MS = 60_000;
 const POLL_MS = 200;
@@ -27,7 +27,7 @@ export async function waitForMembers(
   // Under load a follower is always a little behind, so it is measured against the previous round.
   let committed: number | undefined;
   for (;;) {
-    const looks = await lookAtNodes(options, { isBrief: true, timeoutMs: ANSWER_MS });
+    const looks = await probeNodes(options, { isBrief: true, timeoutMs: ANSWER_MS });
     const views = clusterViews(looks);
     const leader = views.find((view) => view.node_id === view.leader_id);
     const commitIndex = leader?.commit_index;

@@ -3,9 +3,9 @@ import { get } from "../../admin/audit-reader.js";
 import { exitCodeHelp } from "../../admin/exit-code.js";
 import type { Body, Cluster } from "../../admin/responses.js";
 import type { RestCall } from "../../client/rest/client.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { nodeId } from "../base/option-values.js";
-import { refuseUnknown } from "../base/unknown-command.js";
+import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { type Column, writeRows } from "../output/tables.js";
 import { resize } from "./members-resize.js";
@@ -42,7 +42,7 @@ export function membersCommand(): Command {
     .addCommand(removeCommand())
     .addCommand(resizeCommand())
     .addCommand(transferCommand())
-    .hook("preSubcommand", refuseUnknown)
+    .hook("preSubcommand", rejectUnknownCommand)
     .addHelpText("after", exitCodeHelp);
 }
 
@@ -55,7 +55,7 @@ function listCommand(): Command {
       "--wait",
       `first wait until every member is ready and has caught up, for ${WAIT_MS / 1000} s or --deadline`,
     );
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "folio members list",
     "folio members --wait",
     "folio members -o json | jq .leader_id",
@@ -89,7 +89,7 @@ function addCommand(): Command {
     .argument("<id>", "the node's NODE_ID", nodeId)
     .argument("<address>", "host:port of its peer port")
     .option("--voter", "make it a voter once it has caught up");
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members add 4 10.0.0.4:7070 --voter"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members add 4 10.0.0.4:7070 --voter"]).action(
     async (id: number, address: string, options: ConnectionOptions & { readonly voter?: true }) => {
       const body = { id, address, voter: options.voter === true };
       await change(options, { method: "POST", path: "/cluster/members", body }, ADDING_MS);
@@ -101,7 +101,7 @@ function promoteCommand(): Command {
   const command = new Command("promote")
     .description("turn a learner into a voter")
     .argument("<id>", "the learner", nodeId);
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members promote 4"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members promote 4"]).action(
     async (id: number, options: ConnectionOptions) => {
       await change(options, { method: "POST", path: `/cluster/members/${id}/promote` });
     },
@@ -112,7 +112,7 @@ function removeCommand(): Command {
   const command = new Command("remove")
     .description("remove a node, running or not")
     .argument("<id>", "the node", nodeId);
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members remove 4 --server 10.0.0.1:8080"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members remove 4 --server 10.0.0.1:8080"]).action(
     async (id: number, options: ConnectionOptions) => {
       await change(options, { method: "DELETE", path: `/cluster/members/${id}` });
     },
@@ -126,7 +126,7 @@ function resizeCommand(): Command {
         `Returns once exactly this many are ready, within ${WAIT_MS / 1000} s or --deadline`,
     )
     .argument("<voters>", "the number of voters", voterCount);
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members resize 3"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members resize 3"]).action(
     async (size: number, options: ConnectionOptions) => {
       const body = await resize(size, options);
       writeListing(options.output, body, { list: "nodes", columns }, () => writeNodes(body));
@@ -143,7 +143,7 @@ function transferCommand(): Command {
   const command = new Command("transfer")
     .description("make another node the leader; clients see no error")
     .argument("[id]", "the new leader; default: the voter with the most complete log", nodeId);
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio members transfer 2"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members transfer 2"]).action(
     async (id: number | undefined, options: ConnectionOptions) => {
       await change(options, { method: "POST", path: "/cluster/leader", body: id === undefined ? {} : { id } });
     },

@@ -3,7 +3,7 @@ import { open, readdir, stat } from "node:fs/promises";
 import { arch, cpus, release, totalmem } from "node:os";
 import { join } from "node:path";
 import { strToU8, zipSync } from "fflate";
-import { diagnose, lineOf } from "../../admin/doctor/diagnose.js";
+import { diagnose, formatFinding } from "../../admin/doctor/diagnose.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
@@ -33,7 +33,7 @@ export async function debugBundle(parts: BundleParts): Promise<Uint8Array> {
   const keys = [...secretVariables, "FOLIO_API_KEY", "FOLIO_MONITORING_KEY"].flatMap((name) => keysIn(env[name] ?? ""));
   const hide = redactor([...secrets, ...keys]);
   const files: Record<string, string> = {
-    "findings.txt": diagnose(reports, now.getTime()).map(lineOf).join("\n"),
+    "findings.txt": diagnose(reports, now.getTime()).map(formatFinding).join("\n"),
     "versions.json": json({ folio: version, node: process.version, ...machine(), made: now.toISOString() }),
     "configuration.json": json(folioSettings(env)),
     ...Object.assign({}, ...reports.map(nodeFiles)),

@@ -3,13 +3,13 @@ import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { fileStamp } from "../../node/data-dir/timestamp.js";
-import { talksToServer } from "../base/connection.js";
-import { refuseUnknown } from "../base/unknown-command.js";
+import { addServerOptions } from "../base/connection.js";
+import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { writeRecord } from "../output/output.js";
 import { debugBundle } from "./debug-bundle.js";
-import { type LookOptions, lookAtNodes, takesMonitoringKey } from "./probe-nodes.js";
+import { addMonitoringKeyOption, type ProbeOptions, probeNodes } from "./probe-nodes.js";
 
-interface BundleOptions extends LookOptions {
+interface BundleOptions extends ProbeOptions {
   readonly dataDir?: string;
   readonly env?: string;
 }
@@ -19,7 +19,7 @@ export function debugCommand(version: string): Command {
   return new Command("debug")
     .description("collect information for a bug report")
     .addCommand(bundleCommand(version))
-    .hook("preSubcommand", refuseUnknown)
+    .hook("preSubcommand", rejectUnknownCommand)
     .addHelpText("after", exitCodeHelp);
 }
 
@@ -32,13 +32,13 @@ function bundleCommand(version: string): Command {
     .argument("[file]", "default: folio-debug-TIME.zip")
     .option("--data-dir <folder>", "include its file names and sizes, and the last 2 MiB of each log")
     .option("--env <file>", "the node's settings, as `folio node --env` reads them; default: the environment");
-  return talksToServer(takesMonitoringKey(command), [
+  return addServerOptions(addMonitoringKeyOption(command), [
     "folio debug bundle",
     "FOLIO_API_KEY=KEY folio debug bundle fault.zip --data-dir ./data/cluster",
   ]).action(async (file: string | undefined, { dataDir, env, ...options }: BundleOptions) => {
     if (env !== undefined) readVariables(env);
     const now = new Date();
-    const reports = await lookAtNodes(options);
+    const reports = await probeNodes(options);
     const secrets = [options.apiKey, options.monitoringKey].filter((key) => key !== undefined);
     const bytes = await debugBundle({ version, reports, env: process.env, secrets, dataDir, now });
     const path = file ?? `folio-debug-${fileStamp(now)}.zip`;

@@ -1,16 +1,16 @@
 import { Command } from "commander";
-import { diagnose, type Finding, lineOf } from "../../admin/doctor/diagnose.js";
+import { diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
 import { safetyLines, safetyText } from "../../admin/doctor/security-report.js";
 import { readTypos } from "../../admin/doctor/typos.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { typoRemedy } from "../../sequence/prefix-typos.js";
-import { connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { diagnoseFolder } from "./diagnose-data-dir.js";
 import { numbersIssuedTwice } from "./duplicates.js";
-import { type LookOptions, lookAtNodes, takesMonitoringKey } from "./probe-nodes.js";
+import { addMonitoringKeyOption, type ProbeOptions, probeNodes } from "./probe-nodes.js";
 
-interface DoctorOptions extends LookOptions {
+interface DoctorOptions extends ProbeOptions {
   readonly dataDir?: string;
 }
 
@@ -28,14 +28,14 @@ export function doctorCommand(): Command {
   const command = new Command("doctor")
     .description("check a cluster or a node's folder, and whether the cluster is secure; changes nothing")
     .option("--data-dir <folder>", "also check a node's data");
-  return talksToServer(takesMonitoringKey(command), [
+  return addServerOptions(addMonitoringKeyOption(command), [
     "folio doctor",
     "FOLIO_API_KEY=KEY folio doctor --server https://10.0.0.1:8080,https://10.0.0.2:8080 --ca ca.crt",
     "folio doctor --data-dir /var/lib/folio",
   ])
     .addHelpText("after", "\nExit codes: 0 everything is fine, 1 there are problems, 6 no node answered.")
     .action(async ({ dataDir, ...options }: DoctorOptions) => {
-      const reports = await lookAtNodes(options);
+      const reports = await probeNodes(options);
       const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
       const serves = reports.some(({ cluster }) => cluster?.healthy);
       const numberFindings = serves
@@ -53,7 +53,7 @@ export function doctorCommand(): Command {
     });
 }
 
-async function mistypedPrefixes(options: LookOptions): Promise<readonly Finding[]> {
+async function mistypedPrefixes(options: ProbeOptions): Promise<readonly Finding[]> {
   // The check for numbers issued twice already reports sequences that can't be read.
   const typos = await readTypos(connect(options)).catch(() => []);
   return typos.map((typo) => ({
@@ -64,6 +64,6 @@ async function mistypedPrefixes(options: LookOptions): Promise<readonly Finding[
 }
 
 function writeFindings(answered: readonly string[], findings: readonly Finding[]): void {
-  for (const finding of findings) writeLine(lineOf(finding));
+  for (const finding of findings) writeLine(formatFinding(finding));
   if (findings.length === 0) writeLine(`everything is fine, according to ${answered.join(", ")}`);
 }

@@ -4,15 +4,15 @@ import type { Cluster } from "../../admin/responses.js";
 import { originOf } from "../../client/rest/client.js";
 import { trustedFetch } from "../../client/rest/fetch.js";
 import { plainText } from "../../node/config/unquote.js";
-import { type ConnectionOptions, namedNodes } from "../base/connection.js";
+import { type ConnectionOptions, resolveServers } from "../base/connection.js";
 
-export interface LookOptions extends ConnectionOptions {
+export interface ProbeOptions extends ConnectionOptions {
   /** Defaults to the API key. */
   readonly monitoringKey?: string;
 }
 
 /** Adds --monitoring-key, for commands that probe nodes. */
-export function takesMonitoringKey(command: Command): Command {
+export function addMonitoringKeyOption(command: Command): Command {
   const about = "one of the nodes' MONITORING_KEYS, for their metrics and health; default: that of --api-key";
   return command.addOption(
     new Option("--monitoring-key <key>", about).env("FOLIO_MONITORING_KEY").argParser(plainText),
@@ -38,11 +38,11 @@ interface Reply {
 }
 
 /** Probes the given nodes, then the other members that they name. Each is asked directly, even if it isn't serving. */
-export async function lookAtNodes(
-  options: LookOptions,
+export async function probeNodes(
+  options: ProbeOptions,
   { isBrief = false, timeoutMs = TIMEOUT_MS }: ProbeDepth = {},
 ): Promise<readonly NodeReport[]> {
-  const { servers, ca } = namedNodes(options);
+  const { servers, ca } = resolveServers(options);
   const origins = servers.map(originOf);
   const fetch = trustedFetch(ca);
   const ask = async (origin: URL, path: string): Promise<Reply> => {

@@ -14,7 +14,7 @@ import {
 import { fileNames, hasDocumentIds, type ReadOptions } from "../../admin/import/read-files.js";
 import { localDayReader } from "../../admin/number-lists/date-column.js";
 import { CLOSING_MODES, type ClosingMode } from "../../sequence/definition/closed-periods.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { writeLine, writeListing } from "../output/output.js";
 import { addListOptions, readList, withFileName } from "./list-options.js";
 import { type Outcome, SERIES, summarize, toJson } from "./report.js";
@@ -40,7 +40,7 @@ export function importCommand(): Command {
     .option("--no-documents", "ignore what the numbers were used for")
     .option("--no-dates", "ignore the list's dates")
     .option("--skip-others", "ignore numbers that don't fit the sequence's format");
-  return talksToServer(addListOptions(command), [
+  return addServerOptions(addListOptions(command), [
     "folio import INV invoices-2025.csv",
     "FOLIO_API_KEY=admin-demo folio import INV invoices-2025.csv --write --reason 'from the old system'",
     "folio import INV export.xlsx --number-column Belegnummer --sheet 2025",

@@ -18,9 +18,9 @@ import {
   withAnswer,
 } from "../../admin/number-lists/question.js";
 import { ListError } from "../../admin/spreadsheet/errors.js";
-import { LIST_BYTES_MAX, listFile } from "../../admin/spreadsheet/read-file.js";
+import { LIST_BYTES_MAX, readListFile } from "../../admin/spreadsheet/read-file.js";
 import { ask, isInteractive } from "../base/prompt.js";
-import { shown } from "../output/tables.js";
+import { formatCell } from "../output/tables.js";
 
 const MEANINGS = {
   number: "the full numbers; give it twice for a number in two columns",
@@ -75,7 +75,7 @@ export async function readList<Options extends ReadOptions>(
   const files: ListFile[] = [];
   let length = 0;
   for (const path of paths) {
-    const bytes = await withFileName(path, () => listFile(path));
+    const bytes = await withFileName(path, () => readListFile(path));
     length += bytes.length;
     if (length > LIST_BYTES_MAX)
       throw new CommandFailure(exitCode.usage, "the files have more than 256 MB together: use fewer at a time");
@@ -95,11 +95,11 @@ export async function readList<Options extends ReadOptions>(
 
 /** There is no default: anything but a choice's number gives undefined. */
 async function askUser({ text, choices }: Question): Promise<Answer | undefined> {
-  const lines = choices.map(({ label }, index) => `  ${index + 1}) ${shown(label)}\n`);
-  const typed = await ask(`${shown(text)}\n${lines.join("")}Choose 1 to ${choices.length}: `);
+  const lines = choices.map(({ label }, index) => `  ${index + 1}) ${formatCell(label)}\n`);
+  const typed = await ask(`${formatCell(text)}\n${lines.join("")}Choose 1 to ${choices.length}: `);
   const answer = /^\d+$/.test(typed) ? choices[Number(typed) - 1]?.answer : undefined;
   if (answer !== undefined)
-    process.stderr.write(`To skip this question next time, add ${shown(answerFlags(answer))}\n`);
+    process.stderr.write(`To skip this question next time, add ${formatCell(answerFlags(answer))}\n`);
   return answer;
 }
 

@@ -10,7 +10,7 @@ import type { NumberList } from "../../admin/number-lists/number-list.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { type Days, daysOfPeriod } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period } from "../base/dates.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
@@ -36,7 +36,7 @@ export function reconcileCommand(): Command {
     .option("--no-documents", "don't compare documents")
     .option("--no-dates", "don't compare dates")
     .option("--skip-others", "ignore numbers that don't fit the sequence's format, such as those of credit notes");
-  return talksToServer(addListOptions(command), [
+  return addServerOptions(addListOptions(command), [
     "folio reconcile INV invoices-2026.csv",
     "folio reconcile INV export.xlsx --number-column Belegnummer --as-of 2027-01-01T00:00:00Z",
     "folio reconcile INV ledger-february.csv --period 2026-02 --skip-others",

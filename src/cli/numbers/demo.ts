@@ -1,6 +1,6 @@
 import { Argument, Command } from "commander";
 import type { Body } from "../../admin/responses.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
 const DEMOS = ["basic", "concurrent", "gaps", "load-test", "failover"] as const;
@@ -12,7 +12,7 @@ export function demoCommand(): Command {
   const command = new Command("demo")
     .description("run a demonstration if DEMO_ENABLED is set; failover kills the leader (administrators)")
     .addArgument(new Argument("<name>", "which demonstration").choices(DEMOS));
-  return talksToServer(command, ["folio demo basic", "FOLIO_API_KEY=admin-demo folio demo failover"]).action(
+  return addServerOptions(command, ["folio demo basic", "FOLIO_API_KEY=admin-demo folio demo failover"]).action(
     async (name: string, options: ConnectionOptions) => {
       const body = (await connect({ deadline: DEADLINE_MS, ...options }).call({
         method: "POST",

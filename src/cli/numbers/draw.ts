@@ -2,10 +2,10 @@ import { Command, Option } from "commander";
 import type { Body, Drawn, Replayable } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
 import { segment } from "../../client/rest/path-segment.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day } from "../base/dates.js";
 import { count } from "../base/option-values.js";
-import { type ScopeOptions, takesScope } from "../base/scope-options.js";
+import { addScopeOptions, type ScopeOptions } from "../base/scope-options.js";
 import { type OutputFormat, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
 import { writeProperties, writeRows } from "../output/tables.js";
 import { confirmNewPrefix } from "./confirm-new-prefix.js";
@@ -25,7 +25,7 @@ function addDrawOptions(command: Command): Command {
     .option("--client-id <text>", "the client that draws, for the audit trail")
     .option("--generated-by <text>", "the person it is for, for the audit trail")
     .option("--correlation-id <text>", "your transaction's id, for the audit trail");
-  return takesScope(command)
+  return addScopeOptions(command)
     .option("--document-date <date>", "such as 2026-12-18 or 18.12.2026; decides the period; default: today", day)
     .option("--document-ref <text>", "your document's id: a retry gets the same number")
     .option("--idempotency-key <key>", "a retry with the same key gets the same answer; generated if omitted")
@@ -58,7 +58,7 @@ export function nextCommand(): Command {
   const command = addDrawOptions(
     new Command("next").description("draw the next number").argument("<prefix>", "the sequence"),
   );
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "folio next SG",
     "NUMBER=$(folio next SG --plain)",
     "folio next INV --document-date 2026-11-20 --document-ref invoice-4711",
@@ -85,7 +85,7 @@ export function batchCommand(): Command {
     .argument("<prefix>", "the sequence")
     .argument("<count>", "1 to 1000000; above 10000, you get ranges only", count)
     .option("--contiguous", "draw one continuous range");
-  return talksToServer(addDrawOptions(command), [
+  return addServerOptions(addDrawOptions(command), [
     "folio batch SG 100",
     "folio batch SG 100 --plain > numbers.txt",
   ]).action(async (prefix: string, amount: number, options: DrawOptions & { readonly contiguous?: true }) => {
@@ -145,13 +145,13 @@ export function statusCommand(): Command {
   const command = new Command("status")
     .description("show a sequence's next number and status")
     .argument("<prefix>", "the sequence");
-  takesScope(command).addOption(
+  addScopeOptions(command).addOption(
     new Option("--consistency <kind>", "linearizable, or local: as this node has it").choices([
       "linearizable",
       "local",
     ]),
   );
-  return talksToServer(command, ["folio status SG", "folio status SG --consistency local -o json"]).action(
+  return addServerOptions(command, ["folio status SG", "folio status SG --consistency local -o json"]).action(
     async (prefix: string, options: DrawOptions & { readonly consistency?: string }) => {
       const body = await connect(options).call({
         method: "GET",

@@ -1,9 +1,9 @@
 import { Command } from "commander";
 import { get } from "../../admin/audit-reader.js";
 import { segment } from "../../client/rest/path-segment.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { count } from "../base/option-values.js";
-import { type ScopeOptions, takesScope } from "../base/scope-options.js";
+import { addScopeOptions, type ScopeOptions } from "../base/scope-options.js";
 import { type Listing, writeJson, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
 import { writeProperties, writeRows } from "../output/tables.js";
 
@@ -17,8 +17,8 @@ export function previewCommand(): Command {
     .description("show the next numbers without drawing them")
     .argument("<prefix>", "the sequence")
     .option("--count <count>", "how many", count, 10);
-  takesScope(command);
-  return talksToServer(command, ["folio preview INV", "folio preview INV --count 3"]).action(
+  addScopeOptions(command);
+  return addServerOptions(command, ["folio preview INV", "folio preview INV --count 3"]).action(
     async (prefix: string, options: PreviewOptions) => {
       const { count, site, partition, documentType } = options;
       const body = await get<"previewNumbers">(connect(options), `/preview/${segment(prefix)}`, {
@@ -41,7 +41,7 @@ export function findCommand(): Command {
     .description("show everything about a number, or a document's numbers")
     .argument("<number-or-prefix>", "the full number, or with --document-ref the sequence")
     .option("--document-ref <text>", "the document");
-  return talksToServer(command, ["folio find INV2026-0001", "folio find INV --document-ref invoice-4711"]).action(
+  return addServerOptions(command, ["folio find INV2026-0001", "folio find INV --document-ref invoice-4711"]).action(
     async (subject: string, options: ConnectionOptions & { readonly documentRef?: string }) => {
       const { documentRef, output } = options;
       const query =

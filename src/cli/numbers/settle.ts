@@ -2,10 +2,10 @@ import { Command, Option } from "commander";
 import type { Body } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
 import { segment } from "../../client/rest/path-segment.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day, period } from "../base/dates.js";
 import { count, counter, seconds } from "../base/option-values.js";
-import { type ScopeOptions, takesScope } from "../base/scope-options.js";
+import { addScopeOptions, type ScopeOptions } from "../base/scope-options.js";
 import { writeLine, writeNumbers, writeRecord } from "../output/output.js";
 import { confirmNewPrefix } from "./confirm-new-prefix.js";
 
@@ -32,7 +32,7 @@ interface SettleOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
 }
 
 function addAuditOptions(command: Command): Command {
-  return takesScope(command)
+  return addScopeOptions(command)
     .option("--client-id <text>", "the calling client, for the audit trail")
     .option("--generated-by <text>", "the person it is for, for the audit trail")
     .option("--correlation-id <text>", "your transaction's id, for the audit trail");
@@ -56,7 +56,7 @@ export function reserveCommand(): Command {
     .option("--late", "get a ticket now and draw the numbers when you confirm it")
     .option("--document-date <date>", "such as 2026-12-18 or 18.12.2026; decides the period; default: today", day)
     .addOption(new Option("--plain", "only the numbers, one per line").conflicts("output"));
-  return talksToServer(addAuditOptions(command), [
+  return addServerOptions(addAuditOptions(command), [
     "folio reserve INV --ttl 900",
     "folio reserve INV --ttl 86400 --late",
     "folio confirm INV~31-0 --document-ref invoice-4711",
@@ -115,7 +115,7 @@ function settleCommand(
     .option("--message-id <id>", "only if the number still belongs to this draw");
   const reason = verb === "confirm" ? "" : " --reason 'the order was cancelled'";
   const examples = [`folio ${verb} INV INV2026-0003${reason}`, `folio ${verb} INV --counter 3${reason}`];
-  return talksToServer(
+  return addServerOptions(
     addAuditOptions(command),
     acceptsReservations ? [`folio ${verb} INV~31-0`, ...examples] : examples,
   ).action(async (subject: string, number: string | undefined, options: SettleOptions) => {

@@ -1,13 +1,13 @@
 import { type Command, Option } from "commander";
 import { list, property } from "../../admin/json.js";
-import { visibleText } from "../../lib/escape-invisible.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { writeCsv } from "./csv.js";
 import { type Column, writeProperties, writeRows } from "./tables.js";
 
 export type OutputFormat = "table" | "json" | "csv";
 
 /** Adds --output, which every command has that prints more than one line. */
-export function choosesOutput(
+export function addOutputOption(
   command: Command,
   json = "the report, with stable field names",
   formats: readonly OutputFormat[] = ["table", "json"],
@@ -26,7 +26,7 @@ export function writeJson(body: unknown): void {
 }
 
 export function writeLine(text: string): void {
-  process.stdout.write(`${visibleText(text)}\n`);
+  process.stdout.write(`${escapeInvisible(text)}\n`);
 }
 
 /** Writes one object. @param without properties to leave out of tables and CSV, such as redundant lists */
@@ -54,14 +54,20 @@ export interface Listing {
   /** The properties for CSV, if they are more than the terminal's columns. */
   readonly names?: readonly string[];
   /** Whether an earlier page has already been written. */
-  readonly goesOn?: boolean;
+  readonly isContinuation?: boolean;
 }
 
 /** @param table prints the body on a terminal; default: the rows only */
 export function writeListing(
   output: OutputFormat,
   body: unknown,
-  { list: name, what = name, columns, names = columns.map(([, property]) => property), goesOn }: Listing,
+  {
+    list: name,
+    what = name,
+    columns,
+    names = columns.map(([, property]) => property),
+    isContinuation: goesOn,
+  }: Listing,
   table = (rows: readonly unknown[]) =>
     writeRows(rows, columns, goesOn || property(body, "next") ? "" : `No ${what}.\n`),
 ): void {
@@ -97,7 +103,7 @@ export async function writePages(
   const isFile = output === "csv" && limit === undefined;
   for (let after = first, goesOn = false; ; goesOn = true) {
     const page = await read({ limit: isFile ? PAGE_LIMIT_MAX : limit, after });
-    writeListing(output, page, { ...listing, goesOn });
+    writeListing(output, page, { ...listing, isContinuation: goesOn });
     const next = property(page, "next");
     if (typeof next !== "string") return;
     after = next;

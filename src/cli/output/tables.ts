@@ -1,6 +1,6 @@
 import { styleText } from "node:util";
 import { property } from "../../admin/json.js";
-import { visibleText } from "../../lib/escape-invisible.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { type TableParts, tableLines, widthOf, wrapped } from "./box-table.js";
 import { fitColumns } from "./column-widths.js";
 
@@ -22,7 +22,7 @@ export function writeRows(rows: readonly unknown[], columns: readonly Column[], 
   const cells = rows.map((row) =>
     columns.map(([, name, show]) => {
       const value = property(row, name);
-      return shown(show === undefined ? value : show(value, row));
+      return formatCell(show === undefined ? value : show(value, row));
     }),
   );
   const headings = columns.map(([heading]) => heading);
@@ -73,7 +73,7 @@ function formatParagraph(headings: readonly string[], row: readonly string[], av
 
 /** Writes the named properties of one object, one per line. Arrays and nested objects are shown as JSON. */
 export function writeProperties(body: unknown, names = Object.keys(Object(body))): void {
-  const values = names.map((name) => shown(property(body, name)));
+  const values = names.map((name) => formatCell(property(body, name)));
   const [longest, natural] = [names, values].map((texts) => Math.max(0, ...texts.map(widthOf))) as [number, number];
   const room = process.stdout.isTTY ? process.stdout.columns - longest - TWO_COLUMN_FRAME : natural;
   // Long values are wrapped, not truncated, because no other view shows them.
@@ -86,7 +86,7 @@ export function writeProperties(body: unknown, names = Object.keys(Object(body))
 
 /** Writes one unaligned row, for streams that can't wait for the whole table. */
 export function writeCells(values: readonly unknown[]): void {
-  process.stdout.write(`${values.map(shown).join("  ").trimEnd()}\n`);
+  process.stdout.write(`${values.map(formatCell).join("  ").trimEnd()}\n`);
 }
 
 /** Makes text bold on a colour terminal, unless NO_COLOR is set. */
@@ -96,9 +96,9 @@ function emphasized(text: string): string {
 }
 
 /** Formats a value for a cell, replacing control characters so that stored text can't control the terminal. */
-export function shown(value: unknown): string {
+export function formatCell(value: unknown): string {
   if (value === undefined || value === null) return "";
   const text = typeof value === "object" ? JSON.stringify(value) : String(value);
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is replaced
-  return visibleText(text.replace(/[\u0000-\u001f\u007f-\u009f]/g, "?"));
+  return escapeInvisible(text.replace(/[\u0000-\u001f\u007f-\u009f]/g, "?"));
 }

@@ -5,8 +5,8 @@ import type { Body, Planned } from "../../admin/responses.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
 import type { FolioRestClient } from "../../client/rest/client.js";
 import { type FileSequence, readSequencesFile } from "../../node/bootstrap/sequences-file.js";
-import { SequencesFileFault } from "../../node/bootstrap/sequences-file-error.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { SequencesFileError } from "../../node/bootstrap/sequences-file-error.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { writeCsv } from "../output/csv.js";
 import { writeJson, writeLine } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
@@ -23,7 +23,7 @@ export function applyCommand(): Command {
     .argument("<file>", "the sequences, YAML or JSON, as SEQUENCES_FILE takes them")
     .option("--dry-run", "only show what would change")
     .option("--client-id <text>", "who changes it, for the audit trail");
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml --dry-run",
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml",
   ]).action(apply);
@@ -51,7 +51,7 @@ async function readSequences(path: string): Promise<readonly FileSequence[]> {
   try {
     return (await readSequencesFile(path)).sequences;
   } catch (error) {
-    if (!(error instanceof SequencesFileFault)) throw error;
+    if (!(error instanceof SequencesFileError)) throw error;
     throw new CommandFailure(exitCode.usage, `${path}: ${error.message}`);
   }
 }

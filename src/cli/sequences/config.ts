@@ -1,12 +1,12 @@
 import { Command, Option } from "commander";
 import { exitCodeHelp } from "../../admin/exit-code.js";
 import { property } from "../../admin/json.js";
-import { EDGE_NAMES } from "../../api/schema/setting-names.js";
+import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
 import { FolioError } from "../../client/error.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { DEFINITION_SETTINGS, SETTING_NAMES, type SettingName } from "../../sequence/definition/definition.js";
 import { PROFILE_NAMES } from "../../sequence/definition/profile-names.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { counter, version } from "../base/option-values.js";
 import { type Listing, writePages, writeRecord } from "../output/output.js";
 import { refreshZonesCommand } from "./refresh-zones.js";
@@ -53,7 +53,7 @@ export function configCommand(): Command {
 
 function getCommand(): Command {
   const command = new Command("get").description("show a definition").argument("<prefix>", "the sequence");
-  return talksToServer(command, ["folio config get INV", "folio config get INV -o json"]).action(
+  return addServerOptions(command, ["folio config get INV", "folio config get INV -o json"]).action(
     async (prefix: string, options: ConnectionOptions) => {
       const body = await connect(options).call({
         method: "GET",
@@ -74,7 +74,7 @@ function setCommand(): Command {
     .option("--allow-overlap", "allow numbers that another sequence could produce too")
     .option("--if-version <version>", "only if this is still the current version", version)
     .option("--client-id <text>", "who changes it, for the audit trail");
-  return talksToServer(command, [
+  return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio config set INV --template '{PREFIX}{YYYY}-{SEQ:4}' --reset-rule yearly",
     "folio config set SG --no-active --if-version 3",
   ]).action(async (prefix: string, options: SetOptions) => {
@@ -100,7 +100,7 @@ function setCommand(): Command {
 function givenSettings(options: object): Record<string, unknown> {
   return Object.fromEntries(
     SETTING_NAMES.flatMap((name) =>
-      settingOptions[name].map((option) => [EDGE_NAMES[name].rest, property(options, option.attributeName())]),
+      settingOptions[name].map((option) => [PUBLIC_NAMES[name].rest, property(options, option.attributeName())]),
     ),
   );
 }
@@ -110,7 +110,7 @@ function listCommand(): Command {
     .description("show all sequences, a page at a time")
     .option("--after <prefix>", "continue after this sequence")
     .option("--limit <count>", "how many, up to 1000", counter);
-  return talksToServer(command, ["folio config list"]).action(
+  return addServerOptions(command, ["folio config list"]).action(
     async (options: ConnectionOptions & { readonly after?: string; readonly limit?: number }) => {
       const client = connect(options);
       await writePages(options, DEFINITIONS, ({ limit, after }) =>
@@ -132,7 +132,7 @@ const DEFINITIONS: Listing = {
     ["ACTIVE", "is_active"],
     ["VERSION", "version"],
   ],
-  names: ["prefix", ...SETTING_NAMES.map((name) => EDGE_NAMES[name].rest), "version", "created_at", "updated_at"],
+  names: ["prefix", ...SETTING_NAMES.map((name) => PUBLIC_NAMES[name].rest), "version", "created_at", "updated_at"],
 };
 
 interface DeleteOptions extends ConnectionOptions {
@@ -150,7 +150,7 @@ function deleteCommand(): Command {
     .option("--force", "delete it even if it issued numbers, which a new sequence of that name could repeat")
     .option("--if-version <version>", "only if this is still the current version", version)
     .option("--client-id <text>", "who deletes it, for the audit trail");
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio config delete INVV --reason 'a typo'"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config delete INVV --reason 'a typo'"]).action(
     async (prefix: string, options: DeleteOptions) => {
       const { reason, force, ifVersion, clientId } = options;
       const body = await connect(options).call({

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { allSequences } from "../../admin/audit-reader.js";
 import type { Definition } from "../../admin/responses.js";
 import { segment } from "../../client/rest/path-segment.js";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
 
@@ -24,7 +24,7 @@ export function refreshZonesCommand(): Command {
   const command = new Command("refresh-zones")
     .description("update the time zone rules of all sequences (administrators), once all nodes run a newer Node.js")
     .option("--client-id <text>", "who updates them, for the audit trail");
-  return talksToServer(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(
     async (options: RefreshOptions) => {
       const client = connect(options);
       const renewed: Definition[] = [];

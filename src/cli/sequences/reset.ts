@@ -1,8 +1,8 @@
 import { Command } from "commander";
-import { type ConnectionOptions, connect, talksToServer } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period } from "../base/dates.js";
 import { counter, version } from "../base/option-values.js";
-import { type ScopeOptions, takesScope } from "../base/scope-options.js";
+import { addScopeOptions, type ScopeOptions } from "../base/scope-options.js";
 import { writeRecord } from "../output/output.js";
 
 interface ResetOptions extends ConnectionOptions, ScopeOptions {
@@ -23,8 +23,8 @@ export function resetCommand(): Command {
     .option("--force", "allow repeating issued numbers")
     .option("--expected-version <version>", "only if this is still the definition's version", version)
     .option("--period <period>", "such as 2026 or 2026-11; default: the current one", period);
-  takesScope(command).option("--client-id <text>", "who resets it, for the audit trail");
-  return talksToServer(command, [
+  addScopeOptions(command).option("--client-id <text>", "who resets it, for the audit trail");
+  return addServerOptions(command, [
     'FOLIO_API_KEY="$ADMIN_KEY" folio reset SG 1000 --reason "numbers up to 1000 were issued by the old system"',
     "FOLIO_API_KEY=admin-demo folio reset SG 0 --force --reason 'test data'",
   ]).action(async (prefix: string, newValue: number, options: ResetOptions) => {

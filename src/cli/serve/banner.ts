@@ -2,7 +2,7 @@ import type { LocalCluster } from "../../../cluster/launcher.js";
 import { inventoryPorts, storePorts } from "../../../cluster/ports.js";
 import type { ServicePorts } from "../../../cluster/service-ports.js";
 import { nodeEnvironment } from "../../node/config/config.js";
-import { PROGRAM_NAME, quotedWord } from "../base/program-name.js";
+import { PROGRAM_NAME, shellQuote } from "../base/program-name.js";
 
 /** Not a secret: the banner prints it, and a local cluster only listens on loopback. */
 export const adminKey = "admin-demo";
@@ -54,7 +54,7 @@ export function banner(
   const [first, second = first] = serving.map((id) => cluster.rest(id));
   const members = cluster.ids.length;
   const [curl, trust] = certs === undefined ? ["curl", ""] : [`curl --cacert ${certs}/ca.crt`, ` --ca ${certs}/ca.crt`];
-  const json = `-H ${quotedWord("Content-Type: application/json")} -d`;
+  const json = `-H ${shellQuote("Content-Type: application/json")} -d`;
   const canFailOver = serving.length >= 3 && !/false|0/i.test(process.env["DEMO_ENABLED"] ?? "");
   const demo = `\nKill the leader and watch the numbers continue:\n  ${first}/console/#/demos?key=${adminKey}\n`;
   return `
@@ -70,8 +70,8 @@ ${stockRows(options)}
   Time zone           ${timeZone}
 
 Try:
-  ${curl} -X POST ${first}/api/v1/next ${json} ${quotedWord('{"prefix":"INV","document_ref":"invoice-4711"}')}
-  ${curl} -X POST ${second}/api/v1/batch ${json} ${quotedWord('{"prefix":"INV","count":3}')}
+  ${curl} -X POST ${first}/api/v1/next ${json} ${shellQuote('{"prefix":"INV","document_ref":"invoice-4711"}')}
+  ${curl} -X POST ${second}/api/v1/batch ${json} ${shellQuote('{"prefix":"INV","count":3}')}
   ${PROGRAM_NAME} members --server ${first}${trust}
   ${PROGRAM_NAME} cluster add --data-dir ${dataDir}
 ${canFailOver ? demo : ""}`;

@@ -5,7 +5,7 @@ import { NODES_MOVE_BY } from "../../../cluster/ports.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { CLUSTER_FOLDER } from "../base/local-cluster.js";
 import { nodeId } from "../base/option-values.js";
-import { refuseUnknown } from "../base/unknown-command.js";
+import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { adminKey } from "./banner.js";
 import { type ClusterOptions, runCluster } from "./run-cluster.js";
 
@@ -49,7 +49,7 @@ export function clusterCommand(): Command {
     .addCommand(removeCommand())
     .allowExcessArguments()
     .action(async (options: ClusterOptions, command: Command) => {
-      refuseUnknown(command);
+      rejectUnknownCommand(command);
       process.exitCode = await runCluster(options);
     });
 }

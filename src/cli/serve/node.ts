@@ -18,7 +18,7 @@ import { createLogger, logDropped } from "../../node/telemetry/logger.js";
 import { WORKER_MARKER } from "../../node/workers/messages.js";
 import { FolderFailure } from "../../raft/storage/durable-directory.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
-import { nodeFolder } from "../base/find-data-dir.js";
+import { findDataDir } from "../base/find-data-dir.js";
 import { stopSignals } from "../base/signals.js";
 import { KeyFiles } from "./key-files.js";
 import { Systemd } from "./systemd.js";
@@ -171,7 +171,7 @@ async function runNode(version: string): Promise<void> {
     if (node === undefined) return;
     systemd.watchStart(() => node.backend.cluster());
     const notice = (level: "info" | "warn", message: string) => logger[level](message);
-    new KeyFiles(nodeEnvironment(process.env), { take: (keys) => node.takeKeys(keys), notice }).watch();
+    new KeyFiles(nodeEnvironment(process.env), { take: (keys) => node.replaceKeys(keys), notice }).watch();
   } catch (error) {
     fatal(error instanceof Error ? error : new Error(String(error)));
   }
@@ -181,8 +181,8 @@ async function runNode(version: string): Promise<void> {
 async function workersOf(config: Config, output: LineOutput, logger: Logger): Promise<NodeOptions["workers"]> {
   const count = workerCount(config);
   if (count === 0) return undefined;
-  const { workersFor } = await import("../../node/workers/pool.js");
-  return workersFor({ count, logger, writeLine: (line) => output.write(line) });
+  const { workerPoolFactory } = await import("../../node/workers/pool.js");
+  return workerPoolFactory({ count, logger, writeLine: (line) => output.write(line) });
 }
 
 function warnOfSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logger): void {
@@ -204,7 +204,7 @@ function otherSpelling({ dataDir }: Config, meant: string): string {
 function configOf(env: NodeJS.ProcessEnv): Config {
   const config = loadConfig(env);
   if (!env["DATA_DIR"]) return config;
-  return { ...config, dataDir: nodeFolder(config.dataDir, process.env["DATA_DIR"]) };
+  return { ...config, dataDir: findDataDir(config.dataDir, process.env["DATA_DIR"]) };
 }
 
 function orExit<Value>(read: () => Value): Value {

@@ -1,5 +1,5 @@
 import type { AuditEntry } from "../../admin/responses.js";
-import { countOf, span, whoIs, wordOf } from "../format.js";
+import { callerName, fieldLabel, pluralize, span } from "../format.js";
 
 const KEY_ACTIONS: Readonly<Record<string, string>> = {
   make: "created",
@@ -23,7 +23,7 @@ const CLOSED: Readonly<Record<string, string>> = {
 };
 
 /** Describes what happened, as a phrase that follows the affected numbers. */
-export function happened(record: AuditEntry): string {
+export function describeAction(record: AuditEntry): string {
   const { kind, action = "", name, node_id: node, first_day: from, last_day: to, mode = "" } = record;
   switch (kind) {
     case "voided":
@@ -49,20 +49,20 @@ export function happened(record: AuditEntry): string {
     case "clockSetBack":
       return "clock set back";
     default:
-      return wordOf(kind);
+      return fieldLabel(kind);
   }
 }
 
 function settingsChanged({ change = {}, version }: AuditEntry): string {
   if (version === 1) return "created";
-  const names = Object.keys(change).map(wordOf);
+  const names = Object.keys(change).map(fieldLabel);
   return names.length === 0 ? "saved without changes" : `settings changed: ${names.join(", ")}`;
 }
 
 /** Names the affected numbers: in full if the record has them, otherwise by their counters. */
-export function numbersOf({ ranges = [], period = "", count = 0, ...record }: AuditEntry): string {
+export function describeNumbers({ ranges = [], period = "", count = 0, ...record }: AuditEntry): string {
   const { first_full_number: first, last_full_number: last } = record;
-  if (first !== undefined) return count > 1 ? `${first} to ${last} (${countOf(count, "number")})` : first;
+  if (first !== undefined) return count > 1 ? `${first} to ${last} (${pluralize(count, "number")})` : first;
   const counters = ranges.map(({ first_counter: from, last_counter: to }) => (from === to ? from : `${from} to ${to}`));
   if (counters.length === 0) return "";
   return `no. ${counters.join(", ")}${period === "" ? "" : ` of ${period}`}`;
@@ -71,7 +71,7 @@ export function numbersOf({ ranges = [], period = "", count = 0, ...record }: Au
 /** Describes a record in one sentence: what happened, who did it, for which document, and why. */
 export function recordText(record: AuditEntry): string {
   const { prefix, document_ref: document = "", reason = "" } = record;
-  const subject = numbersOf(record) || prefix;
-  const done = `${subject} ${happened(record)} by ${whoIs(record)}`.trimStart();
+  const subject = describeNumbers(record) || prefix;
+  const done = `${subject} ${describeAction(record)} by ${callerName(record)}`.trimStart();
   return `${done}${document === "" ? "" : ` for ${document}`}${reason === "" ? "" : `: ${reason}`}`;
 }

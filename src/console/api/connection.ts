@@ -11,7 +11,7 @@ const COOLDOWN_MS = 5000;
 const LOCKED: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "UNAUTHORIZED", "FORBIDDEN"]);
 
 /** An error's body. A proxy's may have none of these fields. */
-interface ProblemAnswer {
+interface ProblemBody {
   readonly detail?: string;
   readonly title?: string;
   readonly code?: string;
@@ -24,7 +24,7 @@ export class CallFailure extends Error {
   /** The API's validation messages, by field. */
   readonly fields: ReadonlyMap<string, string>;
 
-  constructor(status: number, problem: ProblemAnswer) {
+  constructor(status: number, problem: ProblemBody) {
     super(problem.detail ?? problem.title ?? `the node answered ${status}`);
     this.status = status;
     this.code = problem.code ?? "";
@@ -32,7 +32,7 @@ export class CallFailure extends Error {
   }
 
   /** Whether the call needs a key, or one with more permissions. */
-  get isLocked(): boolean {
+  get needsKey(): boolean {
     return LOCKED.has(this.code);
   }
 }
@@ -100,12 +100,12 @@ export class Connection {
   }
 
   /** Sends a GET to one specific node, and returns the response whatever its status. */
-  answerOf(base: string, path: string): Promise<Response> {
+  fetchFrom(base: string, path: string): Promise<Response> {
     return this.#send(base, "GET", path, {}, READ_TIMEOUT_MS);
   }
 
-  async textOf(base: string, path: string): Promise<string> {
-    const response = await this.answerOf(base, path);
+  async fetchTextFrom(base: string, path: string): Promise<string> {
+    const response = await this.fetchFrom(base, path);
     if (!response.ok) throw new CallFailure(response.status, await readProblem(response));
     return response.text();
   }
@@ -200,9 +200,9 @@ function anySignal(...signals: readonly AbortSignal[]): AbortSignal {
   return controller.signal;
 }
 
-async function readProblem(response: Response): Promise<ProblemAnswer> {
+async function readProblem(response: Response): Promise<ProblemBody> {
   try {
-    const body = (await response.json()) as ProblemAnswer & { readonly error?: { code: string; message: string } };
+    const body = (await response.json()) as ProblemBody & { readonly error?: { code: string; message: string } };
     // The user and order endpoints have their own error format.
     return body.error === undefined ? body : { code: body.error.code, detail: body.error.message };
   } catch {

@@ -5,7 +5,7 @@ import { DialogButton } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Field } from "../components/field.js";
 import { Records } from "../components/records.js";
-import { clock, countOf } from "../format.js";
+import { clock, pluralize } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { NeedsAttention } from "./attention.js";
@@ -24,7 +24,7 @@ interface Action {
 
 /** Shows the nodes' current state, with the operator's actions. */
 export function ClusterPage() {
-  const { cluster, withKey, tell } = useShared();
+  const { cluster, withKey, showToast: tell } = useShared();
   const [action, setAction] = useState<Action>();
   const events = useEvents(cluster);
   if (cluster === undefined) return <Empty>No node has answered yet.</Empty>;
@@ -40,7 +40,7 @@ export function ClusterPage() {
       <div class="title">
         <h1>Cluster</h1>
         <span class="aside">
-          term {cluster.term}, {countOf(cluster.commit_index, "log entry", "log entries")}
+          term {cluster.term}, {pluralize(cluster.commit_index, "log entry", "log entries")}
         </span>
         <AddNode />
       </div>
@@ -137,7 +137,7 @@ function Node({ node, cluster, onAction }: NodeProps) {
       </h2>
       <dl>
         <dt>Behind by</dt>
-        <dd>{lag === null ? "unknown" : lag === 0 ? "nothing" : countOf(lag, "entry", "entries")}</dd>
+        <dd>{lag === null ? "unknown" : lag === 0 ? "nothing" : pluralize(lag, "entry", "entries")}</dd>
         <dt>Address</dt>
         <dd>{node.rest_address || node.address}</dd>
         <dt>Version</dt>
@@ -168,12 +168,12 @@ function describeRemoval({ id, kind }: Member, voters: number, isLeader: boolean
   const left = voters - 1;
   const spare = Math.ceil(left / 2) - 1;
   const bears = spare < 1 ? "none of them may fail" : `${spare} of them may fail`;
-  return `${end} ${countOf(left, "voter")} stay, and ${bears}.${isLeader ? " Another node leads first." : ""}`;
+  return `${end} ${pluralize(left, "voter")} stay, and ${bears}.${isLeader ? " Another node leads first." : ""}`;
 }
 
 /** Adds a node that is already running. The cluster only admits it. */
 function AddNode() {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const add = async ({ id, address }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { id: Number(id), address, voter: true };
     tell((await connection.post<Body<"addMember">>("api/v1/cluster/members", { body })).message);

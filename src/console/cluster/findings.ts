@@ -58,7 +58,7 @@ async function probe(connection: Connection, base: string): Promise<NodeReport> 
   const nothing = { address: new URL(base).host, cluster: undefined, health: undefined, metrics: "", isFound: true };
   try {
     const [cluster, health, metrics] = await Promise.all(
-      ["api/v1/cluster", "health", "metrics"].map((path) => connection.answerOf(base, path)),
+      ["api/v1/cluster", "health", "metrics"].map((path) => connection.fetchFrom(base, path)),
     );
     if (cluster?.ok !== true) return { ...nothing, failure: `it answers ${cluster?.status}` };
     const readings = { health: await health?.json(), metrics: metrics?.ok === true ? await metrics.text() : "" };

@@ -22,7 +22,7 @@ const DAY_SECONDS = 86_400;
 
 /** Lists and manages the API keys that the cluster stores. */
 export function Keys() {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const [made, setMade] = useState<Made>();
   const { value, error, reload } = useLoaded<Body<"listKeys">>(
     (signal) => connection.get("api/v1/keys", { query: { with_keyless: true }, signal }),

@@ -6,7 +6,7 @@ import { useShared } from "../state.js";
 export function Failure({ error, onRetry }: { readonly error: Error | undefined; readonly onRetry?: () => void }) {
   const { withKey } = useShared();
   if (error === undefined) return null;
-  const isLocked = error instanceof CallFailure && error.isLocked;
+  const isLocked = error instanceof CallFailure && error.needsKey;
   const signIn = async (): Promise<void> => {
     let isRefused = true;
     // Prompt for a key once. The retry shows whether it is valid.

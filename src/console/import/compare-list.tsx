@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { Dialog } from "../components/dialog.js";
 import { type Column, Table } from "../components/table.js";
-import { capitalised, countOf, instant } from "../format.js";
+import { capitalised, instant, pluralize } from "../format.js";
 import { useShared } from "../state.js";
 import { ListReader } from "./list-reader.js";
 import type { ChosenList, Comparison } from "./lists.js";
@@ -26,7 +26,7 @@ const COLUMNS: readonly Column<Found>[] = [
     by: ({ firstFullNumber }) => firstFullNumber,
   },
   { title: "Found", cell: ({ what }) => capitalised(what), by: ({ what }) => what },
-  { title: "Lines", cell: ({ shownLines }) => shownLines },
+  { title: "Lines", cell: ({ lineResponses }) => lineResponses },
   { title: "Document", cell: ({ documentRef }) => documentRef },
   { title: "Issued", cell: ({ time }) => time && instant(time), by: ({ time }) => time },
 ];
@@ -54,8 +54,8 @@ export function CompareList({ prefix }: { readonly prefix: string }) {
           <ListReader read={read} result={result} onResult={setResult} />
           {result !== undefined && (
             <p role="status">
-              {countOf(result.listed, "number")} in the list, {result.issued} issued:{" "}
-              {result.findings.length === 0 ? "they agree" : countOf(result.findings.length, "difference")}.
+              {pluralize(result.listed, "number")} in the list, {result.issued} issued:{" "}
+              {result.findings.length === 0 ? "they agree" : pluralize(result.findings.length, "difference")}.
             </p>
           )}
           {result !== undefined && result.findings.length > 0 && (

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { DialogButton } from "../components/dialog-button.js";
 import { ReasonField } from "../components/field.js";
-import { countOf } from "../format.js";
+import { pluralize } from "../format.js";
 import { useShared } from "../state.js";
 import { ListReader } from "./list-reader.js";
 import type { ChosenList, PreparedImport } from "./lists.js";
@@ -14,16 +14,16 @@ interface ImportListProps {
 
 /** Previews a list of an old system's numbers, then imports it. */
 export function ImportList({ prefix, onDone }: ImportListProps) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const [prepared, setPrepared] = useState<PreparedImport>();
   const read = async (chosen: ChosenList) => (await loadLists()).prepareImport({ connection, prefix, ...chosen });
   const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
     if (prepared === undefined) throw new Error("Choose a file, and check its preview first.");
     const { takenOver, repeated, corrected } = await prepared.write(reason);
     const parts = [
-      `${countOf(takenOver, "number")} imported`,
+      `${pluralize(takenOver, "number")} imported`,
       repeated > 0 && `${repeated} were there already`,
-      corrected > 0 && `${countOf(corrected, "date")} corrected`,
+      corrected > 0 && `${pluralize(corrected, "date")} corrected`,
     ];
     tell(parts.filter(Boolean).join(", "));
     onDone();

@@ -1,5 +1,5 @@
 import type { Reader } from "../../admin/audit-reader.js";
-import { definitionOf, readFormats } from "../../admin/format-history.js";
+import { parseDefinition, readFormats } from "../../admin/format-history.js";
 import { addIssuedNumbers, findCorrections, isForbidden, usesDocuments } from "../../admin/import/issued-numbers.js";
 import { findProblem, planImport } from "../../admin/import/plan.js";
 import { correctionLines, describeDates, previewLines, skippedLines, sourceLines } from "../../admin/import/preview.js";
@@ -43,7 +43,7 @@ export function numberWriter({
 }: Place): (counter: number) => string {
   const now = new Date();
   const today = { year: now.getFullYear(), month: now.getMonth() + 1, day: now.getDate() };
-  return numberRenderer(definitionOf(config.prefix, config), today, { site, partition, documentType });
+  return numberRenderer(parseDefinition(config.prefix, config), today, { site, partition, documentType });
 }
 
 /** The files that the user chose, and how to read them. */
@@ -109,7 +109,7 @@ export interface Comparison {
   readonly lines: readonly string[];
   readonly listed: number;
   readonly issued: number;
-  readonly findings: readonly (Finding & { readonly what: string; readonly shownLines: string })[];
+  readonly findings: readonly (Finding & { readonly what: string; readonly lineResponses: string })[];
 }
 
 /** Compares a list with the sequence's issued numbers. @throws Error as prepareImport does */
@@ -123,7 +123,7 @@ export async function compare(request: ListRequest): Promise<Comparison> {
   await addIssuedNumbers(reader, sequence, reconciliation);
   const findings = reconciliation.findings().map((finding) => {
     const what = [FINDING_TEXTS[finding.kind], describeDates(finding)].filter((text) => text !== "").join(": ");
-    return { ...finding, what, shownLines: abridge(finding.lines) };
+    return { ...finding, what, lineResponses: abridge(finding.lines) };
   });
   const { numbersListed: listed, numbersIssued: issued } = reconciliation;
   return { lines: sourceLines(list), listed, issued, findings };

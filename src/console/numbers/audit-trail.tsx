@@ -1,9 +1,9 @@
 import type { AuditEntry, Body } from "../../admin/responses.js";
-import { happened, numbersOf } from "../api/audit-record.js";
+import { describeAction, describeNumbers } from "../api/audit-record.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
 import { type Column, Table } from "../components/table.js";
-import { capitalised, instant, whoIs } from "../format.js";
+import { callerName, capitalised, instant } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 
@@ -42,24 +42,24 @@ const COLUMNS: readonly Column<AuditEntry>[] = [
     by: ({ time }) => time,
     class: "short",
   },
-  { title: "What", cell: (record) => capitalised(happened(record)), by: happened },
+  { title: "What", cell: (record) => capitalised(describeAction(record)), by: describeAction },
   {
     title: "Number",
     cell: NumbersCell,
-    by: ({ prefix, ...record }) => `${prefix} ${numbersOf({ prefix, ...record })}`,
+    by: ({ prefix, ...record }) => `${prefix} ${describeNumbers({ prefix, ...record })}`,
   },
   {
     title: "For document",
     cell: ({ document_ref: name = "" }) => name !== "" && <DocumentLink name={name} />,
     by: ({ document_ref: document = "" }) => document,
   },
-  { title: "By", cell: whoIs, by: whoIs },
+  { title: "By", cell: callerName, by: callerName },
   { title: "Why", cell: ({ reason = "" }) => reason, by: ({ reason = "" }) => reason },
 ];
 
 function NumbersCell(record: AuditEntry) {
   const { prefix, first_full_number: first, last_full_number: last, count = 0 } = record;
-  if (first === undefined) return [prefix, numbersOf(record)].filter(Boolean).join(" ");
+  if (first === undefined) return [prefix, describeNumbers(record)].filter(Boolean).join(" ");
   return (
     <>
       <a class="full-number" href={linkTo(["numbers"], { q: first })}>

@@ -10,7 +10,7 @@ interface CorrectDateProps {
 
 /** A button and dialog that correct the date of a number's document. */
 export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const correct = async (fields: Readonly<Record<string, string>>): Promise<void> => {
     const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
     await connection.post(`api/v1/dates/${encodeURIComponent(prefix)}`, {

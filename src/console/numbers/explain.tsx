@@ -11,7 +11,7 @@ interface ExplainProps {
 
 /** Adds a note for auditors to the audit trail. */
 export function Explain({ prefix, documentRef, onDone }: ExplainProps) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const about = documentRef || prefix;
   const explain = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { reason, ...(documentRef === "" ? {} : { document_ref: documentRef }) };

@@ -28,7 +28,7 @@ interface NumberActionProps {
 
 /** A button that releases or voids a number. */
 export function NumberAction({ kind, prefix, fullNumber, messageId, onDone }: NumberActionProps) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const { action, about, done } = ACTIONS[kind];
   const settle = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { prefix, full_number: fullNumber, message_id: messageId, reason };

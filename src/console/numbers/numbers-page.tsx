@@ -3,7 +3,7 @@ import type { Body, FoundNumbers } from "../../admin/responses.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Records } from "../components/records.js";
-import { capitalised, countOf, instant, whoIs } from "../format.js";
+import { callerName, capitalised, instant, pluralize } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { Trail } from "./audit-trail.js";
@@ -110,9 +110,9 @@ function NumberHistories({ term, prefix }: Search) {
               <span class="full-number">{found.full_number}</span> <span class="aside">{found.state}</span>
             </h2>
             <p>
-              Drawn on {instant(found.generated_at)} by {whoIs(found)}
+              Drawn on {instant(found.generated_at)} by {callerName(found)}
               {found.document_ref === "" ? ", without a document" : `, for ${found.document_ref}`}
-              {found.count > 1 && `, with ${countOf(found.count - 1, "other")}`}.
+              {found.count > 1 && `, with ${pluralize(found.count - 1, "other")}`}.
             </p>
             <Records records={found.changes} />
             <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a>

@@ -48,7 +48,7 @@ async function sampleNode(
   seen: Map<string, DrawnSoFar>,
 ): Promise<DrawnSoFar | undefined> {
   try {
-    const now = drawnSoFar(await connection.textOf(base, "metrics"));
+    const now = drawnSoFar(await connection.fetchTextFrom(base, "metrics"));
     const before = seen.get(base);
     seen.set(base, now);
     return before === undefined ? undefined : drawnSince(before, now);

@@ -15,7 +15,7 @@ const MONTHS_SHOWN = 12;
 
 /** Lists a sequence's closed days, with forms to review, close and reopen a period. */
 export function Closings({ prefix }: { readonly prefix: string }) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const path = `api/v1/periods/${encodeURIComponent(prefix)}`;
   const { value, error, reload } = useLoaded<Body<"listClosings">>(
     (signal) => connection.get(path, { signal }),

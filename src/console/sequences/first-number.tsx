@@ -1,4 +1,4 @@
-import { wordOf } from "../format.js";
+import { fieldLabel } from "../format.js";
 
 const UNITS: Readonly<Record<string, string>> = {
   yearly: "year",
@@ -39,7 +39,7 @@ export function FirstNumber({ fields, isNew, isOnce, onChange }: FirstNumberProp
       </label>
     );
   }
-  const counters = [unit, scope !== "global" && wordOf(scope)].filter(Boolean).join(" and ");
+  const counters = [unit, scope !== "global" && fieldLabel(scope)].filter(Boolean).join(" and ");
   if (Number(start) <= 1 || counters === "") return null;
   return (
     <p class="hint">

@@ -3,7 +3,7 @@ import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ReasonField } from "../components/field.js";
 import { type Column, Table } from "../components/table.js";
-import { capitalised, countOf, instant, whoIs } from "../format.js";
+import { callerName, capitalised, instant, pluralize } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 
@@ -32,7 +32,7 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
       by: ({ since }) => since ?? "",
       class: "short",
     },
-    { title: "By", cell: (gap) => (gap.generated_by || gap.principal ? whoIs(gap) : "") },
+    { title: "By", cell: (gap) => (gap.generated_by || gap.principal ? callerName(gap) : "") },
     { title: "Why", cell: ({ reason }) => reason },
     {
       title: "Actions",
@@ -66,7 +66,7 @@ function GapNumbers({ gap }: { readonly gap: Gap }) {
   if (first === null) {
     const { first_counter: from, last_counter: to, period } = gap;
     const year = period === "" ? "" : ` of ${period}`;
-    return <>{count === 1 ? `no. ${from}${year}` : `no. ${from} to ${to}${year} (${countOf(count, "number")})`}</>;
+    return <>{count === 1 ? `no. ${from}${year}` : `no. ${from} to ${to}${year} (${pluralize(count, "number")})`}</>;
   }
   if (count === 1) {
     return (
@@ -77,15 +77,15 @@ function GapNumbers({ gap }: { readonly gap: Gap }) {
   }
   return (
     <>
-      <span class="full-number">{first}</span> to <span class="full-number">{last}</span> ({countOf(count, "number")})
+      <span class="full-number">{first}</span> to <span class="full-number">{last}</span> ({pluralize(count, "number")})
     </>
   );
 }
 
 /** A reserved number, which expires unless it is confirmed in time. */
 function Reserved({ prefix, gap, onSettled }: { readonly prefix: string } & { gap: Gap; onSettled: () => void }) {
-  const { connection, tell } = useShared();
-  const numbers = gap.first_full_number ?? countOf(gap.count, "number");
+  const { connection, showToast: tell } = useShared();
+  const numbers = gap.first_full_number ?? pluralize(gap.count, "number");
   const settle = (action: "confirm" | "release", done: string) => async (body: Readonly<Record<string, string>>) => {
     const id = encodeURIComponent(`${prefix}~${gap.message_id}`);
     await connection.post(`api/v1/reservations/${id}/${action}`, { body });

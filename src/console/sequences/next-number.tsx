@@ -3,9 +3,9 @@ import type { Definition, Status } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ReasonField } from "../components/field.js";
-import { count, wordOf } from "../format.js";
+import { count, fieldLabel } from "../format.js";
 import { loadLists } from "../import/load-lists.js";
-import { useLoaded, useSettled, useShared } from "../state.js";
+import { useDebounced, useLoaded, useShared } from "../state.js";
 
 interface NextNumberProps {
   readonly definition: Definition;
@@ -14,7 +14,7 @@ interface NextNumberProps {
 
 /** Resets a counter so that it continues with the given number. */
 export function NextNumber({ definition, onDone }: NextNumberProps) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const { prefix, scope, step } = definition;
   const [next, setNext] = useState("");
   const [place, setPlace] = useState("");
@@ -38,7 +38,7 @@ export function NextNumber({ definition, onDone }: NextNumberProps) {
         />
         {scope !== "global" && (
           <Field
-            label={`Of which ${wordOf(scope)}`}
+            label={`Of which ${fieldLabel(scope)}`}
             name={scope}
             required
             onInput={(event) => setPlace(event.currentTarget.value)}
@@ -61,7 +61,7 @@ interface PreviewProps {
 function Preview({ definition, next, place }: PreviewProps) {
   const { connection } = useShared();
   const { prefix, scope, step } = definition;
-  const where = useSettled<Readonly<Record<string, string>>>(scope === "global" ? {} : { [scope]: place });
+  const where = useDebounced<Readonly<Record<string, string>>>(scope === "global" ? {} : { [scope]: place });
   const { value, error } = useLoaded(
     async (signal) => {
       if (where[scope] === "") return undefined;

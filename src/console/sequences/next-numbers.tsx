@@ -1,7 +1,7 @@
 import type { Body, Status } from "../../admin/responses.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { type Column, Table } from "../components/table.js";
-import { capitalised, wordOf } from "../format.js";
+import { capitalised, fieldLabel } from "../format.js";
 import { useLoaded, useShared } from "../state.js";
 
 /** Limits for the series searched and the counters shown. Beyond them, the user looks one up by name. */
@@ -40,16 +40,16 @@ export function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
     return { counters: await Promise.all(shown), more: names.length - shown.length };
   }, `${prefix} ${scope} ${drawn}`);
   const columns: readonly Column<Counter>[] = [
-    { title: capitalised(wordOf(scope)), cell: ({ name }) => name, by: ({ name }) => name },
+    { title: capitalised(fieldLabel(scope)), cell: ({ name }) => name, by: ({ name }) => name },
     { title: "Next number", cell: ({ next }) => next ?? "none left", class: "full-number" },
   ];
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
-  if (value.counters.length === 0) return <Empty>No {wordOf(scope)} has drawn a number yet.</Empty>;
+  if (value.counters.length === 0) return <Empty>No {fieldLabel(scope)} has drawn a number yet.</Empty>;
   return (
     <section class="card">
-      <h2>Next number of each {wordOf(scope)}</h2>
+      <h2>Next number of each {fieldLabel(scope)}</h2>
       <Table
-        label={`Next number of each ${wordOf(scope)}`}
+        label={`Next number of each ${fieldLabel(scope)}`}
         rows={value.counters}
         columns={columns}
         keyOf={({ name }) => name}

@@ -14,7 +14,7 @@ const MODES = [
 
 /** The report of a month or another period: to review, close and print. */
 export function ReportPage({ prefix, period }: { readonly prefix: string; readonly period: string }) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const load = (signal: AbortSignal) => loadReport(connection, prefix, period, signal);
   // Unlike a reload, this hides the old report, so it can't be printed as the final one.
   const [closes, setCloses] = useState(0);
@@ -69,7 +69,7 @@ function Close({
   readonly report: Report;
   readonly onClosed: () => void;
 }) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const { prefix, period } = figures;
   const isOpen = figures.mode === "open";
   const [mode, setMode] = useState(isOpen ? "soft" : "hard");

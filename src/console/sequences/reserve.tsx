@@ -15,7 +15,7 @@ interface ReserveProps {
 /** Holds numbers until it is certain that a document needs them. */
 export function Reserve({ definition, onDone }: ReserveProps) {
   const { prefix } = definition;
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const reserve = async ({ count, ttl_seconds: ttl, ...place }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...place };
     const { full_numbers: numbers } = await connection.post<Body<"reserve">>("api/v1/reservations", { body });

@@ -4,7 +4,7 @@ import { CallFailure } from "../api/connection.js";
 import { Dialog } from "../components/dialog.js";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
-import { useLoaded, useSettled, useShared } from "../state.js";
+import { useDebounced, useLoaded, useShared } from "../state.js";
 import { canStartOnce, FirstNumber } from "./first-number.js";
 
 interface FormProps {
@@ -100,7 +100,7 @@ function useSave(definition: Definition | undefined) {
 
 /** Creates or changes a sequence, with a live preview of its next numbers. */
 export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
-  const { withKey, tell } = useShared();
+  const { withKey, showToast: tell } = useShared();
   const send = useSave(definition);
   const [isOnce, setOnce] = useState(true);
   const [fields, setFields] = useState(() => initialFields(definition));
@@ -201,7 +201,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
 /** Shows the next numbers as the cluster would format them. */
 function Preview({ fields }: { readonly fields: Fields }) {
   const { connection } = useShared();
-  const settled = useSettled(fields);
+  const settled = useDebounced(fields);
   const subject = JSON.stringify(settled);
   const { value, error } = useLoaded<Planned | undefined>(async (signal) => {
     if (settled.prefix === "") return undefined;
@@ -210,7 +210,7 @@ function Preview({ fields }: { readonly fields: Fields }) {
       .sequences[0];
   }, subject);
   // Don't interrupt typing: saving asks for the key.
-  const isLocked = error instanceof CallFailure && error.isLocked;
+  const isLocked = error instanceof CallFailure && error.needsKey;
   const problem = error instanceof CallFailure ? error.message : value?.detail;
   return (
     <output class="preview" aria-live="polite">

@@ -2,7 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Definition, Status } from "../../admin/responses.js";
 import { Failure } from "../components/feedback.js";
-import { count, instant, wordOf } from "../format.js";
+import { count, fieldLabel, instant } from "../format.js";
 import { CompareList } from "../import/compare-list.js";
 import { ImportList } from "../import/import-list.js";
 import { linkTo } from "../router.js";
@@ -80,7 +80,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
 function StatusFigures({ status, scope }: { readonly status: Status; readonly scope: string }) {
   const next = <span class="full-number">{status.next_full_number ?? "none left"}</span>;
   const figures: readonly (readonly [string, ComponentChildren])[] = [
-    ["Next number", scope === "global" ? next : `one for each ${wordOf(scope)}`],
+    ["Next number", scope === "global" ? next : `one for each ${fieldLabel(scope)}`],
     ["Issued", count(status.total_generated)],
     ["Period", status.period === "" ? "all time" : status.period],
     ["Last drawn", status.last_generated === null ? "never" : instant(status.last_generated)],

@@ -5,9 +5,9 @@ import { Dialog } from "../components/dialog.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Spark } from "../components/sparkline.js";
 import { type Column, Table } from "../components/table.js";
-import { count, wordOf } from "../format.js";
+import { count, fieldLabel } from "../format.js";
 import { linkTo } from "../router.js";
-import { useLoaded, useSettled, useShared } from "../state.js";
+import { useDebounced, useLoaded, useShared } from "../state.js";
 import { Draw } from "./draw.js";
 import { SequenceForm } from "./sequence-form.js";
 
@@ -30,7 +30,7 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
   const searched = query.get("starts") ?? "";
   const [search, setSearch] = useState(searched);
   const [isCreating, setCreating] = useState(false);
-  const wanted = useSettled(search.trim());
+  const wanted = useDebounced(search.trim());
   // A new search starts at its first page.
   const after = wanted === searched ? (query.get("after") ?? "") : "";
   const { value, error, reload } = useLoaded<Found>(
@@ -128,7 +128,7 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
 
 function nextNumberCell({ is_active: isActive, scope, status }: Listed): ComponentChildren {
   if (!isActive) return <span class="aside">switched off</span>;
-  if (scope !== "global") return <span class="aside">one for each {wordOf(scope)}</span>;
+  if (scope !== "global") return <span class="aside">one for each {fieldLabel(scope)}</span>;
   return status?.next_full_number ?? "…";
 }
 

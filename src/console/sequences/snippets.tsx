@@ -4,7 +4,7 @@ import { useShared } from "../state.js";
 
 /** The draw call, for a developer to copy. */
 export function Snippets({ prefix, scope }: { readonly prefix: string; readonly scope: string }) {
-  const { tell } = useShared();
+  const { showToast: tell } = useShared();
   const [language, setLanguage] = useState("curl");
   const snippets = snippetsOf({ bases: [new URL("..", location.href).href], prefix, scope });
   const text = snippets.find((one) => one.language === language)?.text ?? "";

@@ -1,5 +1,5 @@
 import { loadTypos } from "../cluster/findings.js";
-import { countOf } from "../format.js";
+import { pluralize } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 
@@ -14,7 +14,7 @@ export function useTypos() {
 
 /** Lists the sequences that a draw created with nearly the same prefix as another. */
 export function Typos({ value: typos = [], reload }: ReturnType<typeof useTypos>) {
-  const { connection, withKey, tell } = useShared();
+  const { connection, withKey, showToast: tell } = useShared();
   const act = (call: () => Promise<unknown>, done: string): void => {
     void withKey(call)
       .then(
@@ -41,7 +41,7 @@ export function Typos({ value: typos = [], reload }: ReturnType<typeof useTypos>
                 {prefix} looks like a typo for {meant}.
               </strong>{" "}
               A draw created it, and it has issued{" "}
-              <a href={linkTo(["numbers"], { prefix })}>{countOf(issued, "number")}</a>. If you delete it, its records
+              <a href={linkTo(["numbers"], { prefix })}>{pluralize(issued, "number")}</a>. If you delete it, its records
               stay, and another draw from {prefix} starts at 1 again.
             </p>
             <div class="buttons">

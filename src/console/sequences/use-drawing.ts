@@ -25,7 +25,7 @@ export function useDrawing(): Drawing {
   const draw = async (body: DrawRequest): Promise<Drawn | undefined> => {
     setBusy(true);
     // One idempotency key for each click, so that retries on any node draw only once.
-    const key = newKey();
+    const key = newIdempotencyKey();
     try {
       const drawn = await withKey(() => connection.post<Drawn>("api/v1/next", { body, key }));
       setError(undefined);
@@ -41,6 +41,6 @@ export function useDrawing(): Drawing {
 }
 
 /** Generates an idempotency key. randomUUID is only available over HTTPS and on localhost. */
-export function newKey(): string {
+export function newIdempotencyKey(): string {
   return [...crypto.getRandomValues(new Uint32Array(4))].map((part) => part.toString(36)).join("-");
 }

@@ -2,11 +2,11 @@ import type { Server, Socket } from "node:net";
 import type { Logger } from "pino";
 
 /** A flood of connections must not flood the log. */
-const SAY_EVERY_MS = 60_000;
+const LOG_INTERVAL_MS = 60_000;
 /** Room beyond the limit for new connections that have not replaced an idle one yet, as during a TLS handshake. */
 const NEWCOMERS_SHARE = 1 / 16;
 
-export interface ConnectionCapOptions {
+export interface ConnectionLimitOptions {
   /** The server's name in the log, such as REST or gRPC. */
   readonly edge: string;
   readonly connectionsMax: number;
@@ -14,7 +14,7 @@ export interface ConnectionCapOptions {
   /** Another process accepts the connections. It would keep handing over any that Node's own limit refuses. */
   readonly isHandedOver?: boolean | undefined;
   /** The minimum time between two log lines about dropped connections, ms; default one minute. */
-  readonly sayEveryMs?: number;
+  readonly logIntervalMs?: number;
 }
 
 /** Returns the `performance.now()` since which a connection has been idle; undefined while it has a request. */
@@ -24,15 +24,15 @@ export type IdleSince = () => number | undefined;
  * Limits a server to `connectionsMax` connections over all its addresses. The longest-idle connection makes room for a
  * new one; if all are busy, the new one is closed. The log periodically says how many were closed.
  */
-export class ConnectionCap {
-  readonly #options: ConnectionCapOptions;
+export class ConnectionLimit {
+  readonly #options: ConnectionLimitOptions;
   readonly #open = new Map<Socket, IdleSince>();
   /** The connections dropped since the last log line. */
   #dropped = 0;
   /** Runs while the next log line is held back. */
   #silence: NodeJS.Timeout | undefined;
 
-  constructor(options: ConnectionCapOptions) {
+  constructor(options: ConnectionLimitOptions) {
     this.#options = options;
   }
 
@@ -86,13 +86,13 @@ export class ConnectionCap {
   #logRest(): void {
     this.#silence = undefined;
     if (this.#dropped === 0) return;
-    const { edge, connectionsMax, logger, sayEveryMs = SAY_EVERY_MS } = this.#options;
+    const { edge, connectionsMax, logger, logIntervalMs = LOG_INTERVAL_MS } = this.#options;
     logger.warn(
       { connections_max: connectionsMax, dropped: this.#dropped },
       `the ${edge} port has all the connections it may: idle ones are closed, or else new ones`,
     );
     this.#dropped = 0;
-    this.#silence = setTimeout(() => this.#logRest(), sayEveryMs);
+    this.#silence = setTimeout(() => this.#logRest(), logIntervalMs);
     this.#silence.unref();
   }
 }

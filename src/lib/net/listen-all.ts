@@ -22,7 +22,7 @@ export interface Bindings {
  * @returns the port
  * @throws the system's error; the first one if no address is left
  */
-export async function bindEverywhere(bindings: Bindings): Promise<number> {
+export async function listenAll(bindings: Bindings): Promise<number> {
   const { host, port, bind } = bindings;
   const found = await (bindings.lookup ?? systemLookup)(host);
   // A hosts file with two lines for a name gives its address twice.

@@ -41,7 +41,7 @@ export class Authority {
   }
 
   /** @param now ms since the epoch */
-  static async make(now: number): Promise<{ readonly authority: Authority; readonly files: Issued }> {
+  static async create(now: number): Promise<{ readonly authority: Authority; readonly files: Issued }> {
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
     const certificate = await X509CertificateGenerator.createSelfSigned({
       serialNumber: serial(),

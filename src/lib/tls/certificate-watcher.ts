@@ -1,5 +1,5 @@
-import { CertificateFault, type Certificates, readCertificates } from "./certificates.js";
-import { holderOf, isNodes, JOINER_NAME, nodeName } from "./node-names.js";
+import { CertificateError, type Certificates, readCertificates } from "./certificates.js";
+import { belongsToNode, holderOf, JOINER_NAME, nodeName } from "./node-names.js";
 
 /** Replaced certificate files take effect within this time. */
 const REREAD_MS = 60_000;
@@ -12,7 +12,7 @@ export interface CertificateSource {
 }
 
 /** A node's current certificates. New files replace them without a restart. */
-export class CertificateWatch implements CertificateSource {
+export class CertificateWatcher implements CertificateSource {
   readonly #options: WatchOptions;
   readonly #listeners: ((certificates: Certificates, before: Certificates) => void)[] = [];
   readonly #timer: NodeJS.Timeout;
@@ -26,9 +26,9 @@ export class CertificateWatch implements CertificateSource {
     this.#timer = setInterval(() => void this.reread(), options.rereadMs ?? REREAD_MS).unref();
   }
 
-  /** @throws CertificateFault */
-  static async open(options: WatchOptions): Promise<CertificateWatch> {
-    return new CertificateWatch(options, await readFor(options));
+  /** @throws CertificateError */
+  static async open(options: WatchOptions): Promise<CertificateWatcher> {
+    return new CertificateWatcher(options, await readFor(options));
   }
 
   get current(): Certificates {
@@ -52,7 +52,7 @@ export class CertificateWatch implements CertificateSource {
       const until = new Date(next.expiresAt).toISOString();
       notice("info", `new certificates from ${folder} are in force, valid until ${until}`);
     } catch (error) {
-      if (!(error instanceof CertificateFault)) throw error;
+      if (!(error instanceof CertificateError)) throw error;
       if (this.#fault === error.message) return;
       this.#fault = error.message;
       notice("warn", `the certificates before stay in force: ${error.message}`);
@@ -77,10 +77,10 @@ export interface WatchOptions {
 
 async function readFor({ folder, nodeId }: WatchOptions): Promise<Certificates> {
   const certificates = await readCertificates(folder);
-  if (nodeId === undefined || isNodes(certificates, nodeId)) return certificates;
+  if (nodeId === undefined || belongsToNode(certificates, nodeId)) return certificates;
   const expected =
     nodeId === "auto"
       ? `with NODE_ID=auto it needs the DNS name ${JOINER_NAME}, as \`folio certs --joiners\` makes it`
       : `expected node ${nodeId}'s, with the DNS name ${nodeName(nodeId)}`;
-  throw new CertificateFault(`the certificate is ${holderOf(certificates) ?? "no node's"}; ${expected}`);
+  throw new CertificateError(`the certificate is ${holderOf(certificates) ?? "no node's"}; ${expected}`);
 }

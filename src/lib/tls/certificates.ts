@@ -20,11 +20,11 @@ export interface Certificates {
 const FILES = { cert: "tls.crt", key: "tls.key", ca: "ca.crt" } as const;
 
 /** The certificate files are unusable. The message names the file, and never shows its content. */
-export class CertificateFault extends Error {
-  override readonly name = "CertificateFault";
+export class CertificateError extends Error {
+  override readonly name = "CertificateError";
 }
 
-/** @throws CertificateFault */
+/** @throws CertificateError */
 export async function readCertificates(folder: string): Promise<Certificates> {
   // The files are read in turn, so that the error always names the same missing one.
   const cert = await read(folder, FILES.cert);
@@ -36,14 +36,14 @@ export async function readCertificates(folder: string): Promise<Certificates> {
     blocksOf(pem).map((block) => parsed(join(folder, file), "certificate", () => new X509Certificate(block)));
   const issuers = [...parseAll(FILES.cert, cert).slice(1), ...parseAll(FILES.ca, ca)];
   if (!own.checkPrivateKey(privateKey)) {
-    throw new CertificateFault(`${join(folder, FILES.key)} is not the key of the certificate in ${FILES.cert}`);
+    throw new CertificateError(`${join(folder, FILES.key)} is not the key of the certificate in ${FILES.cert}`);
   }
   try {
     // The server does this too, and a failure there would end the process.
     createSecureContext({ cert, key, ca });
   } catch (error) {
     const { reason = "OpenSSL refuses them" } = error as { readonly reason?: string };
-    throw new CertificateFault(`${join(folder, FILES.cert)} with its key and ${FILES.ca} cannot serve: ${reason}`);
+    throw new CertificateError(`${join(folder, FILES.cert)} with its key and ${FILES.ca} cannot serve: ${reason}`);
   }
   return { cert, key, ca, subjectaltname: own.subjectAltName ?? "", expiresAt: chainExpiry(own, issuers) };
 }
@@ -64,7 +64,7 @@ async function read(folder: string, file: string): Promise<string> {
     return await readFile(path, "utf8");
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    throw new CertificateFault(`${path} cannot be read${code === "ENOENT" ? ": there is no such file" : ` (${code})`}`);
+    throw new CertificateError(`${path} cannot be read${code === "ENOENT" ? ": there is no such file" : ` (${code})`}`);
   }
 }
 
@@ -73,7 +73,7 @@ function parsed<Value>(path: string, what: string, parse: () => Value): Value {
     return parse();
   } catch {
     // OpenSSL's error messages mean nothing to an operator.
-    throw new CertificateFault(`${path} holds no ${what} in PEM`);
+    throw new CertificateError(`${path} holds no ${what} in PEM`);
   }
 }
 

@@ -1,7 +1,7 @@
 import { chmod, mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Authority, type Issued } from "./certificate-authority.js";
-import { CertificateFault } from "./certificates.js";
+import { CertificateError } from "./certificates.js";
 import { JOINER_NAME, nodeName } from "./node-names.js";
 
 const KEY_MODE = 0o600;
@@ -18,9 +18,9 @@ export interface NodeToCertify {
 /**
  * Writes certificates for nodes, each into a folder of its own (`node-ID`) that can serve as PEER_TLS_DIR and TLS_DIR.
  * @returns whether the authority was made for them, and until when the first certificate is valid, ms
- * @throws CertificateFault where there is half an authority, or none that can be read
+ * @throws CertificateError where there is half an authority, or none that can be read
  */
-export async function certifyNodes(
+export async function issueCertificates(
   folder: string,
   options: {
     readonly nodes: readonly NodeToCertify[];
@@ -52,14 +52,14 @@ async function authorityIn(
   const [certPath, keyPath] = [join(folder, "ca.crt"), join(folder, "ca.key")];
   const [cert, key] = await Promise.all([textIn(certPath), textIn(keyPath)]);
   if (cert === undefined && key === undefined) {
-    const { authority, files } = await Authority.make(now);
+    const { authority, files } = await Authority.create(now);
     await put(keyPath, files.key, KEY_MODE);
     await put(certPath, files.cert);
     return { authority, cert: files.cert, isNew: true };
   }
   if (cert === undefined || key === undefined) {
     const [there, missing] = cert === undefined ? [keyPath, certPath] : [certPath, keyPath];
-    throw new CertificateFault(`${there} is there, but ${missing} is not: without both no node can be certified`);
+    throw new CertificateError(`${there} is there, but ${missing} is not: without both no node can be certified`);
   }
   // The key may have been copied here, and belong to another user.
   await chmod(keyPath, KEY_MODE).catch(() => undefined);
@@ -70,7 +70,7 @@ async function read(files: Issued, certPath: string, keyPath: string): Promise<A
   try {
     return await Authority.read(files);
   } catch {
-    throw new CertificateFault(`${certPath} and ${keyPath} are no authority that this command has made`);
+    throw new CertificateError(`${certPath} and ${keyPath} are no authority that this command has made`);
   }
 }
 

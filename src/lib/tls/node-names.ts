@@ -23,7 +23,7 @@ function isJoiners(certificate: Names): boolean {
 }
 
 /** Whether a certificate belongs to this node; "auto" for a node that has no id yet. */
-export function isNodes(certificate: Names, id: number | "auto"): boolean {
+export function belongsToNode(certificate: Names, id: number | "auto"): boolean {
   if (id === "auto" || (id >= FIRST_JOINER_ID && isJoiners(certificate))) return isJoiners(certificate);
   return namesOf(certificate).includes(`DNS:${nodeName(id)}`);
 }

@@ -8,7 +8,7 @@ const HANDSHAKE_MS = 10_000;
 /** The first byte of a TLS record that begins a handshake (RFC 8446 §5.1). No HTTP method begins with it. */
 const HANDSHAKE = 0x16;
 
-export interface SecurePortOptions {
+export interface TlsAcceptorOptions {
   readonly certificates: CertificateSource;
   /** The application protocol (ALPN). */
   readonly protocol: "h2" | "http/1.1";
@@ -16,9 +16,9 @@ export interface SecurePortOptions {
   /** Decides whether to accept a client's certificate; undefined to request none. */
   readonly admits?: (socket: TLSSocket) => boolean;
   /** Also accept plain connections, while a cluster or its clients switch to TLS. */
-  readonly isPlainTaken: boolean;
+  readonly allowsPlain: boolean;
   /** Sent to a client that connects without the required TLS; default: nothing. */
-  readonly plainAnswer?: string;
+  readonly plainResponse?: string;
   readonly handshakeMs?: number;
 }
 
@@ -26,15 +26,15 @@ export interface SecurePortOptions {
  * Terminates TLS for connections that another server has accepted, and hands them on. The servers behind it stay plain,
  * so their limits and timeouts are the same with TLS, and one port can serve both.
  */
-export class SecurePort {
-  readonly #options: SecurePortOptions;
+export class TlsAcceptor {
+  readonly #options: TlsAcceptorOptions;
   readonly #handOn: (socket: Socket) => void;
   readonly #server: Server;
   /** Connections in their handshake, by remote address: Node doesn't say which socket has become secure. */
   readonly #waiting = new Map<string, Socket>();
   #isClosed = false;
 
-  constructor(options: SecurePortOptions, handOn: (socket: Socket) => void) {
+  constructor(options: TlsAcceptorOptions, handOn: (socket: Socket) => void) {
     this.#options = options;
     this.#handOn = handOn;
     const { certificates, admits, protocol, handshakeMs = HANDSHAKE_MS } = options;
@@ -81,14 +81,14 @@ export class SecurePort {
       socket.unshift(begin);
       if (begin[0] === HANDSHAKE) {
         this.#server.emit("connection", socket);
-      } else if (this.#options.isPlainTaken) {
+      } else if (this.#options.allowsPlain) {
         socket.off("error", fail);
         this.#waiting.delete(origin);
         this.#handOn(socket);
         // By the next tick, the server has attached its listeners.
         process.nextTick(() => socket.resume());
       } else {
-        socket.end(this.#options.plainAnswer ?? "");
+        socket.end(this.#options.plainResponse ?? "");
       }
     });
   }

@@ -1,14 +1,14 @@
 import type { Server, Socket } from "node:net";
-import { SecurePort, type SecurePortOptions } from "./tls-acceptor.js";
+import { TlsAcceptor, type TlsAcceptorOptions } from "./tls-acceptor.js";
 
 /** The TLS settings that all client-facing ports share. */
-export type CallerSecurity = Pick<SecurePortOptions, "certificates" | "isPlainTaken">;
+export type CallerSecurity = Pick<TlsAcceptorOptions, "certificates" | "allowsPlain">;
 
 /** Puts TLS in front of a plain HTTP server. */
-export function secureServer(server: Server, security: CallerSecurity): SecurePort {
+export function secureServer(server: Server, security: CallerSecurity): TlsAcceptor {
   const emit = server.emit.bind(server);
-  const options = { ...security, protocol: "http/1.1", minVersion: "TLSv1.2", plainAnswer: USE_HTTPS } as const;
-  const port = new SecurePort(options, (socket) => emit("connection", socket));
+  const options = { ...security, protocol: "http/1.1", minVersion: "TLSv1.2", plainResponse: USE_HTTPS } as const;
+  const port = new TlsAcceptor(options, (socket) => emit("connection", socket));
   server.emit = (event: string, ...values: unknown[]) => {
     if (event !== "connection") return emit(event, ...values);
     port.take(values[0] as Socket);

@@ -1,8 +1,8 @@
 import { provenance } from "../../api/schema/caller.js";
-import { Problem, problemOfRefusal } from "../../api/schema/problem.js";
+import { Problem, refusalProblem } from "../../api/schema/problem.js";
 import { restName } from "../../api/schema/setting-names.js";
 import { configureCommand } from "../../api/sequences/configure.js";
-import { sharedSentence } from "../../api/sequences/overlap-check.js";
+import { overlapMessage } from "../../api/sequences/overlap-check.js";
 import { ZoneCache } from "../../api/sequences/zone-transitions.js";
 import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
 import { systemPause } from "../../raft/system-clock.js";
@@ -12,7 +12,7 @@ import { dryRun, NO_ROWS } from "../../sequence/machine/dry-run.js";
 import type { NodeConfig } from "../config/config.js";
 import { ConfigError } from "../config/parsers.js";
 import { type FileSequence, readSequencesFile } from "./sequences-file.js";
-import { SequencesFileFault } from "./sequences-file-error.js";
+import { SequencesFileError } from "./sequences-file-error.js";
 
 /** The sequences that a new cluster starts with. */
 export interface InitialSequences {
@@ -24,13 +24,13 @@ export interface InitialSequences {
 
 const NODE = { principal: "node", requestId: "" };
 
-export const NOTHING_DEFINED: InitialSequences = { definitions: [], hash: "" };
+export const NO_INITIAL_SEQUENCES: InitialSequences = { definitions: [], hash: "" };
 
 /**
  * Reads SEQUENCES_FILE and dry-runs its definitions, because an invalid one can't be fixed once the cluster exists.
  * @throws ConfigError
  */
-export async function readBeginning(
+export async function readInitialSequences(
   { sequencesFile: path, timeZone }: Pick<NodeConfig, "sequencesFile" | "timeZone">,
   time: number,
 ): Promise<InitialSequences> {
@@ -41,16 +41,16 @@ export async function readBeginning(
     for (const [place, { prefix, result }] of dryRun(NO_ROWS, definitions, { time, level: NEWEST_LEVEL }).entries()) {
       const { line, settings } = sequences[place] ?? {};
       if (result.kind === "refused") {
-        throw new SequencesFileFault(`${prefix}: ${problemOfRefusal(result, restName).message}`, line);
+        throw new SequencesFileError(`${prefix}: ${refusalProblem(result, restName).message}`, line);
       }
       const allowsOverlap = settings?.["allow_overlap"] === true;
       const shared = allowsOverlap ? undefined : await numbers.sharedBy(result.definition, systemPause);
-      if (shared !== undefined) throw new SequencesFileFault(sharedSentence(prefix, shared), line);
+      if (shared !== undefined) throw new SequencesFileError(overlapMessage(prefix, shared), line);
       numbers.add(result.definition);
     }
     return { definitions, hash };
   } catch (error) {
-    if (!(error instanceof SequencesFileFault)) throw error;
+    if (!(error instanceof SequencesFileError)) throw error;
     throw new ConfigError("SEQUENCES_FILE", `SEQUENCES_FILE is ${path}: ${error.message}.`);
   }
 }
@@ -65,7 +65,7 @@ function founding(sequences: readonly FileSequence[], timeZone: string): readonl
       return { ...configureCommand({ prefix, change, ifAbsent: true }, zones), provenance: author };
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
-      throw new SequencesFileFault(`${prefix}: ${error.message}`, line);
+      throw new SequencesFileError(`${prefix}: ${error.message}`, line);
     }
   });
 }

@@ -15,7 +15,7 @@ type Seeds = Pick<NodeConfig, "autoCreate" | "idempotencyRetentionHours" | "idem
  * @param isSeeded if true the result is unused, so an unknown time zone doesn't stop the node
  * @throws ConfigError
  */
-export function seedOf(config: Seeds, isSeeded: boolean): SeedSettings {
+export function seedCommand(config: Seeds, isSeeded: boolean): SeedSettings {
   return {
     kind: "seedSettings",
     provenance: { principal: "node", clientId: "", generatedBy: "", correlationId: "", requestId: "" },

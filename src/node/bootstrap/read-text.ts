@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { createReadStream } from "node:fs";
-import { SequencesFileFault } from "./sequences-file-error.js";
+import { SequencesFileError } from "./sequences-file-error.js";
 
 export const FILE_BYTES_MAX = 1_048_576;
 const NEWLINE = 0x0a;
@@ -13,16 +13,16 @@ const UTF16_MARKS = [
 
 /**
  * Reads a text file that people edit, without its byte-order mark.
- * @throws SequencesFileFault if it is unreadable, too large, or not text
+ * @throws SequencesFileError if it is unreadable, too large, or not text
  */
-export async function textOfFile(path: string): Promise<string> {
+export async function readTextFile(path: string): Promise<string> {
   const bytes = await bytesOf(path);
   const utf16 = UTF16_MARKS.find(({ mark }) => mark.every((byte, place) => bytes[place] === byte));
   if (utf16 === undefined && !isUtf8(bytes)) {
-    throw new SequencesFileFault("it must be text in UTF-8: save it so", brokenLine(bytes));
+    throw new SequencesFileError("it must be text in UTF-8: save it so", brokenLine(bytes));
   }
   const text = new TextDecoder(utf16?.encoding ?? "utf-8").decode(bytes);
-  if (text.includes("\0")) throw new SequencesFileFault("it must be text in UTF-8: it holds zero bytes");
+  if (text.includes("\0")) throw new SequencesFileError("it must be text in UTF-8: it holds zero bytes");
   // YAML also ends a line at a lone carriage return, but the library doesn't.
   return text.replace(/\r\n?/g, "\n");
 }
@@ -37,9 +37,9 @@ async function bytesOf(path: string): Promise<Uint8Array> {
       length += (chunk as Buffer).length;
     }
   } catch (error) {
-    throw new SequencesFileFault(reasonOf(error as NodeJS.ErrnoException));
+    throw new SequencesFileError(reasonOf(error as NodeJS.ErrnoException));
   }
-  if (length > FILE_BYTES_MAX) throw new SequencesFileFault(`it must have at most ${FILE_BYTES_MAX} bytes`);
+  if (length > FILE_BYTES_MAX) throw new SequencesFileError(`it must have at most ${FILE_BYTES_MAX} bytes`);
   return Buffer.concat(chunks);
 }
 

@@ -1,5 +1,5 @@
 import { isMap, isScalar, LineCounter, type ParsedNode, parseDocument, type ScalarTag, type YAMLError } from "yaml";
-import { SequencesFileFault } from "./sequences-file-error.js";
+import { SequencesFileError } from "./sequences-file-error.js";
 
 /** A parsed YAML document that can locate its values' lines. */
 export interface YamlText {
@@ -24,7 +24,7 @@ const ABSENT: ScalarTag = {
 
 const IN_QUOTES = "a text with any of { } [ ] % : # & * ! in it goes in quotes";
 
-/** Parses YAML, which includes JSON. @throws SequencesFileFault */
+/** Parses YAML, which includes JSON. @throws SequencesFileError */
 export function readYaml(text: string): YamlText {
   const lines = new LineCounter();
   const parse = () =>
@@ -39,7 +39,7 @@ export function readYaml(text: string): YamlText {
   const lineAt = (offset: number) => lines.linePos(offset).line;
   const document = withinStack(parse);
   const [error] = document.errors;
-  if (error !== undefined) throw new SequencesFileFault(sentenceOf(error), lineAt(error.pos[0]));
+  if (error !== undefined) throw new SequencesFileError(sentenceOf(error), lineAt(error.pos[0]));
   const value: unknown = withinStack(() => document.toJS({ mapAsMap: true, maxAliasCount: ALIASES_MAX }));
   const lineOf = (...names: readonly string[]): number => {
     let offset = document.contents?.range[0] ?? 0;
@@ -60,8 +60,8 @@ function withinStack<Result>(read: () => Result): Result {
   try {
     return read();
   } catch (error) {
-    if (error instanceof RangeError) throw new SequencesFileFault("it is nested too deeply");
-    throw new SequencesFileFault(`it is not valid YAML: ${(error as Error).message}`);
+    if (error instanceof RangeError) throw new SequencesFileError("it is nested too deeply");
+    throw new SequencesFileError(`it is not valid YAML: ${(error as Error).message}`);
   }
 }
 

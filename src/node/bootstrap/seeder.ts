@@ -17,7 +17,7 @@ const RETRY_MS = 500;
 export class Seeder {
   readonly #beginning: InitialSequences;
   readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
-  readonly #backend: Pick<NodeBackend, "caughtUp" | "proposeOwn">;
+  readonly #backend: Pick<NodeBackend, "caughtUp" | "proposeInternal">;
   readonly #logger: Logger;
   readonly #stopping = new AbortController();
   #reported = "";
@@ -25,7 +25,7 @@ export class Seeder {
   constructor(options: {
     readonly beginning: InitialSequences;
     readonly seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
-    readonly backend: Pick<NodeBackend, "caughtUp" | "proposeOwn">;
+    readonly backend: Pick<NodeBackend, "caughtUp" | "proposeInternal">;
     readonly logger: Logger;
   }) {
     this.#beginning = options.beginning;
@@ -37,7 +37,7 @@ export class Seeder {
   /** Resolves when the cluster is seeded, by whichever node, or when the seeder is stopped. */
   async run(): Promise<void> {
     while (!this.#isOver) {
-      const obstacle = await this.#bring();
+      const obstacle = await this.#attempt();
       if (this.#isOver) return;
       if (obstacle !== undefined && obstacle !== this.#reported) this.#logger.info(obstacle);
       this.#reported = obstacle ?? this.#reported;
@@ -54,19 +54,19 @@ export class Seeder {
   }
 
   /** Makes one attempt. @returns why it failed; undefined on success */
-  async #bring(): Promise<string | undefined> {
+  async #attempt(): Promise<string | undefined> {
     const { definitions } = this.#beginning;
     try {
       // An initial member that joined an existing cluster must not mistake it for an empty one.
       await this.#backend.caughtUp();
       for (let place = 0; place < definitions.length && !this.#isOver; place += DEFINITIONS_AT_ONCE) {
         const some = definitions.slice(place, place + DEFINITIONS_AT_ONCE);
-        const results = await Promise.all(some.map((definition) => this.#backend.proposeOwn(definition)));
+        const results = await Promise.all(some.map((definition) => this.#backend.proposeInternal(definition)));
         const refusal = results.findIndex(({ kind }) => kind === "refused");
         if (refusal >= 0) return refusedSentence(`the sequence ${some[refusal]?.prefix}`, results[refusal]);
       }
       if (this.#isOver) return undefined;
-      return refusedSentence("the settings", await this.#backend.proposeOwn(this.#seed.command));
+      return refusedSentence("the settings", await this.#backend.proposeInternal(this.#seed.command));
     } catch (error) {
       // There is no leader yet, or a member runs an older version. Trying again is safe.
       if (error instanceof OperatingFailure) return `The cluster cannot begin yet: ${error.message}`;

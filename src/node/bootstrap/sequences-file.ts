@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { Type } from "typebox";
 import { flagField } from "../../api/schema/fields.js";
-import { changeOf, EDGE_NAMES } from "../../api/schema/setting-names.js";
+import { PUBLIC_NAMES, toSettingChange } from "../../api/schema/setting-names.js";
 import { fieldCheck } from "../../api/schema/validator.js";
 import { settingProperties } from "../../api/sequences/definition-schema.js";
 import {
@@ -11,9 +11,9 @@ import {
   type SettingName,
 } from "../../sequence/definition/definition.js";
 import { prefixProblem } from "../../sequence/state/draw-request.js";
-import { textOfFile } from "./read-text.js";
+import { readTextFile } from "./read-text.js";
 import { readYaml, type YamlText } from "./read-yaml.js";
-import { SequencesFileFault } from "./sequences-file-error.js";
+import { SequencesFileError } from "./sequences-file-error.js";
 
 export interface FileSequence {
   readonly prefix: string;
@@ -37,7 +37,7 @@ type Kind = (typeof DEFINITION_SETTINGS)[SettingName]["kind"];
 
 /** The settings allowed under a prefix: those of POST /sequences/:prefix. */
 const kinds: ReadonlyMap<string, Kind> = new Map<string, Kind>([
-  ...SETTING_NAMES.map((name) => [EDGE_NAMES[name].rest, DEFINITION_SETTINGS[name].kind] as const),
+  ...SETTING_NAMES.map((name) => [PUBLIC_NAMES[name].rest, DEFINITION_SETTINGS[name].kind] as const),
   ["allow_overlap", "flag"],
 ]);
 const checkSettings = fieldCheck(Type.Object({ ...settingProperties, allow_overlap: Type.Optional(flagField) }));
@@ -45,14 +45,14 @@ const WHOLE_NUMBER = /^-?\d{1,16}$/;
 /** YAML's spellings of booleans. */
 const FLAG = /^(?:true|True|TRUE|false|False|FALSE)$/;
 
-/** @throws SequencesFileFault */
+/** @throws SequencesFileError */
 export async function readSequencesFile(path: string): Promise<SequencesFile> {
-  return parseSequences(await textOfFile(path));
+  return parseSequences(await readTextFile(path));
 }
 
 /**
  * Parses `sequences:`, a map from prefixes to settings with their REST names.
- * @throws SequencesFileFault for the first error; it names the line, sequence and field, and what was expected
+ * @throws SequencesFileError for the first error; it names the line, sequence and field, and what was expected
  */
 export function parseSequences(text: string): SequencesFile {
   const yaml = readYaml(text);
@@ -62,15 +62,15 @@ export function parseSequences(text: string): SequencesFile {
 
 function sequencesIn({ value, lineOf }: YamlText): ReadonlyMap<string, unknown> {
   const expected = "expected sequences: and below it a line for each prefix, such as INV:";
-  if (!(value instanceof Map)) throw new SequencesFileFault(expected);
+  if (!(value instanceof Map)) throw new SequencesFileError(expected);
   for (const name of value.keys()) {
     if (name !== "sequences")
-      throw new SequencesFileFault(`${shown(name)} stands here; ${expected}`, lineOf(String(name)));
+      throw new SequencesFileError(`${shown(name)} stands here; ${expected}`, lineOf(String(name)));
   }
   const sequences: unknown = value.get("sequences");
-  if (!(sequences instanceof Map) || sequences.size === 0) throw new SequencesFileFault(expected, lineOf("sequences"));
+  if (!(sequences instanceof Map) || sequences.size === 0) throw new SequencesFileError(expected, lineOf("sequences"));
   if (sequences.size > SEQUENCES_MAX) {
-    throw new SequencesFileFault(`it has ${sequences.size} sequences; expected at most ${SEQUENCES_MAX}`);
+    throw new SequencesFileError(`it has ${sequences.size} sequences; expected at most ${SEQUENCES_MAX}`);
   }
   return sequences;
 }
@@ -79,12 +79,12 @@ function sequenceOf(prefix: unknown, given: unknown, { lineOf }: YamlText): File
   const line = lineOf("sequences", String(prefix));
   const problem = typeof prefix === "string" ? prefixProblem(prefix) : undefined;
   if (typeof prefix !== "string" || problem !== undefined) {
-    throw new SequencesFileFault(`${shown(prefix)} is no prefix: ${problem?.detail ?? "it must be text"}`, line);
+    throw new SequencesFileError(`${shown(prefix)} is no prefix: ${problem?.detail ?? "it must be text"}`, line);
   }
   const fault = (name: string, what: string) =>
-    new SequencesFileFault(`${prefix}: ${what}`, lineOf("sequences", prefix, name));
+    new SequencesFileError(`${prefix}: ${what}`, lineOf("sequences", prefix, name));
   if (given !== undefined && given !== null && !(given instanceof Map)) {
-    throw new SequencesFileFault(`${prefix}: expected settings below it, such as format_template: "%s%06d"`, line);
+    throw new SequencesFileError(`${prefix}: expected settings below it, such as format_template: "%s%06d"`, line);
   }
   const settings: Record<string, unknown> = {};
   for (const [name, value] of (given ?? new Map()) as ReadonlyMap<unknown, unknown>) {
@@ -97,7 +97,7 @@ function sequenceOf(prefix: unknown, given: unknown, { lineOf }: YamlText): File
   }
   const [error] = checkSettings(settings);
   if (error !== undefined) throw fault(error.field, `${error.message}${hintFor(settings[error.field])}`);
-  return { prefix, settings, change: changeOf(settings), line };
+  return { prefix, settings, change: toSettingChange(settings), line };
 }
 
 /** Converts a string to its setting's type. A value that doesn't fit is left for validation to reject. */

@@ -1,4 +1,4 @@
-import { isNearly } from "../../lib/similar-names.js";
+import { isOneEditAway } from "../../lib/similar-names.js";
 import { SERVICE_ADDRESS } from "./unquote.js";
 
 /** An unknown variable, and the one that was probably meant. */
@@ -34,5 +34,5 @@ export function findMisspelt(
 }
 
 function isMeant(given: string, name: string): boolean {
-  return given === `${PREFIX}${name}` || isNearly(given, name);
+  return given === `${PREFIX}${name}` || isOneEditAway(given, name);
 }

@@ -2,7 +2,7 @@ import type { Backend, CheckpointSigner } from "../../api/backend.js";
 import type { Rpc, StreamingRpc } from "../../api/endpoint/rpc.js";
 import { EventFeed } from "../../api/events/feed.js";
 import { sequenceRpcs } from "../../api/grpc-service.js";
-import { problemOf } from "../../api/schema/problem.js";
+import { toProblem } from "../../api/schema/problem.js";
 import type { FolioErrorCode } from "../../client/error.js";
 
 /** The principal that the audit trail records for calls from the host program. */
@@ -72,7 +72,7 @@ export class InProcessRpcs {
 }
 
 function failureOf(error: unknown): Failure {
-  const { code, message, errors, retryAfterSeconds } = problemOf(error);
+  const { code, message, errors, retryAfterSeconds } = toProblem(error);
   const retryAfterMs = retryAfterSeconds === undefined ? undefined : retryAfterSeconds * 1000;
   return { code, message, field: errors[0]?.field ?? "", retryAfterMs };
 }

@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 import { listenFailure } from "../../lib/errors.js";
-import { bindEverywhere } from "../../lib/net/listen-all.js";
+import { listenAll } from "../../lib/net/listen-all.js";
 import { type Config, pluginPorts } from "../config/config.js";
 import { addressAt } from "../config/parsers.js";
 
@@ -26,7 +26,7 @@ export async function requirePorts(config: Config): Promise<void> {
 }
 
 async function tryPort(host: string, port: number): Promise<void> {
-  await bindEverywhere({ host, port, lookup: undefined, bind: tryAddress });
+  await listenAll({ host, port, lookup: undefined, bind: tryAddress });
 }
 
 function tryAddress(host: string, port: number): Promise<number> {

@@ -1,6 +1,6 @@
 import type { Logger } from "pino";
-import { CertificateWatch, type WatchOptions } from "../../lib/tls/certificate-watcher.js";
-import { CertificateFault } from "../../lib/tls/certificates.js";
+import { CertificateWatcher, type WatchOptions } from "../../lib/tls/certificate-watcher.js";
+import { CertificateError } from "../../lib/tls/certificates.js";
 import type { CallerSecurity } from "../../lib/tls/tls-server.js";
 import { type PeerSecurity, PLAIN_PEERS, SecurePeers } from "../../raft/transport/grpc/tls.js";
 import type { Config } from "../config/config.js";
@@ -28,7 +28,7 @@ export async function openSecurity(config: SecurityConfig, logger: Logger): Prom
   return {
     peers:
       ofPeers === undefined ? PLAIN_PEERS : new SecurePeers({ certificates: ofPeers, isChangingOver: tlsOptional }),
-    callers: ofCallers === undefined ? undefined : { certificates: ofCallers, isPlainTaken: tlsOptional },
+    callers: ofCallers === undefined ? undefined : { certificates: ofCallers, allowsPlain: tlsOptional },
     certificates: () => [
       ...(ofPeers === undefined ? [] : [{ to: "peers" as const, expiresAt: ofPeers.current.expiresAt }]),
       ...(ofCallers === undefined ? [] : [{ to: "callers" as const, expiresAt: ofCallers.current.expiresAt }]),
@@ -40,13 +40,13 @@ export async function openSecurity(config: SecurityConfig, logger: Logger): Prom
   };
 }
 
-async function watch(variable: string, options: WatchOptions): Promise<CertificateWatch | undefined> {
+async function watch(variable: string, options: WatchOptions): Promise<CertificateWatcher | undefined> {
   const { folder } = options;
   if (folder === "") return undefined;
   try {
-    return await CertificateWatch.open(options);
+    return await CertificateWatcher.open(options);
   } catch (error) {
-    if (!(error instanceof CertificateFault)) throw error;
+    if (!(error instanceof CertificateError)) throw error;
     throw new ConfigError(variable, `${variable} is ${folder}, which cannot serve: ${error.message}.`);
   }
 }

@@ -1,10 +1,10 @@
 import type { Logger } from "pino";
 import type { ApiKeys } from "../../api/auth/api-keys.js";
 import { TrustedProxies } from "../../api/auth/trusted-proxies.js";
-import { RefusalLog } from "../../api/observability/denial-log.js";
+import { DenialLog } from "../../api/observability/denial-log.js";
 import { RequestLog } from "../../api/observability/request-log.js";
 import { ClusterCallers } from "../../api/rest/hooks/cluster-auth.js";
-import { ConnectionCap } from "../../lib/net/connection-limit.js";
+import { ConnectionLimit } from "../../lib/net/connection-limit.js";
 import type { Config } from "../config/config.js";
 import { connectionsMax } from "../config/connection-limits.js";
 import type { NodeSecurity } from "../join/tls.js";
@@ -31,11 +31,11 @@ export function portOptions({ config, logger, security, version, fatal }: NodeFa
   const { trustedProxies, logRequests } = config;
   const most = Math.max(1, Math.floor(connectionsMax().rest * CONNECTIONS_SHARE));
   return {
-    connections: new ConnectionCap({ edge, connectionsMax: most, logger }),
+    connections: new ConnectionLimit({ edge, connectionsMax: most, logger }),
     tls: security.callers,
     proxies: trustedProxies.length === 0 ? undefined : new TrustedProxies(trustedProxies),
     requests: { log: new RequestLog({ logger, logRequests }), edge },
-    refusals: new RefusalLog(logger),
+    refusals: new DenialLog(logger),
     callers: new ClusterCallers(access),
     monitors: monitorsOf(config),
     allowedOrigins: config.allowedOrigins,

@@ -12,7 +12,7 @@ export interface BackgroundTask {
 }
 
 /** Periodically deletes a batch of expired idempotency keys. No result depends on it. */
-export function startUpkeep(
+export function startKeySweep(
   machine: Pick<SequenceMachine, "sweep">,
   replica: Pick<Replica, "appliedIndex">,
   logger: Logger,

@@ -1,8 +1,8 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Backend } from "../../api/backend.js";
-import { validityEnd } from "../../sequence/definition/expiry-warning.js";
-import { zoneDoubt } from "../../sequence/definition/zone-warning.js";
+import { expiryWarning } from "../../sequence/definition/expiry-warning.js";
+import { zoneWarning } from "../../sequence/definition/zone-warning.js";
 import { definitionsOf } from "./time-zone-check.js";
 
 const DAY_MS = 86_400_000;
@@ -30,8 +30,8 @@ export async function warnOfYearEnd(
   const doubtful: string[] = [];
   const ending: string[] = [];
   for await (const definition of definitionsOf(backend)) {
-    if (zoneDoubt(definition, time) !== "") doubtful.push(definition.prefix);
-    if (validityEnd(definition, time) !== "") ending.push(definition.prefix);
+    if (zoneWarning(definition, time) !== "") doubtful.push(definition.prefix);
+    if (expiryWarning(definition, time) !== "") ending.push(definition.prefix);
   }
   const warn = (sequences: readonly string[], text: string): void => {
     if (sequences.length > 0) logger.warn({ sequences: sequences.slice(0, NAMED_MAX), count: sequences.length }, text);

@@ -1,6 +1,6 @@
 import { constants, fstatSync, openSync, type Stats, write, writeSync } from "node:fs";
 import { performance } from "node:perf_hooks";
-import { visibleText } from "../../lib/escape-invisible.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 
 /** The queue's limit in characters: a few thousand lines. */
 const WAITING_MAX = 1_048_576;
@@ -94,7 +94,7 @@ export class LineOutput {
   }
 
   write(written: string): void {
-    const line = visibleText(written);
+    const line = escapeInvisible(written);
     // After one dropped line, drop all until the loss can be reported at that place in the log.
     if (this.#unreported > 0 || this.#waitingLength + line.length > this.#waitingMax) {
       this.#dropped += 1;

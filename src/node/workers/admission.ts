@@ -3,7 +3,7 @@ import { ANONYMOUS, type Authorisation, type CallerAccess } from "../../api/auth
 import type { DrawBackend } from "../../api/backend.js";
 import { requireAdmitted } from "../../api/grpc/call-context.js";
 import { type Caller, provenance } from "../../api/schema/caller.js";
-import { keyLimitProblem, type Problem, problemOf } from "../../api/schema/problem.js";
+import { keyLimitProblem, type Problem, toProblem } from "../../api/schema/problem.js";
 import { InvariantViolation } from "../../lib/assert.js";
 import type { Draw } from "../../sequence/command.js";
 import type { Credentials } from "./credentials.js";
@@ -35,7 +35,7 @@ export class Admission {
       return { id, result, atLeader: backend.isLeader === true };
     } catch (error) {
       if (error instanceof InvariantViolation) crash(error);
-      const problem = problemOf(error);
+      const problem = toProblem(error);
       if (problem.code === "INTERNAL_ERROR") logger.error({ err: error }, "a draw failed");
       return { id, problem: serializeProblem(problem) };
     }
@@ -50,7 +50,7 @@ export class Admission {
   /** @throws Problem */
   #admit(authorisation: Authorisation): Authorisation & { readonly ok: true } {
     const admitted = requireAdmitted(authorisation);
-    const waitsMs = this.#options.access.waits(admitted);
+    const waitsMs = this.#options.access.rateLimitDelay(admitted);
     if (waitsMs !== undefined) throw keyLimitProblem(admitted, waitsMs);
     return admitted;
   }

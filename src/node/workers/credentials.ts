@@ -32,7 +32,7 @@ export class SealedCredentials implements CallerAccess {
     return this.#seal(key === undefined || key === "" ? { kind: "none", text: "" } : { kind: "key", text: key });
   }
 
-  waits(): undefined {
+  rateLimitDelay(): undefined {
     return undefined;
   }
 

@@ -1,7 +1,7 @@
 import { Agent, type ClientRequest, type IncomingMessage, request as requestOf, type ServerResponse } from "node:http";
 import type { TrustedProxies } from "../../api/auth/trusted-proxies.js";
 import { EVENT_STREAM, retryStream } from "../../api/events/sse.js";
-import { documentOf, MEDIA_TYPE } from "../../api/rest/error-handler.js";
+import { MEDIA_TYPE, problemDocument } from "../../api/rest/error-handler.js";
 import { Problem } from "../../api/schema/problem.js";
 
 /** Hop-by-hop headers (RFC 9110 §7.6.1). Node sets its own for the second connection. */
@@ -66,7 +66,7 @@ function refuse({ headers: requestHeaders }: IncomingMessage, response: ServerRe
   if (stream !== undefined) response.writeHead(200, { ...headers, "content-type": EVENT_STREAM }).end(stream);
   else {
     response.writeHead(problem.status, { ...headers, "content-type": MEDIA_TYPE, "retry-after": "1" });
-    response.end(documentOf(problem, ""));
+    response.end(problemDocument(problem, ""));
   }
 }
 

@@ -59,6 +59,6 @@ export type ToWorker =
   | { readonly kind: "begin"; readonly nodeId: number; readonly inner: InnerPorts }
   | { readonly kind: "answers"; readonly answers: readonly DrawResponse[] }
   /** Tell clients to move to other nodes. */
-  | { readonly kind: "sendAway" }
+  | { readonly kind: "disconnectClients" }
   /** Finish the requests in flight, and exit. */
   | { readonly kind: "close" };

@@ -32,7 +32,7 @@ interface WorkerPoolOptions extends WorkerHost {
 }
 
 /** @returns a factory for the pool; undefined if this process can't have workers */
-export function workersFor({
+export function workerPoolFactory({
   logger,
   ...options
 }: Pick<WorkerPoolOptions, "count" | "logger" | "writeLine">): ((host: WorkerHost) => WorkerPool) | undefined {
@@ -84,7 +84,7 @@ export class WorkerPool {
   }
 
   /** Sends clients to other nodes. @returns when busy clients have been told */
-  async sendAway(): Promise<void> {
+  async disconnectClients(): Promise<void> {
     this.#isClosing = true;
     const sent = [...this.#listening].map(
       (worker) =>
@@ -93,7 +93,7 @@ export class WorkerPool {
           worker.once("exit", () => resolve());
         }),
     );
-    for (const worker of this.#listening) post(worker, { kind: "sendAway" });
+    for (const worker of this.#listening) post(worker, { kind: "disconnectClients" });
     await Promise.all(sent);
   }
 

@@ -59,8 +59,8 @@ export async function runWorker(config: Config): Promise<void> {
   const grpc = buildWorkerGrpcServer({ ...shared, plugins, connectionsMax: limits.grpc, innerPath: begin.inner.grpc });
   process.on("message", (message: ToWorker) => {
     if (message.kind === "answers") draws.take(message.answers);
-    if (message.kind === "sendAway") {
-      grpc.sendAway();
+    if (message.kind === "disconnectClients") {
+      grpc.disconnectClients();
       void rest.endKeepAlive().then(() => post({ kind: "sentAway" }));
     }
     if (message.kind === "close") void Promise.all([rest.close(), grpc.drain()]).then(() => process.exit());

@@ -47,7 +47,7 @@ export function journalKey(index: LogIndex): string {
  * Estimates the progress of a scan of all rows, from 0 to 1. The journal comes first and is most of the rows.
  * @param newest the last entry that the rows reflect
  */
-export function shareRead(key: string, newest: LogIndex): number {
+export function scanProgress(key: string, newest: LogIndex): number {
   if (key < journalKey(0)) return 0;
   if (key > journalKey(newest)) return 1;
   return Number(key.slice(JOURNAL.length)) / newest;
@@ -57,13 +57,13 @@ export function shareRead(key: string, newest: LogIndex): number {
 export function readJournal(state: StateStore, index: LogIndex): JournalEntry | undefined {
   const bytes = state.get(journalKey(index));
   if (bytes === undefined) return undefined;
-  const entry = journalEntryOf(bytes);
+  const entry = decodeJournalEntry(bytes);
   invariant(entry.index === index, "a journal block is stored under its own index");
   return entry;
 }
 
 /** Decodes a journal row. */
-export function journalEntryOf(bytes: Uint8Array): JournalEntry {
+export function decodeJournalEntry(bytes: Uint8Array): JournalEntry {
   const block = JournalBlock.decode(bytes);
   const commands: JournaledCommand[] = [];
   for (const groupBytes of Batch.decode(block.payload).groups) {

@@ -15,8 +15,8 @@ import { digestHeader, type Header, readHeader, type StateDigest, writeHeader } 
 import { type JournalEntry, readJournal } from "./journal.js";
 import { isMemberStore, type JournalPlace } from "./sessions.js";
 import type { Applied, CommandContext, Machine } from "./state-machine.js";
-import { atOnce, type Steps } from "./steps.js";
-import { applyJointly, type JointResults } from "./transaction.js";
+import { runToEnd, type Steps } from "./steps.js";
+import { applyTransaction, type TransactionResults } from "./transaction.js";
 
 /** The machine id of commands about sessions and the level. Mounted machines have ids from 1 on. */
 export const SESSION_MACHINE_ID = 0;
@@ -35,7 +35,7 @@ export interface OwnOutcomes {
   /** The nonce of the node's registration. */
   readonly nonce: string;
   registered(session: number): void;
-  /** The request acted. The result is a JointResults if it had several parts, and an OperatingFailure if its rules threw. */
+  /** The request acted. The result is a TransactionResults if it had several parts, and an OperatingFailure if its rules threw. */
   settled(request: number, result: unknown): void;
 }
 
@@ -160,12 +160,12 @@ export class ReplicatedState {
       .map(({ machine, payload, record, ordinal: place }) => {
         return [machine, this.#machine(machine).outcomeOf(payload, record, { index, ordinal: place, time })] as const;
       });
-    return parts.length === 1 ? results[0]?.[1] : (new Map(results) satisfies JointResults);
+    return parts.length === 1 ? results[0]?.[1] : (new Map(results) satisfies TransactionResults);
   }
 
   /** Applies an entry, and returns how many commands it held. */
   apply(entry: Entry, own: OwnOutcomes): number {
-    return atOnce(this.applying(entry, own));
+    return runToEnd(this.applying(entry, own));
   }
 
   /**
@@ -218,7 +218,7 @@ export class ReplicatedState {
     const { attempts } = this.#redo;
     this.#state.rollBack();
     this.reload();
-    for (const attempt of attempts) atOnce(this.#applyEntry(attempt, ALREADY_REPORTED));
+    for (const attempt of attempts) runToEnd(this.#applyEntry(attempt, ALREADY_REPORTED));
     this.#settled = [];
     // Another failure in this entry needn't redo the earlier ones.
     this.flush();
@@ -232,7 +232,7 @@ export class ReplicatedState {
       const { configuration } = body;
       Object.assign(this.#header, { configuration, configurationIndex: index });
       // A node that left, or came back with another store, must not act under its old session.
-      this.#header.sessions.closeStrangers(configuration.members);
+      this.#header.sessions.closeNonMembers(configuration.members);
     }
     this.#header.applied = { index, term };
     return commands;
@@ -294,7 +294,7 @@ export class ReplicatedState {
     const machine = this.#machine(id);
     let applied: readonly (Applied | undefined)[];
     try {
-      if (parts.length > 1) applied = applyJointly(this.#mounted(parts), context);
+      if (parts.length > 1) applied = applyTransaction(this.#mounted(parts), context);
       else if (machine.applying === undefined) applied = [machine.apply(payload, context)];
       else applied = [yield* machine.applying(payload, context)];
     } catch (error) {
@@ -372,5 +372,5 @@ function resultOf(parts: Parts, applied: readonly (Applied | undefined)[]): unkn
     const outcome = applied[place];
     return outcome === undefined ? [] : [[machine, outcome.result] as const];
   });
-  return new Map(results) satisfies JointResults;
+  return new Map(results) satisfies TransactionResults;
 }

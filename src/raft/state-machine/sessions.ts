@@ -78,7 +78,7 @@ export class SessionTable {
   }
 
   /** Closes the sessions of stores that aren't members: of nodes that left, or lost their directory. */
-  closeStrangers(members: readonly Pick<Member, "id" | "storeId">[]): void {
+  closeNonMembers(members: readonly Pick<Member, "id" | "storeId">[]): void {
     for (const session of this.#sessions.values()) {
       if (!isMemberStore(members, session)) this.#sessions.delete(session.id);
     }

@@ -2,17 +2,17 @@ import { invariant } from "../../lib/assert.js";
 import type { Applied, CommandContext, Machine, PrepareResult } from "./state-machine.js";
 
 /** From this level on a command may have several parts. */
-export const JOINT_LEVEL = 3;
+export const TRANSACTION_LEVEL = 3;
 
 /** A transaction's results by machine id. A part that did nothing has none. */
-export type JointResults = ReadonlyMap<number, unknown>;
+export type TransactionResults = ReadonlyMap<number, unknown>;
 
 interface Part {
   readonly machine: Machine;
   readonly payload: Uint8Array;
 }
 
-interface Judged extends Part, PrepareResult {
+interface PreparedPart extends Part, PrepareResult {
   readonly context: CommandContext;
 }
 
@@ -25,9 +25,9 @@ interface Judged extends Part, PrepareResult {
  * @param context that of the first part; the others have the following ordinals
  * @returns one result per part; undefined for a part that did nothing
  */
-export function applyJointly(parts: readonly Part[], context: CommandContext): readonly (Applied | undefined)[] {
+export function applyTransaction(parts: readonly Part[], context: CommandContext): readonly (Applied | undefined)[] {
   invariant(new Set(parts.map(({ machine }) => machine)).size === parts.length, "a machine has one part of a command");
-  const judged: Judged[] = [];
+  const judged: PreparedPart[] = [];
   for (const { machine, payload } of parts) {
     const earlierOutputs = judged.flatMap(({ verdict, output }) => (verdict === "acts" ? output : []));
     const own = { ...context, ordinal: context.ordinal + judged.length, earlierOutputs };

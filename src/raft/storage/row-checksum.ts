@@ -20,7 +20,7 @@ export function allocateRow(value: Uint8Array): Buffer {
 }
 
 /** A row's value, without the checksum. */
-export function valueIn(row: Buffer): Buffer {
+export function rowValue(row: Buffer): Buffer {
   return row.subarray(0, row.length - CHECKSUM_BYTES);
 }
 
@@ -32,13 +32,13 @@ export function seal(key: string, row: Buffer): Buffer {
   return row;
 }
 
-export function isSealed(key: string, row: Buffer): boolean {
+export function hasValidChecksum(key: string, row: Buffer): boolean {
   return row.length >= CHECKSUM_BYTES && row.readUInt32LE(row.length - CHECKSUM_BYTES) === checksum(key, row);
 }
 
 function checksum(key: string, row: Buffer): number {
   const end = row.length - CHECKSUM_BYTES;
-  if (key.length + end > SHORT_BYTES) return crc32(valueIn(row), crc32(key));
+  if (key.length + end > SHORT_BYTES) return crc32(rowValue(row), crc32(key));
   let rest = -1;
   for (let place = 0; place < key.length; place++) rest = step(rest, key.charCodeAt(place));
   for (let place = 0; place < end; place++) rest = step(rest, row[place] as number);

@@ -3,7 +3,7 @@ import type { NodeId } from "../core/types.js";
 import { damaged } from "./corruption.js";
 import type { Disk, DiskOperation } from "./disk.js";
 import { StorageFailure } from "./log-store.js";
-import { allocateRow, isSealed, seal, valueIn } from "./row-checksum.js";
+import { allocateRow, hasValidChecksum, rowValue, seal } from "./row-checksum.js";
 
 /** The owner of a directory, written once when it is created. */
 export interface StoreIdentity {
@@ -39,7 +39,7 @@ function identityRow({ kind, nodeId, storeId }: StoreIdentity, format: number): 
 /** The write that makes versions without levels refuse this disk; undefined if it was already made. */
 export function levelsRequiredRow(disk: Pick<Disk, "get">): DiskOperation | undefined {
   const row = disk.get(IDENTITY_KEY);
-  const match = row === undefined ? null : IDENTITY_TEXT.exec(valueIn(row).toString("latin1"));
+  const match = row === undefined ? null : IDENTITY_TEXT.exec(rowValue(row).toString("latin1"));
   const [, kind, format, nodeId, storeId] = match ?? [];
   invariant(kind === "state" && storeId !== undefined, "an open state has an identity");
   if (Number(format) >= LEVELLED_FORMAT) return undefined;
@@ -54,7 +54,7 @@ export function levelsRequiredRow(disk: Pick<Disk, "get">): DiskOperation | unde
 export function readStoreId(disk: ReadableDisk, expected: ExpectedIdentity): string | undefined {
   const row = disk.get(IDENTITY_KEY);
   if (row === undefined) return undefined;
-  const match = isSealed(IDENTITY_KEY, row) ? IDENTITY_TEXT.exec(valueIn(row).toString("latin1")) : null;
+  const match = hasValidChecksum(IDENTITY_KEY, row) ? IDENTITY_TEXT.exec(rowValue(row).toString("latin1")) : null;
   const [, kind, format, nodeId, storeId] = match ?? [];
   if (storeId === undefined) throw damaged(disk.place, "The identity record of the store is damaged");
   if (Number(format) > LEVELLED_FORMAT) {
@@ -76,8 +76,8 @@ export function readStoreId(disk: ReadableDisk, expected: ExpectedIdentity): str
 /** The node that owns the disk; undefined if its identity can't be read. */
 export function nodeOf(disk: ReadableDisk): NodeId | undefined {
   const row = disk.get(IDENTITY_KEY);
-  if (row === undefined || !isSealed(IDENTITY_KEY, row)) return undefined;
-  const [, , , nodeId] = IDENTITY_TEXT.exec(valueIn(row).toString("latin1")) ?? [];
+  if (row === undefined || !hasValidChecksum(IDENTITY_KEY, row)) return undefined;
+  const [, , , nodeId] = IDENTITY_TEXT.exec(rowValue(row).toString("latin1")) ?? [];
   return nodeId === undefined ? undefined : Number(nodeId);
 }
 

@@ -9,7 +9,7 @@ import { type Refused, refused } from "../rejection.js";
 import { correctedDay } from "../slots/slot-dates.js";
 import { markOf } from "../slots/slots.js";
 import { messageIdOf, parseFingerprint } from "../state/idempotency-record.js";
-import { equalDocument } from "../state/normalize.js";
+import { normalizedDocument } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
@@ -73,7 +73,7 @@ function applyExplain(
 /** The date of a document's latest draw, even if its numbers were voided since; undefined if it never had one. */
 function documentDay(state: SequenceState, prefix: string, documentRef: string, level: number): number | undefined {
   const memo =
-    state.documentDraw(prefix, equalDocument({ documentRef }, level)) ?? state.documentDraw(prefix, documentRef);
+    state.documentDraw(prefix, normalizedDocument({ documentRef }, level)) ?? state.documentDraw(prefix, documentRef);
   if (memo === undefined) return undefined;
   const definition = state.definitionVersion(prefix, memo.definitionVersion);
   const { documentDate, scope } = parseFingerprint(memo.fingerprint);

@@ -12,7 +12,7 @@ import {
   withClosing,
 } from "../definition/closed-periods.js";
 import { localDate } from "../definition/time-zone.js";
-import { enterAudit } from "../draws/allocate.js";
+import { indexInAudit } from "../draws/allocate.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
@@ -105,7 +105,7 @@ function applyClosePeriod(
   if (changed) {
     sequence.closings = next;
     state.putClosings(sequence);
-    enterAudit(state, sequence, index);
+    indexInAudit(state, sequence, index);
   }
   const dates = {
     firstDay: dayText(days.first),

@@ -3,7 +3,7 @@ import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { invalid, type Refused } from "../rejection.js";
 import { documentHolder } from "../settlement/document-holder.js";
-import { type NumberNamed, settleNumber } from "../settlement/number.js";
+import { type NumberRef, settleNumber } from "../settlement/number.js";
 import { type ReservationRef, settleReservation } from "../settlement/reservation.js";
 import {
   SETTLED_FIELDS,
@@ -18,7 +18,7 @@ import { recordedStep } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Marks numbers as permanently used: a whole reservation, one of its numbers, or any drawn number. */
-export interface Confirm extends NumberNamed, ReservationRef, NormalForms {
+export interface Confirm extends NumberRef, ReservationRef, NormalForms {
   readonly kind: "confirm";
   readonly provenance: Provenance;
   readonly prefix: string;

@@ -4,17 +4,17 @@ import { type CivilDate, civilFromDays, daysFromCivil, parseCivilDate } from "..
 import { closingIn, dayText, frozenProblem } from "../definition/closed-periods.js";
 import { periodOf } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
-import { enterAudit } from "../draws/allocate.js";
+import { indexInAudit } from "../draws/allocate.js";
 import { farDateProblem, validityProblem } from "../draws/select-series.js";
 import { invalid, type Refused, refused } from "../rejection.js";
-import { findNumber, type NumberNamed } from "../settlement/number.js";
+import { findNumber, type NumberRef } from "../settlement/number.js";
 import { FIRST_DRAW, type LastChange, markSlots, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Moves a number that is in use to another document date. The number itself doesn't change. */
-export interface CorrectDate extends NumberNamed {
+export interface CorrectDate extends NumberRef {
   readonly kind: "correctDate";
   readonly provenance: Provenance;
   readonly counter: number;
@@ -101,7 +101,7 @@ function applyCorrectDate(
   // A chronological series must not continue with a date before this one.
   series.lastDay = Math.max(series.lastDay ?? day, day);
   state.putSeries(series);
-  enterAudit(state, sequence, context.index);
+  indexInAudit(state, sequence, context.index);
   return { ...result, earlier: [{ first: range.first, last: range.last, ...(mark?.change ?? FIRST_DRAW) }] };
 }
 

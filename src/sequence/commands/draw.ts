@@ -19,7 +19,7 @@ import { invalid, type Refused } from "../rejection.js";
 import type { LastChange } from "../slots/slots.js";
 import { type Draw, type Drawn, drawProblem } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
-import { equalDocument, equalScope, normalForms } from "../state/normalize.js";
+import { normalForms, normalizedDocument, normalizedScope } from "../state/normalize.js";
 import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
@@ -212,7 +212,7 @@ function applyDraw(state: SequenceState, given: Draw, context: CommandContext): 
 
 /** The draw with its scope and document normalized. */
 function normalizeDraw(draw: Draw, level: number): Draw {
-  const scope = equalScope(draw, level);
-  const documentRef = equalDocument(draw, level);
+  const scope = normalizedScope(draw, level);
+  const documentRef = normalizedDocument(draw, level);
   return scope === draw.scope && documentRef === draw.documentRef ? draw : { ...draw, scope, documentRef };
 }

@@ -9,17 +9,17 @@ import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/templ
 import { localDate } from "../definition/time-zone.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
-import { type Allocation, enterAudit, takeNumbers } from "../draws/allocate.js";
+import { type Allocation, indexInAudit, takeNumbers } from "../draws/allocate.js";
 import { hasDrawn, holeAfter, type ImportRequest, importParts, orderProblem } from "../draws/import-rules.js";
 import { dateOf, drawPlace, farDateProblem, validityProblem } from "../draws/select-series.js";
-import { reachedElsewhere } from "../draws/series-spellings.js";
+import { highestOfOtherSpellings } from "../draws/series-spellings.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { addFill, type Parts } from "../slots/fills.js";
 import { dateSkipped, frozenGapProblem, skippedDays } from "../slots/slot-dates.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
 import { documentFingerprint, messageIdOf } from "../state/idempotency-record.js";
-import { enterDraw, floorFor } from "../state/ledger.js";
-import { equalDocument, equalScope, type NormalForms, normalForms } from "../state/normalize.js";
+import { floorFor, recordDraw } from "../state/ledger.js";
+import { type NormalForms, normalForms, normalizedDocument, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { type NumberRange, nextCounter, recordedStep, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
@@ -159,11 +159,11 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
     return invalid("first", `the numbers of ${prefix} end at ${maximum}`);
   }
   const range = { first, last: first + (count - 1) * step };
-  const scope = equalScope(given, context.level);
+  const scope = normalizedScope(given, context.level);
   const place = drawPlace(definition, template, { documentDate, scope }, context.time);
   if ("kind" in place) return place;
   const found = state.series(prefix, place.period, place.scopeKey);
-  const documentRef = equalDocument(given, context.level);
+  const documentRef = normalizedDocument(given, context.level);
   const old: Import = { given, sequence, place, scope, documentRef, range, found };
   const parts = importParts(state, old, context);
   if ("kind" in parts) return parts;
@@ -171,7 +171,7 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   if (found !== undefined && isRepeat) return repeatOf(old, found, context);
   const floor = Math.max(
     floorFor(ledger, found, periodStartDays(place.date, definition)),
-    reachedElsewhere(state, { definition, place, scope, found }, given, context.level),
+    highestOfOtherSpellings(state, { definition, place, scope, found }, given, context.level),
   );
   const unfit =
     futureProblem(definition, documentDate, place.day, context.time) ??
@@ -238,8 +238,8 @@ function importNumbers(
   invariant(series !== undefined, "a series exists from its first number on");
   for (const fill of fresh === undefined ? added : parts.skipped) {
     addFill(state, series, fill, index);
-    enterDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });
-    enterAudit(state, sequence, index);
+    recordDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });
+    indexInAudit(state, sequence, index);
   }
   for (const day of [...skippedDays(state, series, parts.skipped), place.day]) state.dates.touch(day);
   if (skipped !== undefined) dateSkipped(state, series, skipped, { day: place.day, level: context.level });

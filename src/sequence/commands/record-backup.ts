@@ -19,7 +19,7 @@ export interface BackupNoted {
   readonly time: number;
 }
 
-export const NOTE_BACKUP: CommandKind<NoteBackup, BackupNoted, never> = {
+export const RECORD_BACKUP: CommandKind<NoteBackup, BackupNoted, never> = {
   result: "backupNoted",
   level: 3,
   toMessage: (command) => command,

@@ -4,7 +4,7 @@ import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { fullKeysProblem, keyMismatch, ONE_CALL_LEVEL, rememberUnderKey } from "../draws/idempotency-keys.js";
 import { findCallByKey, type KeyedNumbers } from "../draws/idempotent-call.js";
 import type { Refused } from "../rejection.js";
-import { type NumberNamed, settleNumber } from "../settlement/number.js";
+import { type NumberRef, settleNumber } from "../settlement/number.js";
 import { type ReservationRef, settleReservation } from "../settlement/reservation.js";
 import {
   SETTLED_FIELDS,
@@ -17,7 +17,7 @@ import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Gives unused numbers back: to be drawn again, or as gaps with a reason. */
-export interface Release extends NumberNamed, ReservationRef {
+export interface Release extends NumberRef, ReservationRef {
   readonly kind: "release";
   readonly provenance: Provenance;
   readonly prefix: string;

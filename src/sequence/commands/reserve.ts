@@ -6,7 +6,7 @@ import { profiledReserveProblem } from "../definition-checks/profiles.js";
 import {
   type Allocation,
   createSequence,
-  enterAudit,
+  indexInAudit,
   type NormalizedRequest,
   planAllocation,
   takeNumbers,
@@ -20,7 +20,7 @@ import { isPoolFull, POOL_RANGES_MAX, poolCounts } from "../slots/pool.js";
 import { reuseLimits } from "../slots/reuse-limits.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
 import { type IdempotencyRecord, messageIdOf, toIdempotencyRecord } from "../state/idempotency-record.js";
-import { equalScope, type NormalForms, normalForms } from "../state/normalize.js";
+import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from "../state/reservation.js";
 import { recordedStep } from "../state/series.js";
@@ -154,7 +154,7 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const { prefix, count, documentDate, late, limitMs } = given;
   const problem = reserveProblem(given);
   if (problem !== undefined) return problem;
-  const scope = equalScope(given, context.level);
+  const scope = normalizedScope(given, context.level);
   const { idempotencyKey = "" } = given;
   const call: KeyedNumbers = { ...given, operation: "reserve", idempotencyKey, scope, documentRef: "" };
   const fingerprint = fingerprintOf({ ...given, scope });
@@ -251,7 +251,7 @@ function ticketFor(
 ): Drawn {
   const { sequence, created, place } = allocation;
   if (created) createSequence(state, sequence, context.level);
-  enterAudit(state, sequence, context.index);
+  indexInAudit(state, sequence, context.index);
   return {
     kind: "drawn",
     prefix,

@@ -10,21 +10,21 @@ import { profiledResetProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
 import { STRICT_IMPORT_LEVEL } from "../draws/import-rules.js";
 import { dateProblem, scopeProblem } from "../draws/select-series.js";
-import { reachedElsewhere } from "../draws/series-spellings.js";
+import { highestOfOtherSpellings } from "../draws/series-spellings.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { freezePool } from "../slots/pool.js";
 import { dateReset, frozenResetProblem } from "../slots/slot-dates.js";
-import { enterReach, floorFor, type Sequence } from "../state/ledger.js";
-import { EQUAL_TEXT_LEVEL, equalScope, type NormalForms, normalForms } from "../state/normalize.js";
+import { floorFor, recordReach, type Sequence } from "../state/ledger.js";
+import { EQUAL_TEXT_LEVEL, type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import {
-  enterReset,
+  applyFloor,
   guardCurrent,
+  moveCounter,
   type NumberRange,
   planReset,
   type Series,
   type SeriesReset,
-  takeUpFloor,
 } from "../state/series.js";
 import { scopeKeyOf, seriesFields } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
@@ -132,7 +132,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   }
   const date = dayOf(definition, reset.period, context.time);
   if ("kind" in date) return date;
-  const scope = equalScope(reset, context.level);
+  const scope = normalizedScope(reset, context.level);
   const problem =
     dateProblem(definition, template, date) ?? scopeProblem(template, scope, seriesFields(definition.scope));
   if (problem !== undefined) return problem;
@@ -145,7 +145,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const found = state.series(prefix, period, scopeKey);
   const floor = Math.max(
     floorFor(ledger, found, periodStartDays(date, definition)),
-    reachedElsewhere(state, { definition, place: { period }, scope, found }, reset, context.level),
+    highestOfOtherSpellings(state, { definition, place: { period }, scope, found }, reset, context.level),
   );
   const plan =
     frozenResetProblem(state, { sequence, found, days, floor }, newValue, context.level) ??
@@ -154,16 +154,16 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const unfit = profiledResetProblem(definition, found, { ...reset, ...plan }, context.level);
   if (unfit !== undefined) return unfit;
   const series = found ?? state.newSeries(prefix, period, scopeKey);
-  takeUpFloor(series, floor, ledger.floor.generation);
+  applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.level >= EQUAL_TEXT_LEVEL;
-  enterReset(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
+  moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
   if (context.level >= EXPLAINED_LEVEL) indexReset(state, series, plan, context.index);
   if (reset.mayBeIssued === true) {
     guardCurrent(series);
     series.wasRestored = context.level >= STRICT_IMPORT_LEVEL;
     freezePool(state, series, context.steadyTime);
     // Documents may be dated ahead: whatever was drawn there belongs to some day of the period.
-    enterReach(ledger, { last: newValue, day: periodEndDays(date, definition) });
+    recordReach(ledger, { last: newValue, day: periodEndDays(date, definition) });
   }
   ledger.auditedIndex = context.index;
   state.indexAudit(prefix, context.index);

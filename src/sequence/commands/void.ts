@@ -1,7 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import type { Refused } from "../rejection.js";
-import { type NumberNamed, settleNumber } from "../settlement/number.js";
+import { type NumberRef, settleNumber } from "../settlement/number.js";
 import {
   SETTLED_FIELDS,
   type Settlement,
@@ -13,7 +13,7 @@ import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Makes a number a permanent gap, with a reason such as a spoilt form or a cancelled document. */
-export interface Void extends NumberNamed {
+export interface Void extends NumberRef {
   readonly kind: "void";
   readonly provenance: Provenance;
   readonly reason: string;

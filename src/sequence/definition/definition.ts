@@ -174,16 +174,16 @@ export type SnakeCase<Name extends string> = Name extends `${infer First}${infer
   : "";
 
 /** A setting's public name. */
-export type CalledSetting<Name extends SettingName> = Rules[Name] extends {
+export type PublicSettingName<Name extends SettingName> = Rules[Name] extends {
   readonly called: infer Called extends string;
 }
   ? Called
   : SnakeCase<Name>;
 
-export function calledSetting<Name extends SettingName>(name: Name): CalledSetting<Name> {
+export function publicSettingName<Name extends SettingName>(name: Name): PublicSettingName<Name> {
   const { called = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`) }: SettingRule =
     DEFINITION_SETTINGS[name];
-  return called as CalledSetting<Name>;
+  return called as PublicSettingName<Name>;
 }
 
 /** The lowest level that supports the setting. */

@@ -1,7 +1,7 @@
 import { daysFromCivil, parseCivilDate } from "./civil-date.js";
 import type { Definition } from "./definition.js";
 import { localDate } from "./time-zone.js";
-import { zoneDoubt } from "./zone-warning.js";
+import { zoneWarning } from "./zone-warning.js";
 
 /** Getting the next range from an authority takes time. */
 const DAYS_BEFORE = 31;
@@ -10,7 +10,7 @@ const DAYS_BEFORE = 31;
  * Warns if `validUntil` is near or past; otherwise "".
  * @param time ms since the epoch
  */
-export function validityEnd({ prefix, validUntil, isActive, zoneTransitions }: Definition, time: number): string {
+export function expiryWarning({ prefix, validUntil, isActive, zoneTransitions }: Definition, time: number): string {
   const last = validUntil === "" || !isActive ? undefined : parseCivilDate(validUntil);
   if (last === undefined) return "";
   const days = daysFromCivil(last) - daysFromCivil(localDate(time, zoneTransitions));
@@ -21,5 +21,5 @@ export function validityEnd({ prefix, validUntil, isActive, zoneTransitions }: D
 
 /** A warning about the definition for administrators, or "". */
 export function definitionWarning(definition: Definition, time: number): string {
-  return [zoneDoubt(definition, time), validityEnd(definition, time)].filter((text) => text !== "").join("; ");
+  return [zoneWarning(definition, time), expiryWarning(definition, time)].filter((text) => text !== "").join("; ");
 }

@@ -12,7 +12,7 @@ const DAYS_BEFORE = 31;
  * later, and documents of those hours would get numbers of the wrong year.
  * @param time ms since the epoch
  */
-export function zoneDoubt(definition: Definition, time: number): string {
+export function zoneWarning(definition: Definition, time: number): string {
   const { prefix, timeZone, hasChosenZone, resetRule, zoneTransitions } = definition;
   if (hasChosenZone || timeZone !== "UTC") return "";
   if (resetRule === "never" && templateOf(definition).dateTokens.size === 0) return "";

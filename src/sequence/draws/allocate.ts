@@ -10,15 +10,15 @@ import { pooledDay, reuseLimits } from "../slots/reuse-limits.js";
 import { markSlots, runOf } from "../slots/slots.js";
 import { type Draw, type Drawn, prefixProblem } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
-import { enterDraw, floorFor, type Sequence } from "../state/ledger.js";
+import { floorFor, recordDraw, type Sequence } from "../state/ledger.js";
 import { EQUAL_TEXT_LEVEL, type NormalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
-import { enterRange, type NumberRange, nextCounter, roomFrom, type Series, takeUpFloor } from "../state/series.js";
+import { appendRange, applyFloor, type NumberRange, nextCounter, roomFrom, type Series } from "../state/series.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { backdatingProblem, type DrawPlace, drawPlace, farDateProblem, validityProblem } from "./select-series.js";
-import { reachedElsewhere } from "./series-spellings.js";
+import { highestOfOtherSpellings } from "./series-spellings.js";
 
 /** A request for numbers, with its scope normalized (state/normalize.ts). */
 export type NormalizedRequest = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
@@ -89,7 +89,7 @@ export function planAllocation(
         });
   const floor = Math.max(
     floorFor(ledger, found, periodStart),
-    reachedElsewhere(state, { definition, place, scope, found }, given, context.level),
+    highestOfOtherSpellings(state, { definition, place, scope, found }, given, context.level),
   );
   // Completed in place below: spreading it into another object would take as long as everything above.
   const allocation: { -readonly [Name in keyof Allocation]: Allocation[Name] } = {
@@ -130,19 +130,19 @@ export function takeNumbers(
   const { time, index } = context;
   if (created) createSequence(state, sequence, context.level);
   const series = found ?? state.newSeries(prefix, place.period, place.scopeKey);
-  takeUpFloor(series, floor, ledger.floor.generation);
+  applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.level >= EQUAL_TEXT_LEVEL;
   if (fresh !== undefined) {
     const { step } = definition;
     const fields = { range: fresh, count: count - (reuse?.count ?? 0), step, time };
-    enterRange(series, fields, (run) => state.sealSegment(series, run));
+    appendRange(series, fields, (run) => state.sealSegment(series, run));
     if (standing !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, standing);
   }
   if (context.level >= DATE_ORDER_LEVEL) series.lastDay = place.day;
   if (reuse !== undefined) takeReused(state, allocation, series, reuse, context, standing);
   const ranges = rangesOf(reuse, fresh, definition.step);
   state.dates.touch(place.day);
-  enterDraw(ledger, { last: ranges.at(-1)?.last ?? 0, count, day: place.day, time });
+  recordDraw(ledger, { last: ranges.at(-1)?.last ?? 0, count, day: place.day, time });
   indexAllocation(state, sequence, series, fresh, index);
   const drawn: Drawn = {
     kind: "drawn",
@@ -246,7 +246,7 @@ function indexAllocation(
   fresh: NumberRange | undefined,
   entry: number,
 ): void {
-  enterAudit(state, sequence, entry);
+  indexInAudit(state, sequence, entry);
   if (fresh !== undefined && series.lastIndex !== entry) {
     series.lastIndex = entry;
     state.indexSlot(series, fresh.first, entry);
@@ -255,7 +255,7 @@ function indexAllocation(
 }
 
 /** Indexes the entry in the sequence's audit trail. */
-export function enterAudit(state: SequenceState, sequence: Sequence, entry: number): void {
+export function indexInAudit(state: SequenceState, sequence: Sequence, entry: number): void {
   const { ledger } = sequence;
   if (ledger.auditedIndex !== entry) {
     ledger.auditedIndex = entry;

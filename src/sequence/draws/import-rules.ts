@@ -26,7 +26,7 @@ import type { DocumentAndScope } from "./earlier-draw.js";
 import { replay } from "./earlier-draw.js";
 import { findDocumentNumbers } from "./replay.js";
 import type { DrawPlace } from "./select-series.js";
-import { reachedElsewhere } from "./series-spellings.js";
+import { highestOfOtherSpellings } from "./series-spellings.js";
 
 /**
  * From this level on, a number that Folio drew only counts as a listed one if its document agrees or the series was restored,
@@ -234,7 +234,7 @@ function fillProblem(
   // A floor also leaves slots without a run, but other series have written their numbers.
   const floor = Math.max(
     reuseFloor(ledger, periodStartDays(place.date, definition)),
-    reachedElsewhere(state, { definition, place, scope, found: undefined }, given, level),
+    highestOfOtherSpellings(state, { definition, place, scope, found: undefined }, given, level),
   );
   if (first <= floor || !isOfEpoch(state, found, first, definition.start)) {
     const detail = `${written(old, first)} may have been issued before ${given.prefix} was redefined or reset by force`;

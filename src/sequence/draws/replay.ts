@@ -8,7 +8,7 @@ import {
   parseFingerprint,
   toIdempotencyRecord,
 } from "../state/idempotency-record.js";
-import { equalDocument, normalForms } from "../state/normalize.js";
+import { normalForms, normalizedDocument } from "../state/normalize.js";
 import type { SequenceState } from "../state/state.js";
 import { documentMismatch, findDocumentDraw } from "./document-draw.js";
 import { type DocumentAndScope, type EarlierDraw, partlyEndedProblem, replay } from "./earlier-draw.js";
@@ -122,7 +122,7 @@ export function numbersOfDocument(
 /** Like `numbersOfDocument`, for apply, which must not normalize Unicode itself. */
 export function findDocumentNumbers(state: SequenceState, given: DocumentAndScope, level: number): Drawn | undefined {
   const { prefix } = given;
-  const earlier = findDocumentDraw(state, { ...given, documentRef: equalDocument(given, level) }, given, level);
+  const earlier = findDocumentDraw(state, { ...given, documentRef: normalizedDocument(given, level) }, given, level);
   if (earlier === undefined) return undefined;
   const { size } = parseFingerprint(earlier.memo.fingerprint);
   return replay(state, { prefix, count: size === "" ? 1 : Number(size) }, earlier);

@@ -17,7 +17,7 @@ interface Standing {
  * Before texts were normalized, each spelling of a site had its own series. Returns the highest counter among those,
  * which the merged series must pass once; NO_FLOOR if there are none.
  */
-export function reachedElsewhere(
+export function highestOfOtherSpellings(
   state: Pick<SequenceState, "series">,
   { definition, place, scope, found }: Standing,
   given: NormalForms & { readonly scope: ScopeValues },

@@ -36,7 +36,7 @@ export function dryRun(
 }
 
 /** Dry-runs import commands. */
-export function rehearseTakeOver(
+export function dryRunTakeOver(
   state: Pick<Rows, "get">,
   commands: readonly TakeOver[],
   context: Moment,

@@ -1,5 +1,5 @@
 import type { NumberRange } from "../state/series.js";
-import { placeFrom, replaceSlots, type SlotRange } from "../state/slot-ranges.js";
+import { indexFrom, replaceSlots, type SlotRange } from "../state/slot-ranges.js";
 import { type ExportedRecord, isDraw, readRanges, type SeriesName, seriesId, seriesName } from "./records.js";
 
 export interface DatedNumbers extends SlotRange {
@@ -39,7 +39,7 @@ export class NumbersByDate {
   /** Whether any number of the range is followed. */
   has(id: string, { first, last }: NumberRange): boolean {
     const numbers = this.series.get(id)?.numbers ?? [];
-    return first <= last && (numbers[placeFrom(numbers, first)]?.first ?? Number.POSITIVE_INFINITY) <= last;
+    return first <= last && (numbers[indexFrom(numbers, first)]?.first ?? Number.POSITIVE_INFINITY) <= last;
   }
 
   /** @returns the followed numbers that the record changed, as they were before, and those that it added */
@@ -67,7 +67,7 @@ export class NumbersByDate {
     const changed: DatedNumbers[] = [];
     for (const { first, last, step } of ranges) {
       // A corrected date keeps what is known of the number. Nothing is known of one that comes from a group that isn't followed.
-      const before = record["kind"] === "dateCorrected" ? numbers[placeFrom(numbers, first)] : undefined;
+      const before = record["kind"] === "dateCorrected" ? numbers[indexFrom(numbers, first)] : undefined;
       const isUnconfirmed =
         record["kind"] === "drawn" ? this.#keepsCauses : before?.isUnconfirmed === true && before.first <= first;
       const added = group === undefined ? undefined : { first, last, step, group, state, freeAt, cause, isUnconfirmed };

@@ -1,5 +1,5 @@
 import { type Closing, type Days, dayText, includesDay, withClosing } from "../definition/closed-periods.js";
-import { placeFrom, replaceSlots, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
+import { indexFrom, replaceSlots, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { RecordDays } from "./calendar.js";
 import { NumbersByDate } from "./numbers-by-date.js";
 import { type ExportedRecord, readDay, readRanges, type SeriesName, seriesId, seriesName } from "./records.js";
@@ -158,7 +158,7 @@ export class PeriodRecords {
 
 /** Removes the numbers that a reset goes back over. What is left of a range keeps its day, and gets the reset's reason. */
 function undoSkipped(ranges: SkippedRange[], newValue: number, reset: ExportedRecord): boolean {
-  const [cut] = ranges.splice(placeFrom(ranges, newValue + 1));
+  const [cut] = ranges.splice(indexFrom(ranges, newValue + 1));
   const rest = cut && within(cut, { first: cut.first, last: newValue });
   if (rest !== undefined) ranges.push({ ...rest, cause: reset });
   return cut !== undefined;

@@ -1,6 +1,6 @@
 import { type CivilDate, civilFromDays } from "../definition/civil-date.js";
 import { dayText } from "../definition/closed-periods.js";
-import { placeFrom, type SlotRange, within } from "../state/slot-ranges.js";
+import { indexFrom, type SlotRange, within } from "../state/slot-ranges.js";
 import { computeFigures, type Figures, type PeriodSeries, periodSeries, rangeFigures } from "./figures.js";
 import { type Change, LISTED_MAX, type PeriodRecords } from "./period-records.js";
 import { type ExportedRecord, readRanges, type SeriesName, seriesId, seriesName } from "./records.js";
@@ -123,8 +123,8 @@ export class ReportWriter {
   /** Accounts for every counter after `bounds.first` and up to `bounds.last` that isn't the period's own. */
   async #listBetween(series: SeriesName, runs: readonly SlotRange[], bounds: { first: number; last: number }) {
     const own = this.#series.get(seriesId(series))?.ranges ?? [];
-    const start = placeFrom(runs, bounds.first);
-    for (const [place, run] of runs.slice(start, placeFrom(runs, bounds.last) + 1).entries()) {
+    const start = indexFrom(runs, bounds.first);
+    for (const [place, run] of runs.slice(start, indexFrom(runs, bounds.last) + 1).entries()) {
       const before = place === 0 ? undefined : runs[start + place - 1];
       const hole = before && within({ ...run, first: before.last + run.step }, { first: 0, last: run.first - 1 });
       for (const range of without(hole, own)) await this.#listUndrawn(series, range);
@@ -194,13 +194,13 @@ async function mapInTurn<Item, Mapped>(items: readonly Item[], map: (item: Item,
 }
 
 function drawnBefore(runs: readonly SlotRange[], counter: number): number | undefined {
-  const place = placeFrom(runs, counter);
+  const place = indexFrom(runs, counter);
   const run = runs[place];
   return (run && within(run, { first: 0, last: counter - 1 }))?.last ?? runs[place - 1]?.last;
 }
 
 function drawnAfter(runs: readonly SlotRange[], counter: number): number | undefined {
-  const run = runs[placeFrom(runs, counter + 1)];
+  const run = runs[indexFrom(runs, counter + 1)];
   return run && within(run, { first: counter + 1, last: run.last })?.first;
 }
 
@@ -209,7 +209,7 @@ function without(range: SlotRange | undefined, ranges: readonly SlotRange[]): re
   if (range === undefined) return [];
   const parts: SlotRange[] = [];
   let first = range.first;
-  for (const one of ranges.slice(placeFrom(ranges, range.first), placeFrom(ranges, range.last) + 1)) {
+  for (const one of ranges.slice(indexFrom(ranges, range.first), indexFrom(ranges, range.last) + 1)) {
     const part = within(range, { first, last: one.first - 1 });
     if (part !== undefined) parts.push(part);
     first = one.last + 1;

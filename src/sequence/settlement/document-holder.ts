@@ -4,7 +4,7 @@ import { findDocumentNumbers } from "../draws/replay.js";
 import { numberRenderer } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { documentFingerprint } from "../state/idempotency-record.js";
-import { equalDocument, type NormalForms } from "../state/normalize.js";
+import { type NormalForms, normalizedDocument } from "../state/normalize.js";
 import type { SequenceState } from "../state/state.js";
 import type { Holder } from "./reservation.js";
 
@@ -23,7 +23,7 @@ export function documentHolder(
   given: NormalForms & { readonly documentRef: string },
   { level, index }: Pick<CommandContext, "level" | "index">,
 ): Holder {
-  const documentRef = equalDocument(given, level);
+  const documentRef = normalizedDocument(given, level);
   const found = (prefix: string) =>
     documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, prefix, scope: EMPTY_SCOPE }, level);
   return {

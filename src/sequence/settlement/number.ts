@@ -1,6 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
-import { enterAudit } from "../draws/allocate.js";
+import { indexInAudit } from "../draws/allocate.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { correctedDay } from "../slots/slot-dates.js";
 import { FIRST_DRAW, isSamePlace, runOf, type SlotMark, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
@@ -12,7 +12,7 @@ import type { Settlement } from "./result.js";
 import { type SettledState, type Slots, settleSlots, settlingProblem } from "./transitions.js";
 
 /** One number of a series. */
-export interface NumberNamed {
+export interface NumberRef {
   readonly prefix: string;
   readonly period: string;
   /** The series' scope key, such as "site=HQ". */
@@ -33,7 +33,7 @@ interface FoundSlot extends Omit<Slots, "stretches"> {
 }
 
 /** Finds a drawn number in the state. */
-export function findNumber(state: SequenceState, named: NumberNamed, level: number): FoundSlot | Refused {
+export function findNumber(state: SequenceState, named: NumberRef, level: number): FoundSlot | Refused {
   const { prefix, period, scopeKey, counter } = named;
   if (counter === undefined) return invalid("counter", "a counter or a full number says which number is meant");
   const sequence = state.sequence(prefix);
@@ -58,7 +58,7 @@ export function findNumber(state: SequenceState, named: NumberNamed, level: numb
 /** Confirms, releases or voids a number, regardless of which caller drew it. */
 export function settleNumber(
   state: SequenceState,
-  named: NumberNamed,
+  named: NumberRef,
   to: SettledState,
   context: CommandContext,
 ): Settlement | Refused {
@@ -84,7 +84,7 @@ export function settleNumber(
     (confirmsReserved ? missingDocument(state, prefix, context.level) : undefined);
   if (problem !== undefined) return problem;
   const change = settleSlots(state, slots, to, context);
-  enterAudit(state, sequence, context.index);
+  indexInAudit(state, sequence, context.index);
   return { ...settlement, repeated: false, ...change };
 }
 

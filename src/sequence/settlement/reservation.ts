@@ -2,7 +2,7 @@ import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import { type CivilDate, daysFromCivil } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
-import { enterAudit, planAllocation, takeNumbers } from "../draws/allocate.js";
+import { indexInAudit, planAllocation, takeNumbers } from "../draws/allocate.js";
 import { dateOf } from "../draws/select-series.js";
 import { numberRenderer } from "../format/render.js";
 import { invalid, type Refused, refused } from "../rejection.js";
@@ -204,7 +204,7 @@ function settleWhole(
   const change = settleSlots(state, { sequence, series, stretches, day: held.day }, to, context);
   if (to === "confirmed") holder.enter(confirmationOf(held, ranges));
   state.putReservation(id, { ...reservation, settled });
-  enterAudit(state, sequence, context.index);
+  indexInAudit(state, sequence, context.index);
   return { ...settlementOf(held, ranges), repeated: false, ...change };
 }
 
@@ -252,7 +252,7 @@ function settleOne(
   if (problem !== undefined) return problem;
   const change = settleSlots(state, slots, to, context);
   if (to === "confirmed") holder.enter(confirmationOf(held, ranges));
-  enterAudit(state, sequence, context.index);
+  indexInAudit(state, sequence, context.index);
   return { ...settlementOf(held, ranges), repeated: false, ...change };
 }
 

@@ -1,5 +1,5 @@
 import type { NumberRange, Series } from "../state/series.js";
-import { placeFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
+import { indexFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { runFrom, runOf } from "./slots.js";
 
@@ -51,7 +51,7 @@ function continues(run: SlotRange | undefined, { first, step }: SlotRange): bool
 /** Whether the series stays within FILLS_MAX. Fills that extend a run take no room. */
 export function hasRoomFor(state: SequenceState, series: Series, fills: readonly SlotRange[]): boolean {
   const runs = state.fills.of(series);
-  const added = fills.filter((fill) => !continues(runs[placeFrom(runs, fill.first) - 1], fill));
+  const added = fills.filter((fill) => !continues(runs[indexFrom(runs, fill.first) - 1], fill));
   return runs.length + added.length <= FILLS_MAX;
 }
 
@@ -84,7 +84,7 @@ export function findOffStep(
 export function addFill(state: SequenceState, series: Series, fill: SlotRange, entry: number): void {
   const { first, last, step } = fill;
   const fills = state.fills.of(series);
-  const place = placeFrom(fills, first);
+  const place = indexFrom(fills, first);
   const before = fills[place - 1];
   if (before !== undefined && continues(before, fill)) fills[place - 1] = { ...before, last };
   else fills.splice(place, 0, { first, last, step });

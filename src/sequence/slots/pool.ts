@@ -1,6 +1,6 @@
 import type { Series } from "../state/series.js";
 import type { ChangePlace, LastChange, Pool, PoolRange } from "../state/slot-mark.js";
-import { placeFrom, replaceSlots, type SlotRange, sizeOf } from "../state/slot-ranges.js";
+import { indexFrom, replaceSlots, type SlotRange, sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { closeSameDays, isClosedDay, NO_REUSE_LIMITS, type ReuseLimits } from "./reuse-limits.js";
 import { OFF_STEP_LEVEL, stretchesOf } from "./slots.js";
@@ -50,7 +50,7 @@ export function lowestFree(state: SequenceState, series: Series, wanted: Wanted)
 function firstFree(pool: Pool, steadyTime: number, limits: ReuseLimits): number {
   const { ranges, earliest } = pool;
   const isPassed = earliest !== undefined && steadyTime < earliest.until && closeSameDays(earliest, limits);
-  const begin = isPassed ? placeFrom(ranges, earliest.counter) : 0;
+  const begin = isPassed ? indexFrom(ranges, earliest.counter) : 0;
   let until = isPassed ? earliest.until : Number.POSITIVE_INFINITY;
   let place = begin;
   for (; place < ranges.length; place++) {
@@ -149,7 +149,7 @@ function countSlots(range: SlotRange): number {
 
 /** Splits the range that spans the counter without containing it, if there is one. */
 function splitAround(ranges: PoolRange[], counter: number): void {
-  const place = placeFrom(ranges, counter);
+  const place = indexFrom(ranges, counter);
   const range = ranges[place];
   if (range === undefined || range.first >= counter) return;
   const offset = (counter - range.first) % range.step;

@@ -15,7 +15,7 @@ import type { Refused } from "../rejection.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { type NumberRange, planReset, type Series } from "../state/series.js";
 import type { SlotMark } from "../state/slot-mark.js";
-import { placeFrom, replaceSlots } from "../state/slot-ranges.js";
+import { indexFrom, replaceSlots } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { isSamePlace } from "./slots.js";
 
@@ -74,7 +74,7 @@ export function skippedDays(
   const days = new Set<number | undefined>();
   for (const { first, last } of ranges) {
     const skipped = state.dates.skipped(series);
-    for (let next = first, place = placeFrom(skipped, first); next <= last; place++) {
+    for (let next = first, place = indexFrom(skipped, first); next <= last; place++) {
       const range = skipped[place];
       if (range === undefined || range.first > next) days.add(undefined);
       if (range === undefined || range.first > last) break;

@@ -1,8 +1,8 @@
 import { invariant } from "../../lib/assert.js";
 import type { Segment, Series } from "../state/series.js";
 import type { ChangePlace, SlotMark } from "../state/slot-mark.js";
-import { placeFrom, replaceSlots, type SlotRange } from "../state/slot-ranges.js";
-import type { MarkedState, SlotState } from "../state/slot-states.js";
+import { indexFrom, replaceSlots, type SlotRange } from "../state/slot-ranges.js";
+import type { MarkedState } from "../state/slot-states.js";
 import type { Fills, SequenceState } from "../state/state.js";
 
 export type { ChangePlace, LastChange, SlotMark } from "../state/slot-mark.js";
@@ -52,7 +52,7 @@ export function runFrom(state: Runs, series: Series, counter: number): Segment |
 /** The first fill that ends at the counter or later. */
 export function fillFrom(state: Runs, series: Series, counter: number): Segment | undefined {
   const fills = state.fills.of(series);
-  return fills[placeFrom(fills, counter)];
+  return fills[indexFrom(fills, counter)];
 }
 
 function countedRunFrom(state: Runs, series: Series, counter: number): Segment | undefined {
@@ -75,19 +75,6 @@ export function stateOf(mark: SlotMark | undefined, steadyTime: number): MarkedS
   return mark.state === "reserved" && mark.freeAt <= steadyTime ? "released" : mark.state;
 }
 
-export function slotState(
-  state: Runs & Pick<SequenceState, "slotMarks">,
-  series: Series,
-  counter: number,
-  steadyTime: number,
-): SlotState {
-  if (counter > series.current) return "unreached";
-  const run = runOf(state, series, counter);
-  if (run === undefined) return "skipped";
-  const [stretch] = stretchesOf(state, series, { first: counter, last: counter, step: run.step });
-  return stateOf(stretch?.mark, steadyTime);
-}
-
 /** The slot's mark; undefined if the slot is unchanged since its first draw, or was never drawn. */
 export function markOf(
   state: Runs & Pick<SequenceState, "slotMarks">,
@@ -97,7 +84,7 @@ export function markOf(
   const run = runOf(state, series, counter);
   if (run === undefined) return undefined;
   const marks = state.slotMarks(series, rowOf(run, counter));
-  const mark = marks[placeFrom(marks, counter)];
+  const mark = marks[indexFrom(marks, counter)];
   return mark !== undefined && mark.first <= counter ? mark : undefined;
 }
 
@@ -114,7 +101,7 @@ export function* stretchesOf(
     const end = Math.min(last, run.last, row + (SLOTS_PER_ROW - 1) * run.step);
     let from = next;
     const marks = state.slotMarks(series, row);
-    for (let place = placeFrom(marks, from); place < marks.length; place++) {
+    for (let place = indexFrom(marks, from); place < marks.length; place++) {
       const mark = marks[place];
       if (mark === undefined || mark.first > end) break;
       if (mark.first > from) yield { first: from, last: mark.first - run.step, step: run.step, mark: undefined };

@@ -104,14 +104,14 @@ export function reuseFloor({ floor }: Ledger, periodStartDays: number): number {
   return periodStartDays > floor.latestDay ? NO_FLOOR : floor.counter;
 }
 
-export function enterDraw(ledger: Ledger, draw: { last: number; count: number; day: number; time: number }): void {
+export function recordDraw(ledger: Ledger, draw: { last: number; count: number; day: number; time: number }): void {
   ledger.issued += draw.count;
   ledger.lastGenerated = draw.time;
-  enterReach(ledger, draw);
+  recordReach(ledger, draw);
 }
 
 /** Records that numbers up to `last` were or may have been issued, in the current form and for days up to `day`. */
-export function enterReach(ledger: Ledger, { last, day }: { readonly last: number; readonly day: number }): void {
+export function recordReach(ledger: Ledger, { last, day }: { readonly last: number; readonly day: number }): void {
   if (last > ledger.highest) ledger.highest = last;
   if (last > ledger.form.highest) ledger.form.highest = last;
   if (day > ledger.latestDay) ledger.latestDay = day;

@@ -49,7 +49,7 @@ interface Worded extends NormalForms {
 }
 
 /** The command's normalized scope. Returns the same object if nothing changes. */
-export function equalScope(command: Worded, level: number): ScopeValues {
+export function normalizedScope(command: Worded, level: number): ScopeValues {
   if (level < EQUAL_TEXT_LEVEL) return command.scope;
   const { site, partition, documentType } = command.composed ?? command.scope;
   const scope = {
@@ -64,7 +64,7 @@ export function equalScope(command: Worded, level: number): ScopeValues {
 }
 
 /** The command's normalized document reference. */
-export function equalDocument(draw: NormalForms & Pick<Texts, "documentRef">, level: number): string {
+export function normalizedDocument(draw: NormalForms & Pick<Texts, "documentRef">, level: number): string {
   if (level < EQUAL_TEXT_LEVEL || draw.documentRef === "") return draw.documentRef;
   return withPlainBlanks(draw.composed?.documentRef ?? draw.documentRef);
 }

@@ -125,7 +125,7 @@ export function currentCounter(slots: Slots, series: Series | undefined, floor: 
  * Appends fresh numbers to the series.
  * @param seal stores the previous run if the draw doesn't continue it
  */
-export function enterRange(
+export function appendRange(
   series: Series,
   draw: { readonly range: NumberRange; readonly count: number; readonly step: number; readonly time: number },
   seal: (segment: Segment) => void,
@@ -183,7 +183,7 @@ function skippedSlots(
 }
 
 /** @param seal stores the last run of the epoch that ends */
-export function enterReset(
+export function moveCounter(
   series: Series,
   newValue: number,
   newEpoch: boolean,
@@ -209,7 +209,7 @@ export function guardCurrent(series: Series): void {
 }
 
 /** Records that the series stays above the floor. */
-export function takeUpFloor(series: Series, floor: number, generation: number): void {
+export function applyFloor(series: Series, floor: number, generation: number): void {
   series.floorGeneration = generation;
   if (floor > series.guard) series.guard = floor;
 }

@@ -17,7 +17,7 @@ export function within({ first, last, step }: SlotRange, bounds: NumberRange): S
 }
 
 /** The index of the first range that ends at `counter` or later. The ranges must be ascending and disjoint. */
-export function placeFrom(ranges: readonly NumberRange[], counter: number): number {
+export function indexFrom(ranges: readonly NumberRange[], counter: number): number {
   let low = 0;
   let high = ranges.length;
   while (low < high) {
@@ -39,7 +39,7 @@ export function replaceSlots<Range extends SlotRange>(
   by: Range | undefined,
   areAlike: (one: Range, other: Range) => boolean,
 ): readonly Range[] {
-  const start = placeFrom(ranges, first);
+  const start = indexFrom(ranges, first);
   let end = start;
   while (end < ranges.length && (ranges[end]?.first ?? 0) <= last) end++;
   const cut = ranges.slice(start, end);

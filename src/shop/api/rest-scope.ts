@@ -1,17 +1,17 @@
 import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
 import { Problem } from "../../api/schema/problem.js";
 import { auditRoutes } from "./orders/audit-routes.js";
-import type { OrdersAtRest } from "./orders/backend.js";
+import type { ShopDependencies } from "./orders/backend.js";
 import { PLAIN } from "./orders/dialects.js";
 import { orderRoutes } from "./orders/order-routes.js";
 import { stockRoutes } from "./products/routes.js";
-import { askForUsers, releaseHeld } from "./users/checks.js";
+import { releaseHeld, startUserChecks } from "./users/checks.js";
 import { userRoutes } from "./users/routes.js";
-import { speakEnvelopes } from "./wire/envelope.js";
+import { useEnvelopes } from "./wire/envelope.js";
 import type { Reporting } from "./wire/errors.js";
 
 /** The routes for users, orders and stock on the node's own REST port, which uses the node's keys. */
-export function shopRoutes(parts: OrdersAtRest): PluginRoutes {
+export function shopRoutes(parts: ShopDependencies): PluginRoutes {
   return {
     tags: [
       { name: "users", description: "The customers who place orders" },
@@ -22,9 +22,9 @@ export function shopRoutes(parts: OrdersAtRest): PluginRoutes {
   };
 }
 
-function register(app: RestApp, options: OrdersAtRest & Reporting): void {
-  speakEnvelopes(app, options);
-  askForUsers(app, options);
+function register(app: RestApp, options: ShopDependencies & Reporting): void {
+  useEnvelopes(app, options);
+  startUserChecks(app, options);
   // Every node that takes orders has this port.
   releaseHeld(app, options);
   app.addHook("preHandler", async ({ isRestricted, method, routeOptions, principal, body }) => {

@@ -16,7 +16,7 @@ import {
   INVENTORY_MACHINE_ID,
 } from "../domain/inventory/machine/inventory-machine.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
-import type { Ware } from "../domain/orders/cart.js";
+import type { OrderedProduct } from "../domain/orders/cart.js";
 import type { OrdersCommand } from "../domain/orders/command.js";
 import { encodeCommand, ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
 import { type Outcome, refuses } from "../domain/orders/outcome.js";
@@ -24,7 +24,7 @@ import type { Order } from "../domain/orders/state.js";
 
 export interface OrderPartsOptions {
   readonly replica: Pick<Replica, "level">;
-  readonly products: Pick<InventoryQueries, "product" | "meant">;
+  readonly products: Pick<InventoryQueries, "product" | "match">;
   /** If false, products that aren't in stock's list are sold without stock. */
   readonly sellsStockOnly: boolean;
   readonly numbers: Pick<Backend, "query">;
@@ -54,11 +54,11 @@ export class OrderParts {
   }
 
   /** Looks up the product that a caller means, or returns why it can't be ordered. */
-  async wareOf(asked: string): Promise<Ware | Outcome> {
+  async findProduct(asked: string): Promise<OrderedProduct | Outcome> {
     const { products, replica, sellsStockOnly } = this.#options;
     const product = products.product(asked);
     if (product !== undefined || replica.level < SPELLINGS_LEVEL) return { productId: asked, product };
-    const meant = await products.meant(asked);
+    const meant = await products.match(asked);
     if (meant.kind === "known") return { productId: meant.productId, product: products.product(meant.productId) };
     if (meant.kind === "deleted") return refuses("conflict", `product ${meant.productId} was deleted`).outcome;
     if (meant.kind === "ambiguous") {
@@ -70,10 +70,10 @@ export class OrderParts {
   }
 
   /** Looks up several products in order, or returns the first refusal. */
-  async waresOf(asked: readonly Pick<Pieces, "productId">[]): Promise<readonly Ware[] | Outcome> {
-    const wares: Ware[] = [];
+  async findProducts(asked: readonly Pick<Pieces, "productId">[]): Promise<readonly OrderedProduct[] | Outcome> {
+    const wares: OrderedProduct[] = [];
     for (const { productId } of asked) {
-      const ware = await this.wareOf(productId);
+      const ware = await this.findProduct(productId);
       if ("refusal" in ware) return ware;
       wares.push(ware);
     }

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import type { CreateOrder } from "../../generated/folio/orders/v1/orders.js";
 import { invariant } from "../../lib/assert.js";
-import { caughtUp, proposed } from "../../node/replica-calls.js";
+import { caughtUp, propose } from "../../node/replica-calls.js";
 import type { Replica } from "../../raft/replica/replica.js";
 import type { CommandPart } from "../../raft/state-machine/state-machine.js";
-import type { JointResults } from "../../raft/state-machine/transaction.js";
+import type { TransactionResults } from "../../raft/state-machine/transaction.js";
 import type { CommandResult } from "../../sequence/command.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import type { Author, Credit, NewCart, NewOrder, OrdersPort, StatusChange } from "../api/orders/backend.js";
@@ -13,12 +13,12 @@ import type { Outcome as StockOutcome } from "../domain/inventory/outcome.js";
 import type { AuditEntry, AuditFilter } from "../domain/orders/audit.js";
 import { pricedCart } from "../domain/orders/cart.js";
 import { ORDERS_LEVEL } from "../domain/orders/command.js";
-import { creditedLines } from "../domain/orders/credits.js";
+import { uncreditedLines } from "../domain/orders/credits.js";
 import type { AuditTrail } from "../domain/orders/machine/audit-trail.js";
 import { ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
 import { decimalOf, totalsOf } from "../domain/orders/money.js";
-import { CANCELLED, hasLeft, INVOICES_LEVEL, type OrderStatus, takesNumber } from "../domain/orders/orders.js";
+import { CANCELLED, hasShipped, INVOICES_LEVEL, type OrderStatus, takesNumber } from "../domain/orders/orders.js";
 import { acts, type Outcome, outdated, refuses } from "../domain/orders/outcome.js";
 import type { Page, Window } from "../domain/orders/pages.js";
 import type { Order, User } from "../domain/orders/state.js";
@@ -54,7 +54,7 @@ interface OrderChange {
 }
 
 /** The number and stock parts of a status change, and the order's fields that change with them. */
-interface ChangedElsewhere {
+interface StatusChangeParts {
   readonly number?: CommandPart | undefined;
   readonly stock?: CommandPart | undefined;
   readonly productId?: string;
@@ -63,7 +63,7 @@ interface ChangedElsewhere {
 }
 
 /** A transaction's results by machine; undefined for a part that did nothing. */
-interface Joint {
+interface OrderResults {
   readonly order: Outcome | undefined;
   readonly stock: StockOutcome | undefined;
   readonly number: CommandResult | undefined;
@@ -118,7 +118,7 @@ export class OrdersBackend implements OrdersPort {
     const value = { ...created, askedProductId: "", takesStock: false, seller };
     // A retry gets the existing order, whatever has happened to the product since.
     if (queries.orderWithReference(reference) !== undefined) return value;
-    const ware = await this.#parts.wareOf(asked);
+    const ware = await this.#parts.findProduct(asked);
     if ("refusal" in ware) return ware;
     const { productId, product } = ware;
     const askedProductId = productId === asked ? "" : asked;
@@ -140,7 +140,7 @@ export class OrdersBackend implements OrdersPort {
       const expected = `an amount in ${asked.currency}, since prices in stock are in ${currency}`;
       return refuses("invalid", `lines[${unpriced}].unit_price: expected ${expected}`).outcome;
     }
-    const wares = await this.#parts.waresOf(asked.lines);
+    const wares = await this.#parts.findProducts(asked.lines);
     if ("refusal" in wares) return wares;
     const cart = pricedCart(asked, wares, request);
     if ("refusal" in cart) return cart;
@@ -157,7 +157,7 @@ export class OrdersBackend implements OrdersPort {
   userChecked({ id, userId }: Order, user: Order["customer"], author: Author): Promise<Outcome> {
     const reason = `there is no user ${userId}`;
     // Cancelling can't bring back pieces that have shipped.
-    const status = (order: Order) => (user !== undefined || hasLeft(order) ? undefined : CANCELLED);
+    const status = (order: Order) => (user !== undefined || hasShipped(order) ? undefined : CANCELLED);
     return this.#change(id, { status, reason, userChecked: true, customer: user }, author);
   }
 
@@ -166,7 +166,7 @@ export class OrdersBackend implements OrdersPort {
   }
 
   /** Builds and proposes a change again until it is applied to the revision that it was built for. */
-  async #untilApplied(id: number, attempt: (seen: Order) => Promise<Joint | Outcome>): Promise<Outcome> {
+  async #untilApplied(id: number, attempt: (seen: Order) => Promise<OrderResults | Outcome>): Promise<Outcome> {
     for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
       const seen = await this.order(id);
       if (seen === undefined) return refuses("not_found", `there is no order ${id}`).outcome;
@@ -204,7 +204,7 @@ export class OrdersBackend implements OrdersPort {
     order: Order,
     status: string,
     { author, reason }: { readonly author: Author; readonly reason: string },
-  ): Promise<ChangedElsewhere | Outcome> {
+  ): Promise<StatusChangeParts | Outcome> {
     const parts = this.#parts;
     if (!takesNumber(order, status)) {
       if (status !== CANCELLED || order.status === CANCELLED) return {};
@@ -214,7 +214,7 @@ export class OrdersBackend implements OrdersPort {
     }
     // A held order already has its pieces.
     if (order.status !== CANCELLED) return { number: parts.draw(order.reference, author, `order ${order.id}`) };
-    const wares = await parts.waresOf(order.cart?.lines ?? [order]);
+    const wares = await parts.findProducts(order.cart?.lines ?? [order]);
     if ("refusal" in wares) return wares;
     const number = parts.draw(`${order.reference} revision ${order.revision}`, author, `order ${order.id}`);
     const lines = order.cart?.lines.map((line, place) => {
@@ -231,7 +231,7 @@ export class OrdersBackend implements OrdersPort {
     return this.#untilApplied(id, (seen) => {
       const { revision, creditNotes } = seen;
       const known = creditNotes.find((note) => note.reference === reference);
-      const credited = lines ?? known?.lines ?? creditedLines(seen);
+      const credited = lines ?? known?.lines ?? uncreditedLines(seen);
       const value = { id, revision, reason, reference, lines: [...credited], restocks };
       const order = orderPart({ $case: "creditOrder", value }, author);
       const back = credited.flatMap(({ line, quantity }) => {
@@ -254,7 +254,7 @@ export class OrdersBackend implements OrdersPort {
   async releaseHeld(author: Author): Promise<void> {
     const cancellation = { reason: "its hold expired", numberGone: false };
     const { queries, steadyNow = Date.now } = this.#options;
-    for (const held of await queries.heldTooLong(steadyNow())) {
+    for (const held of await queries.expiredHolds(steadyNow())) {
       const { id, revision } = held;
       const change = { id, status: CANCELLED, revision, movesStock: true, userChecked: false, productId: "" };
       const order = orderPart({ $case: "changeOrder", value: { ...change, endsHold: true, cancellation } }, author);
@@ -263,11 +263,11 @@ export class OrdersBackend implements OrdersPort {
     }
   }
 
-  async #jointly(parts: readonly (CommandPart | undefined)[], level = ORDERS_LEVEL): Promise<Joint> {
+  async #jointly(parts: readonly (CommandPart | undefined)[], level = ORDERS_LEVEL): Promise<OrderResults> {
     const given = parts.filter((part) => part !== undefined);
     const result = await this.#propose(given, level);
     if (given.length === 1) return { order: result as Outcome, stock: undefined, number: undefined };
-    const results = result as JointResults;
+    const results = result as TransactionResults;
     const stock = results.get(INVENTORY_MACHINE_ID) as readonly StockOutcome[] | undefined;
     return {
       order: results.get(ORDERS_MACHINE_ID) as Outcome | undefined,
@@ -280,7 +280,7 @@ export class OrdersBackend implements OrdersPort {
     const { replica, requestDeadlineMs } = this.#options;
     invariant(first !== undefined, "a command has a part");
     const command = joined.length === 0 ? first : { ...first, joined };
-    return proposed(replica, command, { level, deadlineMs: requestDeadlineMs });
+    return propose(replica, command, { level, deadlineMs: requestDeadlineMs });
   }
 
   async user(id: number): Promise<User | undefined> {
@@ -315,7 +315,7 @@ export class OrdersBackend implements OrdersPort {
   /** The ids to search orders for: as the caller wrote it, and as stock spells it. */
   async #spellingsOf(productId: string | undefined): Promise<readonly string[] | undefined> {
     if (productId === undefined) return undefined;
-    const meant = await this.#options.products.meant(productId);
+    const meant = await this.#options.products.match(productId);
     return "productId" in meant ? [productId, meant.productId] : [productId];
   }
 
@@ -347,12 +347,12 @@ function piecesOf(order: Pick<Order, "productId" | "quantity" | "takesStock" | "
 }
 
 /** Whether the product was deleted after this node looked it up. The next attempt goes without it. */
-function isOutdated({ stock }: Joint): boolean {
+function isOutdated({ stock }: OrderResults): boolean {
   return stock?.refusal === "product_not_found";
 }
 
 /** Converts the refusal of the stock or number part to that of the order. */
-function refusalOf({ stock, number }: Joint): Outcome | undefined {
+function refusalOf({ stock, number }: OrderResults): Outcome | undefined {
   if (stock !== undefined && stock.refusal !== "" && stock.refusal !== "document_refused") {
     return refuses("conflict", stock.detail).outcome;
   }

@@ -1,7 +1,7 @@
-import { caughtUp, proposed } from "../../node/replica-calls.js";
+import { caughtUp, propose } from "../../node/replica-calls.js";
 import type { Replica } from "../../raft/replica/replica.js";
 import type { ProposedCommand } from "../../raft/replica/requests/proposals.js";
-import type { JointResults } from "../../raft/state-machine/transaction.js";
+import type { TransactionResults } from "../../raft/state-machine/transaction.js";
 import type { Draw } from "../../sequence/command.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
@@ -20,7 +20,7 @@ import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, refused } from "../domain/inventory/outcome.js";
 import type { Product } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
-import { Lane } from "./semaphore.js";
+import { Semaphore } from "./semaphore.js";
 
 /** This many items are applied in less time than a heartbeat allows. */
 const ITEMS_PER_ENTRY = 100;
@@ -48,7 +48,7 @@ export class StockBackend implements StockPort {
   readonly #options: StockBackendOptions;
   /** The callbacks of requests that wait for an event. */
   readonly #waiting = new Set<() => void>();
-  readonly #longLists = new Lane(PARTS_UNDER_WAY);
+  readonly #longLists = new Semaphore(PARTS_UNDER_WAY);
 
   constructor(options: StockBackendOptions) {
     this.#options = options;
@@ -84,7 +84,7 @@ export class StockBackend implements StockPort {
     const draw = encodeSequenceCommand(drawFor(command, numberFrom, keyId));
     const joint = { machine: SEQUENCE_MACHINE_ID, payload: draw, joined: [part] };
     const results = await this.#propose(joint, deadlineMs ?? requestDeadlineMs);
-    return (results as JointResults).get(INVENTORY_MACHINE_ID) as readonly Outcome[];
+    return (results as TransactionResults).get(INVENTORY_MACHINE_ID) as readonly Outcome[];
   }
 
   async count(
@@ -126,7 +126,7 @@ export class StockBackend implements StockPort {
           const restMs = Math.max(1, endsAt - performance.now());
           return this.#propose(partOf(part), Math.min(restMs, this.#options.requestDeadlineMs), level);
         };
-        const done = await (parts.length === 1 ? carryOut() : this.#longLists.through(carryOut));
+        const done = await (parts.length === 1 ? carryOut() : this.#longLists.run(carryOut));
         outcomes.push(...(done as readonly Outcome[]));
       } catch (error) {
         if (place === 0) throw error;
@@ -139,7 +139,7 @@ export class StockBackend implements StockPort {
   }
 
   #propose(command: ProposedCommand, deadlineMs: number, level = STOCK_LEVEL): Promise<unknown> {
-    return proposed(this.#options.replica, command, { level, deadlineMs });
+    return propose(this.#options.replica, command, { level, deadlineMs });
   }
 
   async product(productId: string): Promise<Product | undefined> {

@@ -2,7 +2,7 @@ import type { Logger } from "pino";
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Clock } from "../../raft/replica/ports.js";
 import type { ProductPage } from "../api/inventory/backend.js";
-import type { SaleAuthor, StorePort, StoreStanding, StoreUpdate } from "../api/store/backend.js";
+import type { SaleAuthor, StorePort, StoreStatus, StoreUpdate } from "../api/store/backend.js";
 import { STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
 import {
   type KeyedRequest,
@@ -14,7 +14,7 @@ import {
 import type { Outcome } from "../domain/inventory/outcome.js";
 import { refused } from "../domain/inventory/outcome.js";
 import { isTaken } from "../domain/inventory/settlement.js";
-import { productAtStore, type StoreKnowledge, sellFromShare } from "../domain/inventory/share-sale.js";
+import { productAtStore, type StoreView, sellFromShare } from "../domain/inventory/share-sale.js";
 import type { Product } from "../domain/inventory/state.js";
 import { ClusterContact } from "./cluster-contact.js";
 import type { SalesJournal } from "./sales-journal.js";
@@ -60,7 +60,7 @@ export class StoreBackend implements StorePort {
     const { clock, stock } = options;
     const catchUp = (deadlineMs: number) => stock.caughtUp(deadlineMs);
     this.#startedAt = clock.wall();
-    this.#contact = new ClusterContact({ catchUp, clock, heard: () => this.#keepBooks() });
+    this.#contact = new ClusterContact({ catchUp, clock, heard: () => this.#claimAndSettle() });
   }
 
   start(): void {
@@ -74,7 +74,7 @@ export class StoreBackend implements StorePort {
       if (!this.#contact.isConnected) return this.unsettledSales === 0;
       await this.#settle();
       const isOpen = this.unsettledSales === 0 && this.#tables.store(storeId).journal === journal.id;
-      if (isOpen) await this.#tell({ $case: "openStore", value: { storeId, journal: journal.id, closes: true } });
+      if (isOpen) await this.#propose({ $case: "openStore", value: { storeId, journal: journal.id, closes: true } });
     } catch (error) {
       if (!(error instanceof OperatingFailure)) throw error;
       logger.warn({ reason: error.message }, "the cluster does not know that this node is no store any more");
@@ -92,7 +92,7 @@ export class StoreBackend implements StorePort {
     return this.#options.stock.local.machine.tables;
   }
 
-  get #knowledge(): StoreKnowledge {
+  get #knowledge(): StoreView {
     const { storeId, journal } = this.#options;
     return { storeId, journal: journal.id, state: this.#tables, sales: journal };
   }
@@ -105,7 +105,7 @@ export class StoreBackend implements StorePort {
     return this.#options.journal.unsettled(this.#settled);
   }
 
-  standing(): StoreStanding {
+  standing(): StoreStatus {
     const { storeId, replica, clock } = this.#options;
     // The state is also at least as new as its newest entry.
     const asOf = Math.max(this.#contact.asOf, replica.appliedTime);
@@ -227,7 +227,7 @@ export class StoreBackend implements StorePort {
   }
 
   /** Claims the store and settles its sales, each time the cluster responds. */
-  async #keepBooks(): Promise<void> {
+  async #claimAndSettle(): Promise<void> {
     const { replica, logger } = this.#options;
     if (replica.level < STOCK_LEVEL) return;
     try {
@@ -246,7 +246,7 @@ export class StoreBackend implements StorePort {
     const wasTaken = this.#isTaken;
     this.#isTaken = isTaken(store, journal.id);
     if (!this.#isTaken) {
-      await this.#tell({ $case: "openStore", value: { storeId, journal: journal.id, closes: false } });
+      await this.#propose({ $case: "openStore", value: { storeId, journal: journal.id, closes: false } });
     } else if (!wasTaken) {
       logger.warn({ storeId }, "another node is this store and has stock set aside for it: this one has none to sell");
     }
@@ -267,7 +267,7 @@ export class StoreBackend implements StorePort {
       const sales = journal.oldest(SETTLED_AT_ONCE);
       if (sales.length === 0) return;
       const value = { storeId, journal: journal.id, sales: [...sales], keyRetentionMs: KEY_RETENTION_MS };
-      const outcomes = await this.#tell({ $case: "settle", value });
+      const outcomes = await this.#propose({ $case: "settle", value });
       // Without progress, an immediate retry would get the same result. The next contact tries again.
       if (this.#settled <= settled) return;
       logger.info({ sales: sales.length }, "what this store sold while it was cut off is settled");
@@ -278,7 +278,7 @@ export class StoreBackend implements StorePort {
     }
   }
 
-  #tell(body: StockCommand["body"]): Promise<readonly Outcome[]> {
+  #propose(body: StockCommand["body"]): Promise<readonly Outcome[]> {
     const { stock, storeId } = this.#options;
     return stock.change({ author: { principal: "", storeId, requestId: "" }, body }, undefined, CUSTOMER_WAITS_MS);
   }

@@ -2,9 +2,9 @@ import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { counter } from "../../cli/base/option-values.js";
-import { choosesOutput, type OutputFormat, writeLine, writeListing } from "../../cli/output/output.js";
+import { addOutputOption, type OutputFormat, writeLine, writeListing } from "../../cli/output/output.js";
 import type { Column } from "../../cli/output/tables.js";
-import { callStock, type StockConnection, talksToStock } from "./stock-calls.js";
+import { callStock, type StockConnection, withInventoryPort } from "./stock-calls.js";
 
 const columns: readonly Column[] = [
   ["STORE", "storeId"],
@@ -17,7 +17,7 @@ export function allotmentsCommand(): Command {
   const command = new Command("allotments")
     .description("show the stock reserved for stores (administrators)")
     .option("--store <id>", "only this store");
-  return talksToStock(choosesOutput(command), "", ["FOLIO_API_KEY=admin-demo folio stock allotments"]).action(
+  return withInventoryPort(addOutputOption(command), "", ["FOLIO_API_KEY=admin-demo folio stock allotments"]).action(
     async ({ store = "", output, ...connection }: StockConnection & { store?: string; output: OutputFormat }) => {
       const body = await callStock(connection, `admin/allotments?${new URLSearchParams({ storeId: store })}`);
       writeListing(output, body, { list: "allotments", columns });
@@ -33,7 +33,7 @@ export function allotCommand(): Command {
     .argument("<product>", "the product's id")
     .argument("<quantity>", "the store's new share", counter)
     .option("--force", "allow a smaller share, even if the store may have sold some of it in the meantime");
-  return talksToStock(command, "", ["FOLIO_API_KEY=admin-demo folio stock allot s1 SKU-001 5"]).action(allot);
+  return withInventoryPort(command, "", ["FOLIO_API_KEY=admin-demo folio stock allot s1 SKU-001 5"]).action(allot);
 }
 
 async function allot(

@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { type ExitCode, exitCode, exitCodeHelp } from "../../admin/exit-code.js";
-import { takesKey } from "../../cli/base/key-option.js";
+import { addKeyOption } from "../../cli/base/key-option.js";
 
 export interface StockConnection {
   /** Base address of a node's port for stock. */
@@ -19,12 +19,12 @@ const CODES: Readonly<Record<number, ExitCode>> = {
 };
 const DEFAULT_SERVER = "http://127.0.0.1:8081";
 const PATIENCE_MS = 30_000;
-export const ITS_PORT =
+export const INVENTORY_PORT_HINT =
   "name it with --server. A node has one where INVENTORY_PORT is set, such as 8090 after: INVENTORY_PORT=8090 npm start";
 
 /** Adds the options that connect a command to the inventory port. @param preset the default key */
-export function talksToStock(command: Command, preset: string, examples: readonly string[]): Command {
-  return takesKey(command, preset)
+export function withInventoryPort(command: Command, preset: string, examples: readonly string[]): Command {
+  return addKeyOption(command, preset)
     .addOption(
       new Option(
         "--server <address>",
@@ -57,7 +57,7 @@ export async function callStock<Answer>(
   if (answer.headers.get("content-type")?.startsWith("application/problem+json") === true) {
     throw new CommandFailure(
       exitCode.usage,
-      `${server} is a node's REST port, and stock has a port of its own: ${ITS_PORT}`,
+      `${server} is a node's REST port, and stock has a port of its own: ${INVENTORY_PORT_HINT}`,
     );
   }
   throw new CommandFailure(CODES[answer.status] ?? exitCode.unexpected, `${server} refuses: ${messageIn(text)}`);

@@ -3,7 +3,7 @@ import type { ConnectionOptions } from "../../cli/base/connection.js";
 import { from, until } from "../../cli/base/dates.js";
 import { count, counter, pageLimit } from "../../cli/base/option-values.js";
 import { type Listing, writeLine, writePages, writeRecord } from "../../cli/output/output.js";
-import { asksForStock, callList, connectToStock } from "./stock-connection.js";
+import { callList, connectToStock, withStockServer } from "./stock-connection.js";
 
 interface ChangeOptions extends ConnectionOptions {
   readonly reason?: string;
@@ -30,16 +30,16 @@ export function stockChangeCommands(): readonly Command[] {
     .option("--to <store>", "the store that gets them; default: they become available to all")
     .option("--force", "needed with --from: a store that is cut off may have sold them already");
   return [
-    asksForStock(add, ["folio stock add SKU-001 24 --reference 'delivery 4711'"]).action((id, pieces, options) =>
+    withStockServer(add, ["folio stock add SKU-001 24 --reference 'delivery 4711'"]).action((id, pieces, options) =>
       change({ product_id: id, pieces }, options),
     ),
-    asksForStock(take, ["folio stock take SKU-001 2 --reason broken"]).action((id, pieces, options) =>
+    withStockServer(take, ["folio stock take SKU-001 2 --reason broken"]).action((id, pieces, options) =>
       change({ product_id: id, pieces: -pieces }, options),
     ),
-    asksForStock(counted, ["folio stock count SKU-001 17 --reason 'yearly count'"]).action((id, pieces, options) =>
+    withStockServer(counted, ["folio stock count SKU-001 17 --reason 'yearly count'"]).action((id, pieces, options) =>
       change({ product_id: id, counted: pieces, subtract_unshipped: options.subtractUnshipped }, options),
     ),
-    asksForStock(move, ["folio stock move SKU-001 5 --from s1 --to s2 --force"]).action((id, pieces, options) =>
+    withStockServer(move, ["folio stock move SKU-001 5 --from s1 --to s2 --force"]).action((id, pieces, options) =>
       change({ product_id: id, pieces, from_store: options.from ?? "", to_store: options.to ?? "" }, options),
     ),
     historyCommand(),
@@ -115,7 +115,7 @@ function historyCommand(): Command {
     .option("--limit <count>", "changes per page, 1 to 100; default: 20, in csv all", pageLimit)
     .option("--after <cursor>", "go on where a page ended: its `next`")
     .option("--all", "follow the pages to the end");
-  return asksForStock(command, [
+  return withStockServer(command, [
     "folio stock history SKU-001 -o table",
     "folio stock history --from 2026-12-01 --to 2026-12-31 -o csv > december.csv",
   ]).action(async (productId: string | undefined, options: HistoryOptions) => {

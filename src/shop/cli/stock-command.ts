@@ -7,11 +7,11 @@ import { asCommandFailure } from "../../cli/base/file-errors.js";
 import { writeLine } from "../../cli/output/output.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { workbookOf } from "../../lib/xlsx-writer.js";
-import type { ShownProduct } from "../domain/inventory/product-fields.js";
+import type { ProductResponse } from "../domain/inventory/product-fields.js";
 import { LIST_FIELDS, type ListedProduct } from "../lists/product-list.js";
 import { allotCommand, allotmentsCommand } from "./allotment-commands.js";
 import { stockChangeCommands } from "./stock-change-commands.js";
-import { asksForStock, callList, connectToStock, eachListed } from "./stock-connection.js";
+import { callList, connectToStock, eachListed, withStockServer } from "./stock-connection.js";
 import { readStockFile, stockFileOf } from "./stock-file.js";
 import { SAMPLE_PRODUCTS } from "./stock-samples.js";
 
@@ -46,7 +46,7 @@ function importCommand(): Command {
     .option("--reason <text>", "why, for the history")
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
     .option("--separator <character>", "the column separator of a text file; `tab` for a tab");
-  return asksForStock(command, [
+  return withStockServer(command, [
     "FOLIO_API_KEY=admin-demo folio stock import inventory.xlsx --update",
     "FOLIO_API_KEY=admin-demo folio stock import --samples",
   ]).action(importProducts);
@@ -77,10 +77,10 @@ async function importProducts(path: string | undefined, options: ImportOptions):
     });
     results.push(...data);
   }
-  tell(products, results, update);
+  printImportSummary(products, results, update);
 }
 
-function tell(products: readonly ListedProduct[], results: readonly Imported[], update: boolean): void {
+function printImportSummary(products: readonly ListedProduct[], results: readonly Imported[], update: boolean): void {
   const having = (wanted: Imported["result"]) => results.filter(({ result }) => result === wanted);
   const [created, kept, refused] = [having("created"), having("kept"), having("refused")];
   const changed = update ? `, ${having("changed").length} changed` : "";
@@ -108,7 +108,7 @@ function exportCommand(): Command {
     .description("write all products to a file")
     .argument("[file]", "named .csv, .xlsx or .json; only created once complete; default: standard output")
     .option("--force", "replace an existing file");
-  return asksForStock(command, ["folio stock export inventory.xlsx", "folio stock export -o csv"]).action(
+  return withStockServer(command, ["folio stock export inventory.xlsx", "folio stock export -o csv"]).action(
     exportProducts,
   );
 }
@@ -143,8 +143,8 @@ async function allProducts(options: ConnectionOptions, kind: string): Promise<st
     return newest === undefined ? 0 : newest.id + 1;
   };
   const before = await nextChange();
-  const products: ShownProduct[] = [];
-  for await (const product of eachListed<ShownProduct>(client, "/products")) products.push(product);
+  const products: ProductResponse[] = [];
+  for await (const product of eachListed<ProductResponse>(client, "/products")) products.push(product);
   const after = await nextChange();
   if (after !== before) {
     process.stderr.write(

@@ -1,18 +1,18 @@
 import type { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { type ConnectionOptions, connect, talksToServer } from "../../cli/base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../../cli/base/connection.js";
 import { FolioError } from "../../client/error.js";
 import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
-import { ITS_PORT } from "./stock-calls.js";
+import { INVENTORY_PORT_HINT } from "./stock-calls.js";
 
 const SERVER = "FOLIO_STOCK_SERVER";
 /** The key that the inventory port accepts while no keys are configured. */
 const PRESET_KEY = "demo";
 
 /** Adds the connection options. Both the REST port and the inventory port serve stock. */
-export function asksForStock(command: Command, examples: readonly string[]): Command {
-  return talksToServer(command, examples, SERVER);
+export function withStockServer(command: Command, examples: readonly string[]): Command {
+  return addServerOptions(command, examples, SERVER);
 }
 
 export function connectToStock(options: ConnectionOptions): FolioRestClient {
@@ -34,7 +34,10 @@ export async function callList<Item extends object>(
     return (await client.call(call)) as ListAnswer<Item>;
   } catch (error) {
     if (!(error instanceof FolioError) || error.code !== "NOT_FOUND") throw error;
-    throw new CommandFailure(exitCode.usage, `this is a node's REST port without stock (ORDERS_ENABLED): ${ITS_PORT}`);
+    throw new CommandFailure(
+      exitCode.usage,
+      `this is a node's REST port without stock (ORDERS_ENABLED): ${INVENTORY_PORT_HINT}`,
+    );
   }
 }
 

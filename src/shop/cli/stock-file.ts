@@ -1,6 +1,6 @@
-import { listFile } from "../../admin/spreadsheet/read-file.js";
+import { readListFile } from "../../admin/spreadsheet/read-file.js";
 import { withFileName } from "../../cli/import/list-options.js";
-import { changeOf, type ShownProduct } from "../domain/inventory/product-fields.js";
+import { changeOf, type ProductResponse } from "../domain/inventory/product-fields.js";
 import { type ListedProduct, readProductList } from "../lists/product-list.js";
 
 /** Reads products from a file. @throws CommandFailure that names the line, the product and the field */
@@ -9,7 +9,7 @@ export async function readStockFile(
   options: Parameters<typeof readProductList>[1],
 ): Promise<readonly ListedProduct[]> {
   return withFileName(path, async () => {
-    const file = await listFile(path);
+    const file = await readListFile(path);
     const products = productsOfOldSystem(file);
     const onHint = (hint: string) => process.stderr.write(`${hint}\n`);
     if (products === undefined) return readProductList(file, { ...options, onHint });
@@ -30,7 +30,7 @@ function productsOfOldSystem(file: Buffer): readonly unknown[] | undefined {
 }
 
 /** Writes products in the old system's JSON format. @param nextOffset the next event's offset */
-export function stockFileOf(products: readonly ShownProduct[], nextOffset: number): string {
+export function stockFileOf(products: readonly ProductResponse[], nextOffset: number): string {
   const byId = products.map((product) => {
     const { product_id: id, updated_at: lastUpdated, set_aside: setAside } = product;
     return [id, { ...changeOf(product), lastUpdated, setAside }];

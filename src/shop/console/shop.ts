@@ -1,7 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { count } from "../../console/format.js";
 import { useShared } from "../../console/state.js";
-import type { ShownProduct } from "../domain/inventory/product-fields.js";
+import type { ProductResponse } from "../domain/inventory/product-fields.js";
 
 /** The responses for users, orders and products, as far as the pages read them. */
 
@@ -35,7 +35,7 @@ export interface Order {
   readonly user?: Pick<User, "id" | "email" | "name">;
 }
 
-export type Product = ShownProduct;
+export type Product = ProductResponse;
 
 /** One line of stock's history. */
 export interface StockChange {

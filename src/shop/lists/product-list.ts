@@ -1,12 +1,17 @@
 import { plainName } from "../../admin/number-lists/column-names.js";
-import { numberReading } from "../../admin/number-lists/number-text.js";
+import { numberRepairer } from "../../admin/number-lists/number-text.js";
 import { encodingHint } from "../../admin/spreadsheet/encoding.js";
 import { ListError, placeIn } from "../../admin/spreadsheet/errors.js";
 import { openSheets } from "../../admin/spreadsheet/open-sheets.js";
 import { type Line, type Row, type Sheet, textsIn } from "../../admin/spreadsheet/rows.js";
-import { EXPECTED, PRODUCT_FIELDS, type ProductField, type ShownProduct } from "../domain/inventory/product-fields.js";
+import {
+  EXPECTED,
+  PRODUCT_FIELDS,
+  type ProductField,
+  type ProductResponse,
+} from "../domain/inventory/product-fields.js";
 
-type Role = Exclude<keyof ShownProduct, "updated_at">;
+type Role = Exclude<keyof ProductResponse, "updated_at">;
 type ListField = Pick<ProductField, "kind" | "columns"> & { readonly name: Role };
 
 /** The product fields that a list may have, in the order of an export's columns. */
@@ -132,7 +137,7 @@ type Reader = (text: string) => string | number | { readonly expected: string };
 function readerOf(role: Role, texts: readonly string[], isExact: boolean): Reader {
   const kind = LIST_FIELDS.find(({ name }) => name === role)?.kind;
   if (kind === "count") {
-    const plain = numberReading(() => false, texts);
+    const plain = numberRepairer(() => false, texts);
     return (text) => (/^\d{1,15}$/.test(plain(text)) ? Number(plain(text)) : { expected: EXPECTED.count });
   }
   if (kind === "amount") return isExact ? exactAmount : writtenAmount;

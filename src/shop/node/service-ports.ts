@@ -5,7 +5,7 @@ import type { OrdersPort } from "../api/orders/backend.js";
 import { TokenBuckets } from "../api/orders/token-buckets.js";
 import type { UserDirectory } from "../api/users/directory.js";
 import { RemoteUsers } from "../api/users/remote-directory.js";
-import type { OwnTokens } from "../api/users/token-issuer.js";
+import type { LoginTokens } from "../api/users/token-issuer.js";
 import type { OrdersConfig } from "../settings/order-variables.js";
 
 const SERVICES = [
@@ -39,7 +39,7 @@ export async function userDirectoryOf(settings: OrdersConfig): Promise<UserDirec
   return userService && new RemoteUsers(userService.url, userService, await tokensOf(settings));
 }
 
-async function tokensOf({ login }: OrdersConfig): Promise<OwnTokens | undefined> {
+async function tokensOf({ login }: OrdersConfig): Promise<LoginTokens | undefined> {
   // The token library is loaded on demand, since few nodes need logins.
-  return login && new (await import("../api/users/token-issuer.js")).OwnTokens(login, systemClock.wall);
+  return login && new (await import("../api/users/token-issuer.js")).LoginTokens(login, systemClock.wall);
 }

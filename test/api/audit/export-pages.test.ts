@@ -1,6 +1,6 @@
 import t from "tap";
 import { RecordExports } from "../../../src/api/audit/export-pages.js";
-import { begun } from "../../../src/api/rest/primed-stream.js";
+import { primeStream } from "../../../src/api/rest/primed-stream.js";
 import { until } from "../../cluster/harness/wait.js";
 import { batch, configure, World } from "../../sequence/world.js";
 import { garbageCollector } from "../../support/garbage-collector.js";
@@ -31,7 +31,7 @@ t.test("a page isn't kept in memory while its reader is stalled", async (t) => {
     held = new WeakRef(lines);
     return "written";
   });
-  const chunks = await begun(pages, (error) => t.fail(String(error)));
+  const chunks = await primeStream(pages, (error) => t.fail(String(error)));
   t.same(await chunks?.[Symbol.asyncIterator]().next(), { value: "written", done: false });
   await until(() => {
     collect();

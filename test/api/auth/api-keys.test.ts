@@ -1,6 +1,6 @@
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { neededKeys } from "../../../src/api/auth/startup-summary.js";
+import { describeKeyRequirements } from "../../../src/api/auth/startup-summary.js";
 
 t.test("a key has a name that is stable and does not hold the key", async (t) => {
   const access = new ApiKeys({ clients: ["client-key", "other-key"], admins: ["admin-key"] });
@@ -60,9 +60,9 @@ t.test("a caller keeps its name while its keys change, and is found by what it w
 t.test("a start says who needs what, also where no variable names a key", (t) => {
   const none = { clients: [], admins: [] };
   const closed = { roles: new Set(["drawer"]), isClosed: true };
-  const sentence = neededKeys(none, closed, true);
+  const sentence = describeKeyRequirements(none, closed, true);
   t.match(sentence, "client calls need a key that the cluster holds or a token (API_KEYS is empty)");
   t.match(sentence, "administrator calls need a token (ADMIN_API_KEYS is empty)");
-  t.match(neededKeys(none, closed, false), "administrator calls are refused");
+  t.match(describeKeyRequirements(none, closed, false), "administrator calls are refused");
   t.end();
 });

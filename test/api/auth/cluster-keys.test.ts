@@ -4,10 +4,10 @@ import { decodeKeyRing } from "../../../src/sequence/machine/codec/rows.js";
 import { type KeyHolder, KeyRing, keyIdOf, NO_LIMITS } from "../../../src/sequence/state/api-keys.js";
 import { draw, NOBODY } from "../../sequence/world.js";
 import { call } from "../harness/rest.js";
-import { keyedEdge } from "../harness/rest-with-keys.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 t.test("each role may do what it is there for, and is told which one is missing", async (t) => {
-  const { asked: request, make, app } = await keyedEdge(t);
+  const { asked: request, make, app } = await startServerWithKeys(t);
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "open, as long as nobody has a key");
   const calls = [
     ["reader", "GET", "/status/SG", undefined],
@@ -34,7 +34,7 @@ t.test("each role may do what it is there for, and is told which one is missing"
 t.test(
   "a retry draws no second number after the key was rotated and its caller renamed; no row has the key",
   async (t) => {
-    const { world, app, asked: request, make } = await keyedEdge(t);
+    const { world, app, asked: request, make } = await startServerWithKeys(t);
     const first = await make("erp", "drawer");
     const drawn = (key: string) => {
       const headers = { "x-api-key": key, "idempotency-key": "order-1" };
@@ -66,7 +66,7 @@ t.test(
 );
 
 t.test("a change by a key that ended earlier in the log is not executed, whichever node took it", async (t) => {
-  const { world, app, asked: request, make } = await keyedEdge(t);
+  const { world, app, asked: request, make } = await startServerWithKeys(t);
   const key = await make("erp", "drawer");
   const keyId = keyIdOf(createHash("sha256").update(key).digest("hex"));
   const late = () => world.apply(draw("SG", { provenance: { ...draw("SG").provenance, principal: "erp", keyId } }));
@@ -86,7 +86,7 @@ t.test("a change by a key that ended earlier in the log is not executed, whichev
 t.test(
   "calls without a key stay closed, whatever becomes of the keys that closed them, and whichever node takes them",
   async (t) => {
-    const { world, app, asked: request, make } = await keyedEdge(t);
+    const { world, app, asked: request, make } = await startServerWithKeys(t);
     const drawn = async () => (await call(app, { url: "/api/v1/next/SG" })).status;
     await make("boss", "administrator");
     t.equal(await drawn(), 200, "administrators' keys close nothing");
@@ -106,7 +106,7 @@ t.test(
 );
 
 t.test("callers without a key make room for others, whoever ended first", async (t) => {
-  const { world, asked: request, make } = await keyedEdge(t);
+  const { world, asked: request, make } = await startServerWithKeys(t);
   const holders = Array.from({ length: 1000 }, (_, place): KeyHolder => {
     const digest = createHash("sha256").update(String(place)).digest("hex");
     const keys = place === 7 || place === 8 ? [] : [{ digest, madeAt: 1 }];
@@ -126,7 +126,7 @@ t.test("callers without a key make room for others, whoever ended first", async 
 });
 
 t.test("a key that is restricted to sequences changes no other", async (t) => {
-  const { asked: request, make } = await keyedEdge(t);
+  const { asked: request, make } = await startServerWithKeys(t);
   const key = await make("shop", "drawer", { prefixes: ["INV"] });
   t.match(await request("POST", "/next", { prefix: "INV" }, key), { status: 200 });
   const refused = await request("POST", "/next", { prefix: "INV2" }, key);
@@ -136,7 +136,7 @@ t.test("a key that is restricted to sequences changes no other", async (t) => {
 });
 
 t.test("a key that is restricted to sequences reads no other", async (t) => {
-  const { asked: request, make } = await keyedEdge(t);
+  const { asked: request, make } = await startServerWithKeys(t);
   for (const prefix of ["INV", "SG"]) await request("POST", "/next", { prefix });
   const key = await make("shop", "operator", { prefixes: ["INV"] });
   const read = (url: string) => request("GET", url, undefined, key);
@@ -172,7 +172,7 @@ t.test("a key that is restricted to sequences reads no other", async (t) => {
 t.test(
   "a key that is restricted to the sequence of the older service for sites reads it without naming it",
   async (t) => {
-    const { asked: request, make } = await keyedEdge(t);
+    const { asked: request, make } = await startServerWithKeys(t);
     const invoices = await make("sites", "drawer", { prefixes: ["INVOICE"] });
     const shop = await make("shop", "drawer", { prefixes: ["INV"] });
     const draw = { siteId: "A", partitionId: "1", invoiceType: "B2B" };
@@ -186,7 +186,7 @@ t.test(
 );
 
 t.test("a key that is restricted to sites changes no numbers of others", async (t) => {
-  const { asked: request, make } = await keyedEdge(t);
+  const { asked: request, make } = await startServerWithKeys(t);
   const config = { format_template: "{SITE}-{SEQ:4}", scope: "site" };
   t.match(await request("POST", "/config/POS", config), { status: 200 });
   const key = await make("shop", "drawer", { sites: ["Café"] });
@@ -207,7 +207,7 @@ t.test("a key that is restricted to sites changes no numbers of others", async (
 });
 
 t.test("a restriction that can't be enforced is refused", async (t) => {
-  const { world, asked: request, make } = await keyedEdge(t);
+  const { world, asked: request, make } = await startServerWithKeys(t);
   await make("boss", "administrator", { calls_per_minute: 100 });
   await make("shop", "drawer", { prefixes: ["INV"], sites: ["HQ"] });
   for (const [url, payload, field] of [
@@ -228,7 +228,7 @@ t.test("a restriction that can't be enforced is refused", async (t) => {
 });
 
 t.test("a restricted administrator of an earlier version is an operator for its sequences", async (t) => {
-  const { world, asked: request, make } = await keyedEdge(t);
+  const { world, asked: request, make } = await startServerWithKeys(t);
   const key = await make("boss", "administrator");
   const digest = createHash("sha256").update(key).digest("hex");
   world.level = 3;
@@ -255,7 +255,7 @@ t.test("a restricted administrator of an earlier version is an operator for its 
 });
 
 t.test("a key may have its own budget, which stays when its other limits change", async (t) => {
-  const { asked: request, make } = await keyedEdge(t);
+  const { asked: request, make } = await startServerWithKeys(t);
   const key = await make("batch", "drawer", { calls_per_minute: 2 });
   t.match(await request("POST", "/keys/batch", { prefixes: ["SG"] }), { body: { calls_per_minute: 2 } });
   const statuses = await Promise.all(Array.from({ length: 5 }, () => request("POST", "/next", { prefix: "SG" }, key)));
@@ -268,7 +268,7 @@ t.test("a key may have its own budget, which stays when its other limits change"
 });
 
 t.test("a stream of events ends with the key that it began with", async (t) => {
-  const { asked: request, make, app } = await keyedEdge(t);
+  const { asked: request, make, app } = await startServerWithKeys(t);
   const key = await make("erp", "reader");
   await request("POST", "/next", { prefix: "SG" });
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
@@ -284,7 +284,7 @@ t.test("a stream of events ends with the key that it began with", async (t) => {
 });
 
 t.test("what is not valid is told by its field", async (t) => {
-  const { asked: request, make } = await keyedEdge(t);
+  const { asked: request, make } = await startServerWithKeys(t);
   for (const [payload, field] of [
     [{ name: "anonymous", role: "reader" }, "name"],
     [{ name: "e r p", role: "reader" }, "name"],
@@ -304,7 +304,7 @@ t.test("what is not valid is told by its field", async (t) => {
 });
 
 t.test("the audit trail shows on request who changed keys and set the clock back", async (t) => {
-  const { world, asked: request, make } = await keyedEdge(t);
+  const { world, asked: request, make } = await startServerWithKeys(t);
   await request("GET", "/next/SG");
   await make("erp", "drawer", { prefixes: ["SG"], generated_by: "mia" });
   await request("POST", "/keys/erp/rotate", {});

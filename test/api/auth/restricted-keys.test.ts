@@ -4,7 +4,7 @@ import { shopRoutes } from "../../../src/shop/api/rest-scope.js";
 import { stockOf } from "../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../shop/api/orders/services.js";
 import { type Answer, call } from "../harness/rest.js";
-import { keyedEdge } from "../harness/rest-with-keys.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 interface Parameter {
   readonly name: string;
@@ -41,7 +41,7 @@ function callsAbout(prefix: string, document: Answer["body"]): readonly InjectOp
 /** ZETA has numbers that show wherever they are told, and so does the one that the key is restricted to. */
 async function restrictedServer(t: Test, prefixes = ["INV"]) {
   const { backend: orders, replica } = await startServices(t);
-  const server = await keyedEdge(t, {
+  const server = await startServerWithKeys(t, {
     plugins: [shopRoutes({ orders, stock: stockOf(replica) })],
     demo: { kill: () => undefined },
     keyTokens: { issue: async () => ({ token: "", seconds: 0 }) },

@@ -1,17 +1,17 @@
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { KeyTokens } from "../../../src/api/auth/token-issuer.js";
-import { HeldKeys } from "../../../src/node/cluster-keys.js";
+import { ReplicatedKeys } from "../../../src/node/cluster-keys.js";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
-import { keyedEdge } from "../harness/rest-with-keys.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const SECRET = "a secret that no other test knows";
 
 t.test("a token stands for its key, for an hour and no longer than the key counts", async (t) => {
   const world = new World();
-  const held = new HeldKeys(
+  const held = new ReplicatedKeys(
     () => world.machine.tables.keyRing(),
     () => world.time,
   );
@@ -95,7 +95,7 @@ t.test("a token stands for its key, for an hour and no longer than the key count
 
 t.test("what fails is told as clients of OAuth read it, beside what all errors have", async (t) => {
   const keyTokens = new KeyTokens(SECRET, () => Date.now());
-  const { app, make } = await keyedEdge(t, { keyTokens });
+  const { app, make } = await startServerWithKeys(t, { keyTokens });
   const key = await make("erp", "drawer");
   const ask = (payload: string | object, headers: Record<string, string> = {}) => {
     const type = typeof payload === "string" ? { "content-type": "application/x-www-form-urlencoded" } : {};

@@ -30,7 +30,7 @@ t.test("the caller is whom the last trusted proxy saw", (t) => {
     ["203.0.113.9", "203.0.113.7", "203.0.113.9"],
   ];
   for (const [peer, forwardedFor, caller] of cases) {
-    t.equal(proxies.callerOf(peer, forwardedFor), caller, `${peer} with ${forwardedFor}`);
+    t.equal(proxies.clientAddress(peer, forwardedFor), caller, `${peer} with ${forwardedFor}`);
   }
   t.end();
 });
@@ -40,7 +40,9 @@ t.test("nothing that a caller writes itself changes whom it is taken for", (t) =
   const outside = fc.ipV4().filter((address) => !proxies.has(address));
   const property = fc.property(fc.array(anything), outside, (written, caller) => {
     const own = written.join(",");
-    return proxies.callerOf(caller, own) === caller && proxies.callerOf("10.0.0.1", `${own},${caller}`) === caller;
+    return (
+      proxies.clientAddress(caller, own) === caller && proxies.clientAddress("10.0.0.1", `${own},${caller}`) === caller
+    );
   });
   holds(t, property, { seed: 20_261_218 });
   t.end();

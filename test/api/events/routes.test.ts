@@ -5,7 +5,7 @@ import { OperatingFailure } from "../../../src/lib/errors.js";
 import { World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
-import { keyedEdge } from "../harness/rest-with-keys.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 interface Event {
   readonly message_id: string;
@@ -175,7 +175,7 @@ t.test("a browser's page is told when to come again, where programs get the 503"
 });
 
 t.test("a page follows events with a ticket in its URL, for as long as its key counts", async (t) => {
-  const { app, asked: request, make } = await keyedEdge(t);
+  const { app, asked: request, make } = await startServerWithKeys(t);
   const key = await make("shop", "reader", { prefixes: ["A"] });
   await request("POST", "/next", { prefix: "A" });
   await app.listenAt("127.0.0.1", 0);

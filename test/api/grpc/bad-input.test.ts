@@ -12,11 +12,11 @@ import {
 import {
   type Callback,
   detailsOf,
-  type Edge,
   errorOf,
   responseOf,
   sendBytes,
   startTestServer,
+  type TestServer,
 } from "../harness/grpc.js";
 
 const admin = new Metadata();
@@ -27,7 +27,7 @@ const GET_NEXT = "/sequentialid.SequentialIDService/GetNext";
 /** The call is refused as INVALID_ARGUMENT naming the field, and the backend never hears of it. */
 async function refused(
   t: Test,
-  { backend }: Edge,
+  { backend }: TestServer,
   start: (callback: Callback<unknown>) => unknown,
   field: string,
 ): Promise<void> {
@@ -226,7 +226,7 @@ interface RawAnswer {
 }
 
 /** Speaks HTTP/2 by hand, for what no gRPC client sends. */
-function rawCall(server: Edge, headers: Record<string, string>, body: Buffer): Promise<RawAnswer> {
+function rawCall(server: TestServer, headers: Record<string, string>, body: Buffer): Promise<RawAnswer> {
   return new Promise((resolve, reject) => {
     const session = connect(`http://${server.address}`);
     session.once("error", reject);

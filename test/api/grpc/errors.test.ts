@@ -10,12 +10,12 @@ import {
 import { InvariantViolation } from "../../../src/lib/assert.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { RefusalCode } from "../../../src/sequence/result.js";
-import { type Callback, detailsOf, type Edge, errorOf, responseOf, startTestServer } from "../harness/grpc.js";
+import { type Callback, detailsOf, errorOf, responseOf, startTestServer, type TestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 
 const draw = GetNextRequest.fromPartial({ prefix: "SG" });
 const next =
-  ({ client }: Edge, metadata = new Metadata()) =>
+  ({ client }: TestServer, metadata = new Metadata()) =>
   (done: Callback<unknown>): unknown =>
     client.getNext(draw, metadata, done);
 

@@ -5,7 +5,7 @@ import { services } from "../../../src/api/grpc-server.js";
 import { stockService } from "../../../src/shop/api/grpc/stock-rpcs.js";
 import { LoneReplica, stockOf } from "../../shop/api/inventory/stock-edge.js";
 import { startTestServer } from "../harness/grpc.js";
-import { keyedEdge } from "../harness/rest-with-keys.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 import { ownSigner } from "../harness/signer.js";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -30,7 +30,7 @@ function about(prefix: string, { requestDeserialize }: MethodDefinition<unknown,
 }
 
 async function heldCaller(t: Test) {
-  const { backend, access, asked, make } = await keyedEdge(t);
+  const { backend, access, asked, make } = await startServerWithKeys(t);
   for (const prefix of ["INV", "ZETA"]) {
     await asked("POST", `/config/${prefix}`, { format_template: `${prefix}-{SEQ:4}` });
     await asked("POST", `/reset/${prefix}`, { new_value: 4241, reason: "to be seen" });

@@ -14,7 +14,7 @@ import { LoneReplica, stockOf } from "../../shop/api/inventory/stock-edge.js";
 import { ScriptedBackend } from "./scripted-backend.js";
 import { ownSigner } from "./signer.js";
 
-export interface Edge {
+export interface TestServer {
   readonly backend: ScriptedBackend;
   readonly server: GrpcServer;
   readonly port: number;
@@ -28,7 +28,7 @@ export interface Edge {
 }
 
 /** The real server on a free port over a scripted backend, and clients of it; all stopped with the test. */
-export async function startTestServer(t: Test, options: Partial<GrpcServerOptions> = {}): Promise<Edge> {
+export async function startTestServer(t: Test, options: Partial<GrpcServerOptions> = {}): Promise<TestServer> {
   const backend = new ScriptedBackend();
   const log: Record<string, unknown>[] = [];
   const violations: InvariantViolation[] = [];

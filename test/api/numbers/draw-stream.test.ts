@@ -11,7 +11,7 @@ import {
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { Command } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
-import { detailsOf, type Edge, startTestServer } from "../harness/grpc.js";
+import { detailsOf, startTestServer, type TestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 
 type Stream = ClientDuplexStream<StreamNextRequest, StreamNextResponse>;
@@ -34,7 +34,7 @@ function outcomeOf(stream: Stream) {
   });
 }
 
-async function answersOf({ client }: Edge, draws: ReturnType<typeof drawOf>[]) {
+async function answersOf({ client }: TestServer, draws: ReturnType<typeof drawOf>[]) {
   const stream = client.streamNext();
   const outcome = outcomeOf(stream);
   send(stream, ...draws);
@@ -43,7 +43,7 @@ async function answersOf({ client }: Edge, draws: ReturnType<typeof drawOf>[]) {
 }
 
 /** A backend whose draws wait until the test answers them. */
-function held(server: Edge) {
+function held(server: TestServer) {
   const answer: (() => void)[] = [];
   server.backend.result = () => new Promise<CommandResult>((resolve) => answer.push(() => resolve(drawn)));
   return answer;
@@ -138,7 +138,7 @@ t.test(
     const outcome = outcomeOf(stream);
     send(stream, drawOf("taken"));
     await until(() => waiting.length === 1);
-    server.server.sendAway();
+    server.server.disconnectClients();
     send(stream, drawOf("late"));
     waiting[0]?.();
     t.match(await outcome, { code: status.OK, answers: [{ requestId: "taken" }] });

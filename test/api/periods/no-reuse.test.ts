@@ -1,12 +1,12 @@
 import t from "tap";
 import { POOL_RANGES_MAX } from "../../../src/sequence/slots/pool.js";
 import { batch, closePeriod, counters, draw, NOWHERE, release, reserve, World } from "../../sequence/world.js";
-import { keyedEdge } from "../harness/rest-with-keys.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const OCTOBER = { documentDate: "2026-10-30" };
 
 t.test("numbers of a closed month are not reused", async (t) => {
-  const { world, asked: request } = await keyedEdge(t);
+  const { world, asked: request } = await startServerWithKeys(t);
   const giveBack = async (prefix: string, counter: number) =>
     (await request("POST", "/release", { prefix, counter, reason: "cancelled" })).body;
   const next = (prefix: string, count = 1) => counters(world.drawn(batch(prefix, count, { contiguous: false })));

@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import t from "tap";
-import { PROBLEM_CODES, Problem, problemOf } from "../../../src/api/schema/problem.js";
+import { PROBLEM_CODES, Problem, toProblem } from "../../../src/api/schema/problem.js";
 import { InvariantViolation } from "../../../src/lib/assert.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { RefusalCode } from "../../../src/sequence/result.js";
@@ -138,8 +138,8 @@ t.test("codes and statuses of both protocols are those of the contract", async (
     OUTCOME_UNKNOWN: [504, "DEADLINE_EXCEEDED"],
   });
   const failedCommand = { code: "INTERNAL_ERROR", message: "see the audit trail" } as const;
-  t.match(problemOf(new OperatingFailure(failedCommand.code, failedCommand.message)), failedCommand);
-  t.notMatch(problemOf(new Error("secret")).message, /secret/);
+  t.match(toProblem(new OperatingFailure(failedCommand.code, failedCommand.message)), failedCommand);
+  t.notMatch(toProblem(new Error("secret")).message, /secret/);
 });
 
 function portOf(app: { readonly server: { address(): string | { readonly port: number } | null } }): number {

@@ -3,7 +3,7 @@ import { pino } from "pino";
 import { Registry } from "prom-client";
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { RefusalLog } from "../../../src/api/observability/denial-log.js";
+import { DenialLog } from "../../../src/api/observability/denial-log.js";
 import { RequestLog } from "../../../src/api/observability/request-log.js";
 import { RequestMetrics } from "../../../src/api/observability/request-metrics.js";
 import { TokenBuckets } from "../../../src/shop/api/orders/token-buckets.js";
@@ -136,7 +136,7 @@ t.test("a flood of refusals is counted, and hides none of another kind", async (
   // A timer can fire before the clock shows that its time is up.
   const now = performance.now();
   t.capture(performance, "now", () => now);
-  const log = new RefusalLog(logger, 100);
+  const log = new DenialLog(logger, 100);
   const refused = { caller: "10.0.0.9", request_id: "r", method: "POST", code: "FORBIDDEN", detail: "why" };
   for (let call = 0; call < 1000; call++) log.refused({ ...refused, role: "drawer" });
   log.refused({ ...refused, role: "administrator" });

@@ -14,13 +14,13 @@ import { startTestServer } from "../harness/rest.js";
 
 const { authority, cert: ca } = await testAuthority();
 
-async function secured(t: Test, isPlainTaken: boolean) {
+async function secured(t: Test, allowsPlain: boolean) {
   const { watch } = await watched(t, "node", await certifyNode(authority, 1), ca);
-  return { certificates: watch, isPlainTaken };
+  return { certificates: watch, allowsPlain };
 }
 
-async function listening(t: Test, isPlainTaken = false) {
-  const server = await startTestServer(t, { tls: await secured(t, isPlainTaken) });
+async function listening(t: Test, allowsPlain = false) {
+  const server = await startTestServer(t, { tls: await secured(t, allowsPlain) });
   return { ...server, port: await server.app.listenAt("127.0.0.1", 0) };
 }
 

@@ -4,7 +4,7 @@ import { strFromU8, unzipSync } from "fflate";
 import t from "tap";
 import { diagnose } from "../../../src/admin/doctor/diagnose.js";
 import type { NodeReport } from "../../../src/admin/doctor/node-report.js";
-import { samplesOf } from "../../../src/admin/doctor/parse-metrics.js";
+import { parseSamples } from "../../../src/admin/doctor/parse-metrics.js";
 import { safetyLines, safetyText } from "../../../src/admin/doctor/security-report.js";
 import type { ClusterView, MemberView } from "../../../src/api/backend.js";
 import { redactor } from "../../../src/cli/doctor/redaction.js";
@@ -142,7 +142,7 @@ t.test("of a node that is down it is said once, whether the others or the caller
 
 t.test("samples are read with any text in their labels", async (t) => {
   const text = '# HELP a b\na{x="1, \\"}",y="z"} 2\na 3\nab 4\n';
-  t.same(samplesOf(text, "a"), [
+  t.same(parseSamples(text, "a"), [
     { labels: { x: '1, \\"}', y: "z" }, value: 2 },
     { labels: {}, value: 3 },
   ]);

@@ -1,10 +1,10 @@
 import type { Test } from "tap";
-import { keyedEdge } from "../../api/harness/rest-with-keys.js";
+import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { commandEnvironment, runHere, wordsOf } from "./in-process.js";
 
 /** A node in memory with the sequence INV, and an administrator who runs `folio` at a terminal or in a script. */
 export async function person(t: Test) {
-  const edge = await keyedEdge(t);
+  const edge = await startServerWithKeys(t);
   edge.world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
   const server = await edge.app.listen({ host: "127.0.0.1", port: 0 });
   const env = commandEnvironment({ FOLIO_SERVER: server, FOLIO_API_KEY: "admin-key", NO_COLOR: "1" });

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { nodeFolder } from "../../../src/cli/base/find-data-dir.js";
+import { findDataDir } from "../../../src/cli/base/find-data-dir.js";
 
 /** A folder in which these hold data of a node. */
 function withData(t: Test, ...names: readonly string[]): (name: string) => string {
@@ -13,32 +13,32 @@ function withData(t: Test, ...names: readonly string[]): (name: string) => strin
 t.test("a node goes on in the folder that an untidy DATA_DIR once made, repaired or not", (t) => {
   for (const former of ["d\r", "d ", 'd"']) {
     const at = withData(t, former);
-    t.equal(nodeFolder(at("d"), at(former)), at(former));
+    t.equal(findDataDir(at("d"), at(former)), at(former));
   }
   const at = withData(t, "d\r");
   mkdirSync(at("d"));
-  t.equal(nodeFolder(at("d")), at("d\r"));
+  t.equal(findDataDir(at("d")), at("d\r"));
   t.end();
 });
 
 t.test("a folder that is named as it is stays, whatever lies beside it", (t) => {
   const at = withData(t, "d", "d\r");
-  t.equal(nodeFolder(at("d")), at("d"));
+  t.equal(findDataDir(at("d")), at("d"));
   t.end();
 });
 
 t.test("a node does not guess which of two folders it is to go on in", (t) => {
   const at = withData(t, "d", "d\r");
-  t.throws(() => nodeFolder(at("d"), at("d\r")), { variable: "DATA_DIR", message: /both .*d\\r" contain a node/ });
+  t.throws(() => findDataDir(at("d"), at("d\r")), { variable: "DATA_DIR", message: /both .*d\\r" contain a node/ });
   t.end();
 });
 
 t.test("what only a shell replaces names no new folder, and an old one only where it has data", (t) => {
   for (const text of ["~/d", "$HOME/d", "%APPDATA%\\folio", "./d # numbers", '"./d', "./d\u200b"]) {
-    t.throws(() => nodeFolder(text), { variable: "DATA_DIR", message: /expected a plain path/ }, text);
+    t.throws(() => findDataDir(text), { variable: "DATA_DIR", message: /expected a plain path/ }, text);
   }
-  for (const text of ["/data", "./it's/d", "C:\\folio data", "./données", "./a#1"]) t.equal(nodeFolder(text), text);
+  for (const text of ["/data", "./it's/d", "C:\\folio data", "./données", "./a#1"]) t.equal(findDataDir(text), text);
   const at = withData(t, "$HOME");
-  t.equal(nodeFolder(at("$HOME")), at("$HOME"));
+  t.equal(findDataDir(at("$HOME")), at("$HOME"));
   t.end();
 });

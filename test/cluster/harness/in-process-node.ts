@@ -15,7 +15,7 @@ const LAST_LINES_MAX = 20;
  * Runs a node in this process, for tests that don't kill it. That takes a third of the time or less, since starting a
  * process is most of the cost.
  */
-export class NodeHere implements NodeRun {
+export class InProcessNode implements NodeRun {
   readonly id: number;
   readonly pid = process.pid;
   readonly logPath: string;
@@ -33,8 +33,8 @@ export class NodeHere implements NodeRun {
     });
   }
 
-  static async start(options: StartOptions): Promise<NodeHere> {
-    return new NodeHere(options);
+  static async start(options: StartOptions): Promise<InProcessNode> {
+    return new InProcessNode(options);
   }
 
   get running(): boolean {

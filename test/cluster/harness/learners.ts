@@ -9,7 +9,7 @@ import { NodeProcess } from "../../../cluster/node-process.js";
 import type { NodePorts } from "../../../cluster/ports.js";
 import { poll, serves } from "../../../cluster/readiness.js";
 import { cliEntry } from "./folio-cluster.js";
-import { NodeHere } from "./in-process-node.js";
+import { InProcessNode } from "./in-process-node.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "./real-cluster.js";
 
 /** The environment of Compose's learner service, with this machine's names and addresses. */
@@ -38,7 +38,7 @@ interface Scale {
 
 /** Starts a cluster of three, to which learners can be added as `--scale` does. */
 export async function scale(t: Test): Promise<Scale> {
-  const { cluster, dataDir, ports } = await realClusterIn(t, { run: NodeHere.start });
+  const { cluster, dataDir, ports } = await realClusterIn(t, { run: InProcessNode.start });
   const free = await freePorts(2, "127.0.0.1");
   const spawn = async (learner: Omit<Learner, "process">) => {
     const { rest, grpc, peer } = learner.ports;

@@ -7,7 +7,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { LocalCluster } from "../../../cluster/launcher.js";
 import { type NodeExit, nodeCommand } from "../../../cluster/node-process.js";
 import type { LocalClusterOptions } from "../../../cluster/options.js";
-import { NodeHere } from "./in-process-node.js";
+import { InProcessNode } from "./in-process-node.js";
 
 export const HOST = "127.0.0.1";
 const POLL_MS = 50;
@@ -22,8 +22,8 @@ export async function realCluster(t: Test, options: RealClusterOptions = {}): Pr
 }
 
 /** Starts a cluster whose nodes run in this process. They can't be killed: they only take SIGTERM. */
-export async function clusterHere(t: Test, options: RealClusterOptions = {}): Promise<LocalCluster> {
-  return realCluster(t, { ...options, run: NodeHere.start });
+export async function inProcessCluster(t: Test, options: RealClusterOptions = {}): Promise<LocalCluster> {
+  return realCluster(t, { ...options, run: InProcessNode.start });
 }
 
 interface RealClusterOptions extends Pick<LocalClusterOptions, "run"> {

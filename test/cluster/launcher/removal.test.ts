@@ -2,12 +2,12 @@ import { readFileSync } from "node:fs";
 import t from "tap";
 import { folio } from "../../cli/harness/command-line.js";
 import { next } from "../harness/folio-cluster.js";
-import { ADMIN_KEY, clusterHere } from "../harness/real-cluster.js";
+import { ADMIN_KEY, inProcessCluster } from "../harness/real-cluster.js";
 
 t.test(
   "a node whose removal would leave too few voters runs on; a dead one goes, and then it may go, too",
   async (t) => {
-    const cluster = await clusterHere(t);
+    const cluster = await inProcessCluster(t);
     const lives = () => readFileSync(cluster.logPath(1), "utf8").split('"msg":"folio node listens"').length - 1;
     await cluster.kill(3, "SIGTERM");
     const sentence = /^node 1 runs on, and stays a member: 1 of the 2 voters that would be left answers.*start node 3/;
@@ -21,7 +21,7 @@ t.test(
 );
 
 t.test("a cluster whose client calls need a key grows and shrinks as well", async (t) => {
-  const cluster = await clusterHere(t, { nodesMax: 4, env: { API_KEYS: "a-client" } });
+  const cluster = await inProcessCluster(t, { nodesMax: 4, env: { API_KEYS: "a-client" } });
   t.equal(await cluster.addNode(), 4);
   const byHand = await folio(["members", "remove", "2", "--server", cluster.rest(1), "--api-key", ADMIN_KEY]);
   t.equal(byHand.code, 0, byHand.stderr);

@@ -17,7 +17,7 @@ function docker(...parameters: readonly string[]) {
 }
 
 /** Why the page cannot be tried here; undefined: it can. Some of its commands delete volumes, so the engine must have no other Folio. */
-export async function whyNotHere(): Promise<string | undefined> {
+export async function skipReason(): Promise<string | undefined> {
   if (!docker("version", "--format", "{{.Server.Version}}").ok) return "no Docker engine answers here";
   if (!docker("compose", "version").ok) return "there is no Compose beside Docker here";
   const containers = docker("ps", "--all", "--quiet", "--filter", LABEL);

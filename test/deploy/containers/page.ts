@@ -8,7 +8,7 @@ import t, { type Test } from "tap";
 import { localPorts } from "../../../cluster/ports.js";
 import { serves } from "../../cluster/harness/wait.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
-import { clonedFolder, imageOf, noteVolumes, runningOf, whyNotHere } from "./engine.js";
+import { clonedFolder, imageOf, noteVolumes, runningOf, skipReason } from "./engine.js";
 
 // Types the Compose commands of docs/operations/containers.md into a real Docker engine.
 
@@ -172,7 +172,7 @@ async function continueWithSurvivor(cluster: Cluster): Promise<void> {
   await cluster.hasVoters(THREE);
 }
 
-const reason = await whyNotHere();
+const reason = await skipReason();
 const skip = reason === undefined || process.env["FOLIO_TEST_ALL"] === "1" ? false : `left out: ${reason}`;
 
 t.test("Compose does what the page says", { skip }, async (t) => {

@@ -8,7 +8,7 @@ import { FolioClient } from "../../../src/client/index.js";
 import { registerCertificateGauge } from "../../../src/node/telemetry/metrics/certificates.js";
 import { buildMetricsApp } from "../../../src/shop/api/inventory/metrics-app.js";
 import { StockMetrics } from "../../../src/shop/api/inventory/stock-metrics.js";
-import { ADMIN_KEY, agreedLeader, clusterHere } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
 import { create, startStockServer } from "../../shop/api/inventory/stock-edge.js";
 import { MONITORING, noPrometheus, type Prometheus, promtool, startPrometheus, temporaryFolder } from "./prometheus.js";
@@ -105,7 +105,7 @@ async function firing(prometheus: Prometheus): Promise<readonly string[]> {
 }
 
 t.test("every panel shows something, and alerts come when nodes are gone", { skip: noPrometheus }, async (t) => {
-  const cluster = await clusterHere(t);
+  const cluster = await inProcessCluster(t);
   const stock = await measuredStock(t);
   const targets = [...cluster.ids.map((id) => new URL(cluster.rest(id)).host), stock.target];
   const prometheus = await startPrometheus(t, { targets, rules: await impatientRules(t) });

@@ -113,7 +113,7 @@ const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> 
 
 for (const [what, [text, message]] of Object.entries(wrong)) {
   t.test(`${what}: the message names the place and what was expected`, (t) => {
-    t.throws(() => parseSequences(text), { name: "SequencesFileFault", message });
+    t.throws(() => parseSequences(text), { name: "SequencesFileError", message });
     t.end();
   });
 }

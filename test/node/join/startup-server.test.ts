@@ -8,7 +8,7 @@ t.test("the port is free again though somebody is about to shake hands", async (
   const { authority, cert } = await testAuthority();
   const { watch } = await watched(t, "certs", await certify(authority, "127.0.0.1"), cert);
   const at = { host: "127.0.0.1", port: await freePort() };
-  const room = await StartupServer.open(at, { certificates: watch, isPlainTaken: false });
+  const room = await StartupServer.open(at, { certificates: watch, allowsPlain: false });
   const caller = connect(at);
   const ended = once(caller, "close");
   await once(caller, "connect");

@@ -1,6 +1,6 @@
 import { pino } from "pino";
 import t from "tap";
-import { CertificateWatch } from "../../../src/lib/tls/certificate-watcher.js";
+import { CertificateWatcher } from "../../../src/lib/tls/certificate-watcher.js";
 import { JOINER_NAME } from "../../../src/lib/tls/node-names.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { openSecurity, plainPeersDoubt } from "../../../src/node/join/tls.js";
@@ -43,7 +43,7 @@ t.test("a renewal that cannot serve leaves the certificate before in force, with
   await putFiles(folder, first, cert);
   const notices: string[] = [];
   const notice = (level: string, message: string) => notices.push(`${level}: ${message}`);
-  const watch = await CertificateWatch.open({ folder, notice, rereadMs: 3_600_000, nodeId: 1 });
+  const watch = await CertificateWatcher.open({ folder, notice, rereadMs: 3_600_000, nodeId: 1 });
   t.teardown(() => watch.close());
   // Makes use of each new one at once.
   t.ok(new SecurePeers({ certificates: watch, isChangingOver: false }));

@@ -1,6 +1,6 @@
 import { pino } from "pino";
 import t from "tap";
-import { startUpkeep } from "../../../src/node/tasks/idempotency-sweep.js";
+import { startKeySweep } from "../../../src/node/tasks/idempotency-sweep.js";
 
 t.test("keys are looked through again once there is a new entry, and not before", async (t) => {
   let looks = 0;
@@ -18,7 +18,7 @@ t.test("keys are looked through again once there is a new entry, and not before"
       if (sweptAfter.length === 2) resolve();
       return { examined: 0, deleted: 0, wrapped: true };
     };
-    const upkeep = startUpkeep({ sweep }, replica, pino({ level: "silent" }));
+    const upkeep = startKeySweep({ sweep }, replica, pino({ level: "silent" }));
     t.teardown(() => upkeep.stop());
   });
   t.same(sweptAfter, [2, 5]);

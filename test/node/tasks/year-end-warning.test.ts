@@ -3,7 +3,7 @@ import t from "tap";
 import { expandZone } from "../../../src/api/sequences/zone-transitions.js";
 import { warnOfYearEnd } from "../../../src/node/tasks/year-end-warning.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
-import { zoneDoubt } from "../../../src/sequence/definition/zone-warning.js";
+import { zoneWarning } from "../../../src/sequence/definition/zone-warning.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { call, startTestServer } from "../../api/harness/rest.js";
 import { World } from "../../sequence/world.js";
@@ -33,12 +33,12 @@ t.test("a year that ends by a time zone that nobody chose is told in the month b
 
   world.time = Date.UTC(2026, 11, 31);
   t.match(
-    zoneDoubt(world.configured("YEARLY", { step: 2 }).definition, world.time),
+    zoneWarning(world.configured("YEARLY", { step: 2 }).definition, world.time),
     /ends its year 2026 at midnight in UTC/,
   );
   const chosen = world.configured("YEARLY", { timeZone: "UTC" }).definition;
   t.match(chosen, { hasChosenZone: true, version: 3 });
-  t.equal(zoneDoubt(chosen, world.time), "");
+  t.equal(zoneWarning(chosen, world.time), "");
 });
 
 t.test("the last day of a range is told in the month before", async (t) => {

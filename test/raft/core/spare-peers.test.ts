@@ -11,7 +11,7 @@ function started(voters: number) {
   return { cluster, leader, lastIndexes: () => cluster.nodes.map(({ core }) => core.state.log.lastIndex) };
 }
 
-for (const [voters, atOnce] of [
+for (const [voters, runToEnd] of [
   [3, [3, 3, 1]],
   [5, [3, 3, 3, 1, 1]],
 ] as const) {
@@ -22,7 +22,7 @@ for (const [voters, atOnce] of [
       cluster.propose(leader, payload, AT_LEADER);
       cluster.settle();
     }
-    t.same([leader.core.commitIndex, lastIndexes()], [3, atOnce]);
+    t.same([leader.core.commitIndex, lastIndexes()], [3, runToEnd]);
     cluster.timeOut(leader);
     t.equal(cluster.now - startedAt, 10);
     t.match(

@@ -110,14 +110,14 @@ t.test("an entry that takes long is applied with pauses, and comes to the same a
   }
   t.ok(paused.inTheMiddle > 10, `${paused.inTheMiddle} pauses`);
   t.equal(applier.appliedIndex, 3);
-  const atOnce = slowApplier(t, list);
-  for (const one of list) atOnce.world.apply(one);
-  t.same(world.replicated.digest, atOnce.world.replicated.digest);
-  for (const { replicated, state } of [world, atOnce.world]) {
+  const runToEnd = slowApplier(t, list);
+  for (const one of list) runToEnd.world.apply(one);
+  t.same(world.replicated.digest, runToEnd.world.replicated.digest);
+  for (const { replicated, state } of [world, runToEnd.world]) {
     replicated.flush();
     t.ok(state.get("h/header"));
   }
-  t.same(world.state.get("h/header"), atOnce.world.state.get("h/header"));
+  t.same(world.state.get("h/header"), runToEnd.world.state.get("h/header"));
 });
 
 t.test(

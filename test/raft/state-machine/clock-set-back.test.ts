@@ -4,7 +4,7 @@ import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js"
 import type { Command } from "../../../src/sequence/command.js";
 import type { CommandResult, Drawn } from "../../../src/sequence/result.js";
 import { configure, DAY_MS, draw, fullNumbers, NOBODY, seed, World } from "../../sequence/world.js";
-import { LogWriter, madeOf, SequenceNode } from "./sequence-node.js";
+import { LogWriter, nodeFromSnapshot, SequenceNode } from "./sequence-node.js";
 import { levelRaise } from "./world.js";
 
 const YEAR_MS = 365 * DAY_MS;
@@ -117,7 +117,7 @@ t.test("a restart and a snapshot keep the order", async (t) => {
   cluster.clock = PRESENT;
   cluster.run(SET_BACK);
   cluster.node.checkpoint();
-  const copy = madeOf(cluster.node);
+  const copy = nodeFromSnapshot(cluster.node);
   const applied = cluster.entries.length;
   t.equal(copy.replicated.time, PRESENT);
   t.equal(cluster.drawn("P", "ahead").replayed, true);

@@ -10,7 +10,7 @@ import { decodeCommand, encodeCommand } from "../../../src/sequence/machine/code
 import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
 import { batch, draw, reserve, voided } from "../../sequence/world.js";
-import { LogWriter, madeOf, SequenceNode } from "./sequence-node.js";
+import { LogWriter, nodeFromSnapshot, SequenceNode } from "./sequence-node.js";
 import { SHELF_MACHINE_ID, ShelfMachine, shelfMove } from "./shelf.js";
 import { levelRaise } from "./world.js";
 
@@ -58,7 +58,7 @@ for (const level of [1, 6, 7]) {
     node.apply(log.one(SESSION, 5, doomed(draw("B"))));
     t.same(logged, ["draw A: a bug", "draw B: a bug"], "each failure is logged once");
     node.checkpoint();
-    const copy = madeOf(node);
+    const copy = nodeFromSnapshot(node);
     t.match(copy.replicated.recall(SESSION, 3), { result: { code: "INTERNAL_ERROR" } }, "a snapshot has the outcome");
     t.same(readLastFailure(copy.state), { index: 6, ordinal: 0, time: log.time, description: "draw B" });
   });

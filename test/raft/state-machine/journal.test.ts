@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import t from "tap";
 import { Batch, JournalBlock } from "../../../src/generated/folio/log/v1/log.js";
-import { journalKey, readJournal, shareRead } from "../../../src/raft/state-machine/journal.js";
+import { journalKey, readJournal, scanProgress } from "../../../src/raft/state-machine/journal.js";
 import { entry, group, registrationOf, World } from "./world.js";
 
 const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
@@ -70,8 +70,8 @@ t.test("a block carries the entry's own bytes", async (t) => {
 });
 
 t.test("how far a reader of all rows is can be told from the last one", async (t) => {
-  t.equal(shareRead("h/header", 400), 0);
-  t.equal(shareRead(journalKey(100), 400), 0.25);
-  t.equal(shareRead(journalKey(400), 400), 1);
-  t.equal(shareRead("m1/d/INV", 400), 1);
+  t.equal(scanProgress("h/header", 400), 0);
+  t.equal(scanProgress(journalKey(100), 400), 0.25);
+  t.equal(scanProgress(journalKey(400), 400), 1);
+  t.equal(scanProgress("m1/d/INV", 400), 1);
 });

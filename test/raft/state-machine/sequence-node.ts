@@ -5,7 +5,7 @@ import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
-import { valueIn } from "../../../src/raft/storage/row-checksum.js";
+import { rowValue } from "../../../src/raft/storage/row-checksum.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
@@ -124,7 +124,7 @@ export class SequenceNode {
     this.checkpoint();
     // Through the store, whose key filter must see every row.
     for (const [key] of this.rows()) this.state.delete(key);
-    for (const [key, row] of other.rows()) this.state.put(key, valueIn(row));
+    for (const [key, row] of other.rows()) this.state.put(key, rowValue(row));
     this.#writeCheckpoint();
     this.replicated.reload();
   }
@@ -139,7 +139,7 @@ export class SequenceNode {
 const EVERY_ROW = { gte: '"', lt: "\x7f" };
 
 /** Creates a node from nothing but another's newest checkpoint. */
-export function madeOf(node: SequenceNode): SequenceNode {
+export function nodeFromSnapshot(node: SequenceNode): SequenceNode {
   const fresh = new SequenceNode();
   fresh.disk.crash("lost");
   fresh.disk.apply(node.rows().map(([key, value]) => ({ type: "put", key, value })));

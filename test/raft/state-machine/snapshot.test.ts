@@ -4,7 +4,7 @@ import t from "tap";
 import type { Entry } from "../../../src/raft/core/types.js";
 import { arbitraryEntry } from "../../sequence/arbitrary-entries.js";
 import { batch, configure, draw, fullNumbers, reset, seed } from "../../sequence/world.js";
-import { FOUNDERS, LogWriter, madeOf, SequenceNode } from "./sequence-node.js";
+import { FOUNDERS, LogWriter, nodeFromSnapshot, SequenceNode } from "./sequence-node.js";
 
 /** A new cluster's log: two nodes have registered sessions 2 and 3. */
 function founded(): LogWriter {
@@ -30,7 +30,7 @@ function three(entries: readonly Entry[]): Three {
   const behind = new SequenceNode();
   for (const entry of entries.slice(0, -1)) behind.apply(entry);
   behind.install(node);
-  return [node, madeOf(node), behind];
+  return [node, nodeFromSnapshot(node), behind];
 }
 
 const plainDigest = ({ replicated }: SequenceNode) => ({

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import t from "tap";
 import { Batch, Group, type TaggedCommand } from "../../../src/generated/folio/log/v1/log.js";
 import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
-import type { JointResults } from "../../../src/raft/state-machine/transaction.js";
+import type { TransactionResults } from "../../../src/raft/state-machine/transaction.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
@@ -106,11 +106,11 @@ function begun(maximum = NUMBERS): Node {
 }
 
 function shelfResult(result: unknown): ShelfResult | undefined {
-  return (result as JointResults).get(SHELF_MACHINE_ID) as ShelfResult | undefined;
+  return (result as TransactionResults).get(SHELF_MACHINE_ID) as ShelfResult | undefined;
 }
 
 function drawResult(result: unknown): CommandResult | undefined {
-  return (result as JointResults).get(SEQUENCE_MACHINE_ID) as CommandResult | undefined;
+  return (result as TransactionResults).get(SEQUENCE_MACHINE_ID) as CommandResult | undefined;
 }
 
 t.test("both parts act, and the later one is told the number that the earlier one drew", async (t) => {

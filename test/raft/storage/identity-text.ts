@@ -1,9 +1,9 @@
 import type { Disk } from "../../../src/raft/storage/disk.js";
-import { valueIn } from "../../../src/raft/storage/row-checksum.js";
+import { rowValue } from "../../../src/raft/storage/row-checksum.js";
 
 /** What the disk says of the store on it. */
 export function identityText(disk: Pick<Disk, "get">): string {
   const row = disk.get("!identity");
   if (row === undefined) throw new Error("there is no store on the disk");
-  return valueIn(row).toString("latin1");
+  return rowValue(row).toString("latin1");
 }

@@ -2,9 +2,10 @@ import fc from "fast-check";
 import t from "tap";
 import { runOf } from "../../../src/sequence/slots/slots.js";
 import {
+  appendRange,
+  applyFloor,
   currentCounter,
-  enterRange,
-  enterReset,
+  moveCounter,
   NO_FLOOR,
   newSeries,
   nextCounter,
@@ -12,7 +13,6 @@ import {
   roomFrom,
   type Segment,
   type Series,
-  takeUpFloor,
 } from "../../../src/sequence/state/series.js";
 import { holds } from "../holds.js";
 
@@ -85,7 +85,7 @@ class Run {
     if (first === undefined) return [];
     const { step } = this.slots;
     const range = { first, last: first + (count - 1) * step };
-    enterRange(this.series, { range, count, step, time: 0 }, (segment) => this.sealed.push(segment));
+    appendRange(this.series, { range, count, step, time: 0 }, (segment) => this.sealed.push(segment));
     this.#exists = true;
     return Array.from({ length: count }, (_, place) => first + place * step);
   }
@@ -94,7 +94,7 @@ class Run {
   reset(newValue: number, force: boolean) {
     const plan = planReset(this.slots, this.#exists ? this.series : undefined, NO_FLOOR, { newValue, force });
     if ("kind" in plan) return plan;
-    enterReset(this.series, newValue, plan.newEpoch, (segment) => this.sealed.push(segment));
+    moveCounter(this.series, newValue, plan.newEpoch, (segment) => this.sealed.push(segment));
     if (plan.newEpoch) this.sealed = [];
     this.#exists = true;
     return plan;
@@ -169,7 +169,7 @@ t.test("another step goes on from the last number and begins a run", (t) => {
 
 t.test("a series that took up a floor guards it", (t) => {
   const series = newSeries("P", "", "");
-  takeUpFloor(series, 100, 1);
+  applyFloor(series, 100, 1);
   t.match(planReset({ start: 1, step: 1, maximum: LAST }, series, NO_FLOOR, { newValue: 50, force: false }), {
     code: "CONFLICT",
   });

@@ -2,7 +2,7 @@ import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import t from "tap";
-import { EDGE_NAMES } from "../../../src/api/schema/setting-names.js";
+import { PUBLIC_NAMES } from "../../../src/api/schema/setting-names.js";
 import { readJournal } from "../../../src/raft/state-machine/journal.js";
 import { canonicalAuditLine, instantText } from "../../../src/sequence/audit-line.js";
 import { SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
@@ -121,7 +121,7 @@ t.test("settings are called as callers call them", (t) => {
     const { change } = JSON.parse(
       canonicalAuditLine({ ...told, fields: { change: { [name]: 1 } } }, { record: 1, instant: "" }),
     );
-    t.same(change, { [EDGE_NAMES[name].rest]: 1 });
+    t.same(change, { [PUBLIC_NAMES[name].rest]: 1 });
   }
   t.end();
 });

@@ -4,7 +4,7 @@ import type { ProposedCommand, Waiter } from "../../../src/raft/replica/requests
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { systemClock } from "../../../src/raft/system-clock.js";
 import { StockAccess } from "../../../src/shop/api/inventory/access.js";
-import { buildStoreApp, type StoreEdgeOptions } from "../../../src/shop/api/store/app.js";
+import { buildStoreApp, type StoreServerOptions } from "../../../src/shop/api/store/app.js";
 import { SalesJournal } from "../../../src/shop/backend/sales-journal.js";
 import { StoreBackend } from "../../../src/shop/backend/store-backend.js";
 import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
@@ -89,7 +89,7 @@ export async function openStore(
   centre: LoneReplica,
   directory: string,
   storeId = "s1",
-  more: Partial<StoreEdgeOptions> = {},
+  more: Partial<StoreServerOptions> = {},
 ): Promise<Store> {
   const line = new Line(centre);
   const journal = await SalesJournal.open(directory);
@@ -130,7 +130,7 @@ export async function openStore(
 }
 
 /** A central node with 10 pieces of product A. @param share the share of store s1 */
-export async function centreWith(share: number): Promise<LoneReplica> {
+export async function centralNodeWith(share: number): Promise<LoneReplica> {
   const centre = new LoneReplica(NEWEST_LEVEL);
   const stock = stockOf(centre);
   const author = undefined;

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import t from "tap";
 import { until } from "../../cluster/harness/wait.js";
 import type { LoneReplica } from "../api/inventory/stock-edge.js";
-import { centreWith, openStore } from "./lone-store.js";
+import { centralNodeWith, openStore } from "./lone-store.js";
 
 function left(centre: LoneReplica): number {
   const product = centre.inventory.tables.product("A");
@@ -12,7 +12,7 @@ function left(centre: LoneReplica): number {
 t.test(
   "a store that is cut off sells its share and no more, restarts with what it sold, and settles once",
   async (t) => {
-    const centre = await centreWith(4);
+    const centre = await centralNodeWith(4);
     const directory = t.testdir();
     let store = await openStore(t, centre, directory);
     await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -54,7 +54,7 @@ t.test(
 );
 
 t.test("a sale whose answer is lost with the line is made once", async (t) => {
-  const centre = await centreWith(4);
+  const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
   store.line.cutAtNextCall();
@@ -69,7 +69,7 @@ t.test("a sale whose answer is lost with the line is made once", async (t) => {
 });
 
 t.test("while nobody knows what became of a sale, no answer says that it was not made", async (t) => {
-  const centre = await centreWith(4);
+  const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
   store.line.cutAtNextCall();
@@ -84,7 +84,7 @@ t.test("while nobody knows what became of a sale, no answer says that it was not
 });
 
 t.test("without a share a store that is cut off shows what it last heard, and sells nothing", async (t) => {
-  const centre = await centreWith(0);
+  const centre = await centralNodeWith(0);
   const store = await openStore(t, centre, t.testdir());
   await until(async () => (await store.call("GET", "/health")).status === 200);
   store.line.cut();
@@ -100,7 +100,7 @@ t.test("without a share a store that is cut off shows what it last heard, and se
 });
 
 t.test("two nodes are not one store while it has a share", async (t) => {
-  const centre = await centreWith(4);
+  const centre = await centralNodeWith(4);
   const directory = t.testdir();
   const one = await openStore(t, centre, join(directory, "one"));
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -117,7 +117,7 @@ t.test("two nodes are not one store while it has a share", async (t) => {
 t.test("what a store sells is settled in another cluster, too, where its journal does not begin with 1", async (t) => {
   const directory = t.testdir();
   for (const lifetime of ["the first cluster", "another one"]) {
-    const centre = await centreWith(4);
+    const centre = await centralNodeWith(4);
     const store = await openStore(t, centre, directory);
     await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
     store.line.cut();
@@ -131,7 +131,7 @@ t.test("what a store sells is settled in another cluster, too, where its journal
 });
 
 t.test("a sale that is repeated while it is written is not confirmed before it is on the disk", async (t) => {
-  const centre = await centreWith(4);
+  const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
   store.line.cut();
@@ -147,7 +147,7 @@ t.test("a sale that is repeated while it is written is not confirmed before it i
 });
 
 t.test("stores whose names begin alike do not share keys", async (t) => {
-  const centre = await centreWith(0);
+  const centre = await centralNodeWith(0);
   const directory = t.testdir();
   const one = await openStore(t, centre, join(directory, "one"), "s1");
   const two = await openStore(t, centre, join(directory, "two"), "s1-2");

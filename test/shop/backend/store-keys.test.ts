@@ -2,16 +2,16 @@ import { createHash } from "node:crypto";
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { ClusterCallers } from "../../../src/api/rest/hooks/cluster-auth.js";
-import { HeldKeys } from "../../../src/node/cluster-keys.js";
+import { ReplicatedKeys } from "../../../src/node/cluster-keys.js";
 import { KeyRing, NO_LIMITS } from "../../../src/sequence/state/api-keys.js";
 import { StockAccess } from "../../../src/shop/api/inventory/access.js";
 import { until } from "../../cluster/harness/wait.js";
-import { centreWith, openStore } from "./lone-store.js";
+import { centralNodeWith, openStore } from "./lone-store.js";
 
 const TAKEN = { status: 409, body: { errorType: "invalid_idempotency_key", errorMessage: /take a new key/ } };
 
 t.test("at a store a key stands for one sale, whether the line is whole, broken or mended", async (t) => {
-  const centre = await centreWith(4);
+  const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
   t.match(await store.sell(1, 2, "1"), { status: 200 });
@@ -37,7 +37,7 @@ t.test("at a store a key stands for one sale, whether the line is whole, broken 
 });
 
 t.test("while nobody knows what became of a sale, another one under its key is not made either", async (t) => {
-  const centre = await centreWith(4);
+  const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
   store.line.cutAtNextCall();
@@ -50,7 +50,7 @@ t.test("while nobody knows what became of a sale, another one under its key is n
 });
 
 t.test("a sale whose answer was lost stays in doubt until the cluster has answered its retry", async (t) => {
-  const centre = await centreWith(0);
+  const centre = await centralNodeWith(0);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
   const sale = { productId: "A", delta: -5, version: 1, idempotencyKey: "lost" };
@@ -74,7 +74,7 @@ t.test("a sale whose answer was lost stays in doubt until the cluster has answer
 });
 
 t.test("pages of other sites sell nothing at a store's page", async (t) => {
-  const centre = await centreWith(4);
+  const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "a", numberSequence: "INV" };
   const post = async (origin: string) => {
@@ -90,9 +90,9 @@ t.test("pages of other sites sell nothing at a store's page", async (t) => {
 });
 
 t.test("the key that is built in ends with the cluster's first key, and a store takes that one", async (t) => {
-  const centre = await centreWith(4);
+  const centre = await centralNodeWith(4);
   let ring = new KeyRing([], false);
-  const held = new HeldKeys(
+  const held = new ReplicatedKeys(
     () => ring,
     () => 1,
   );

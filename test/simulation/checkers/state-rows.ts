@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { StateHeader } from "../../../src/generated/folio/log/v1/log.js";
 import type { NodeId } from "../../../src/raft/core/types.js";
 import type { DiskRow } from "../../../src/raft/storage/disk.js";
-import { isSealed, valueIn } from "../../../src/raft/storage/row-checksum.js";
+import { hasValidChecksum, rowValue } from "../../../src/raft/storage/row-checksum.js";
 import { KEY_ROWS } from "./models/idempotency.js";
 import type { ReportViolation } from "./violation.js";
 
@@ -75,12 +75,12 @@ export class StateRows {
 
 /** Up to where the state reaches that these rows are; 0 for none. */
 export function hasSoundHeader(rows: readonly DiskRow[]): boolean {
-  return rows.every(([key, row]) => key !== HEADER_KEY || isSealed(key, row));
+  return rows.every(([key, row]) => key !== HEADER_KEY || hasValidChecksum(key, row));
 }
 
 export function appliedIndexIn(rows: readonly DiskRow[]): number {
   const header = rows.find(([key]) => key === HEADER_KEY)?.[1];
-  return header === undefined ? 0 : StateHeader.decode(valueIn(header)).appliedIndex;
+  return header === undefined ? 0 : StateHeader.decode(rowValue(header)).appliedIndex;
 }
 
 /**

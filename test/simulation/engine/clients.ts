@@ -1,6 +1,6 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { Replica } from "../../../src/raft/replica/replica.js";
-import { JOINT_LEVEL, type JointResults } from "../../../src/raft/state-machine/transaction.js";
+import { TRANSACTION_LEVEL, type TransactionResults } from "../../../src/raft/state-machine/transaction.js";
 import type { Provenance } from "../../../src/sequence/command.js";
 import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
@@ -166,7 +166,7 @@ export class Clients {
     };
     const command = kind.command(step, provenance, this.#world.effects.lives);
     const isJoint = step.kind === JOINT.name;
-    if (command === undefined || (isJoint && replica.level < JOINT_LEVEL)) {
+    if (command === undefined || (isJoint && replica.level < TRANSACTION_LEVEL)) {
       this.#end(attempt);
       this.#answer(attempt, "NOT_EXECUTED");
       return;
@@ -182,7 +182,7 @@ export class Clients {
     replica.propose({ machine: SEQUENCE_MACHINE_ID, payload, joined }, step.deadlineMs, {
       settle: (settled) => {
         this.#end(attempt);
-        const result = isJoint ? (settled as JointResults).get(SEQUENCE_MACHINE_ID) : settled;
+        const result = isJoint ? (settled as TransactionResults).get(SEQUENCE_MACHINE_ID) : settled;
         // Where the key repeats, or stock refuses, the draw has no result: test/simulation/checkers/models/transaction.ts judges these.
         if (result !== undefined) this.#world.effects.answered(id, result);
         this.#answer(attempt, (result as CommandResult | undefined) ?? REFUSED);

@@ -1,6 +1,6 @@
 import type { Outcome } from "../../../src/generated/folio/inventory/v1/inventory.js";
 import type { Applied, CommandContext } from "../../../src/raft/state-machine/state-machine.js";
-import { isSealed } from "../../../src/raft/storage/row-checksum.js";
+import { hasValidChecksum } from "../../../src/raft/storage/row-checksum.js";
 import type { StateBuilder, StateStore } from "../../../src/raft/storage/state-store.js";
 import type { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
@@ -55,7 +55,7 @@ function watchCheckpoints(world: World, node: WorldNode, state: StateStore): voi
 function watchSnapshot(world: World, node: WorldNode): void {
   const rows = node.stateRows;
   // A damaged row may have been rewritten meanwhile.
-  if (rows.every(([key, row]) => isSealed(key, row))) world.stateRows.checkpoint(node.id, rows);
+  if (rows.every(([key, row]) => hasValidChecksum(key, row))) world.stateRows.checkpoint(node.id, rows);
 }
 
 /** A state that is built aside and put in force: every step is a place to die at. */

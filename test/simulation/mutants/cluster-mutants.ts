@@ -68,7 +68,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
         file: "src/raft/state-machine/replicated-state.js",
         find: "this.#recalled = undefined;\n        for (const machine of this.#machines.values())\n            machine.reload();",
         replace:
-          "this.#recalled = undefined;\n        this.#header.sessions.closeStrangers([]);\n        for (const machine of this.#machines.values())\n            machine.reload();",
+          "this.#recalled = undefined;\n        this.#header.sessions.closeNonMembers([]);\n        for (const machine of this.#machines.values())\n            machine.reload();",
       },
     ],
   },
@@ -167,7 +167,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/state-machine/replicated-state.js",
-        find: "this.#header.sessions.closeStrangers(configuration.members);",
+        find: "this.#header.sessions.closeNonMembers(configuration.members);",
         replace: "",
       },
     ],

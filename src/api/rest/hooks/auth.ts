@@ -6,7 +6,7 @@ import { budgetKey } from "../../auth/rate-limit-key.js";
 import type { Role } from "../../auth/roles.js";
 import { checkRestrictions } from "../../endpoint/restricted-keys.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
-import { addressOf } from "../request-context.js";
+import { clientAddress } from "../request-context.js";
 import type { RestApp, RestOptions } from "../types.js";
 
 /**
@@ -79,7 +79,7 @@ function enforce(access: CallerAccess, config: FastifyContextConfig): onRequestH
   return (request, _reply, done) => {
     const authorisation = authorise(access, config, request);
     if (!authorisation.ok) return done(authProblem(authorisation));
-    const waitsMs = access.waits(authorisation);
+    const waitsMs = access.rateLimitDelay(authorisation);
     if (waitsMs !== undefined) return done(keyLimitProblem(authorisation, waitsMs));
     request.principal = authorisation.principal;
     request.earlierPrincipals = authorisation.earlierPrincipals;
@@ -161,7 +161,7 @@ async function limitRates(
     enableDraftSpec: true,
     store: sharedStore(limiter),
     keyGenerator: (request) =>
-      budgetKey(authorise(access, request.routeOptions.config, request), addressOf(request, proxies)),
+      budgetKey(authorise(access, request.routeOptions.config, request), clientAddress(request, proxies)),
     errorResponseBuilder: (_request, context) =>
       new Problem("RATE_LIMIT_EXCEEDED", `more than ${context.max} calls; try again in ${context.after}`, {
         retryAfterMs: context.ttl,

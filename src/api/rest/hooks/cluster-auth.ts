@@ -37,7 +37,7 @@ export class ClusterCallers {
       const why = `the key of ${found.principal} is restricted to some sequences or sites, and can't make changes at this port`;
       throw new Problem("FORBIDDEN", why, { principal: found.principal });
     }
-    const waitsMs = access.waits(found);
+    const waitsMs = access.rateLimitDelay(found);
     if (waitsMs !== undefined) throw keyLimitProblem(found, waitsMs);
     return found;
   }

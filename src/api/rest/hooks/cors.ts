@@ -17,13 +17,13 @@ export function allowedOriginCheck({
   backend,
   tls,
 }: Pick<RestOptions, "allowedOrigins" | "backend" | "tls">): OriginCheck {
-  const isNamed = namedPages(allowedOrigins);
+  const isNamed = configuredOriginCheck(allowedOrigins);
   const scheme = urlScheme({ tls });
   return (origin) => isNamed(origin) || isOriginOfMember(origin, backend.cluster(), scheme);
 }
 
 /** Allows only the configured origins. */
-export function namedPages(allowedOrigins: readonly string[]): OriginCheck {
+export function configuredOriginCheck(allowedOrigins: readonly string[]): OriginCheck {
   return (origin) => allowedOrigins.includes(ANY) || allowedOrigins.includes(origin);
 }
 
@@ -54,7 +54,7 @@ export const BROWSER_HEADERS = ["origin", "referer", "sec-fetch-site"] as const;
  * Rejects changes that a page of another origin sends. CORS isn't enough: browsers send no preflight for a link, a form
  * or an image, and a GET can draw. Call it before the routes are added.
  */
-export function refuseForeignPages(app: RestApp, isAllowed: OriginCheck): void {
+export function rejectForeignOrigins(app: RestApp, isAllowed: OriginCheck): void {
   const refuse = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
     const page = foreignPage(request);
     done(page === undefined || isAllowed(page) ? undefined : refusal(page));

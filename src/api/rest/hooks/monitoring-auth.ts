@@ -8,7 +8,7 @@ import { Problem } from "../../schema/problem.js";
  *
  * @param monitors undefined: no key is needed
  */
-export function letMonitors(monitors: ApiKeys | undefined): onRequestHookHandler {
+export function requireMonitoringKey(monitors: ApiKeys | undefined): onRequestHookHandler {
   return (request, _reply, done) => {
     if (monitors === undefined) return done();
     const { authorization, "x-api-key": key } = request.headers;

@@ -1,5 +1,5 @@
 import type { LogIndex, NodeId } from "../../core/types.js";
-import { shareRead } from "../../state-machine/journal.js";
+import { scanProgress } from "../../state-machine/journal.js";
 import { SnapshotDamaged } from "../../storage/snapshot/errors.js";
 import type { SnapshotHeader } from "../../storage/snapshot/header.js";
 import { SnapshotDecoder, type SnapshotPart } from "../../storage/snapshot/stream.js";
@@ -83,7 +83,7 @@ export class SnapshotTransfer implements SnapshotSink {
     const part = this.#decoded(bytes);
     if (part === undefined) return;
     if (part.kind === "rows") {
-      this.#share = shareRead(part.rows.at(-1)?.key ?? "", this.index);
+      this.#share = scanProgress(part.rows.at(-1)?.key ?? "", this.index);
       this.#add(part.rows, taken);
     } else if (part.kind === "header") this.#begin(part.header, taken);
     else this.#awaitNext(taken);

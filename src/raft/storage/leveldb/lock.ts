@@ -19,7 +19,7 @@ export async function takeLevelLock(
   directory: string,
   platform: NodeJS.Platform = process.platform,
 ): Promise<LevelLock | undefined> {
-  if (platform === "win32") return takeForItself(join(directory, "LOCK"));
+  if (platform === "win32") return openExclusively(join(directory, "LOCK"));
   const claim = await claimForProcess(directory);
   if (claim === undefined) return undefined;
   try {
@@ -39,7 +39,7 @@ export async function takeLevelLock(
  */
 export async function isLevelLocked(directory: string, platform: NodeJS.Platform = process.platform): Promise<boolean> {
   if (platform !== "win32" && (await isClaimedByProcess(directory))) return true;
-  const lock = await (platform === "win32" ? takeForItself(join(directory, "LOCK")) : takeByLevel(directory));
+  const lock = await (platform === "win32" ? openExclusively(join(directory, "LOCK")) : takeByLevel(directory));
   await lock?.release();
   return lock === undefined;
 }
@@ -88,7 +88,7 @@ const EXCLUSIVE = 0x10000000;
  *
  * @param openFile that of `node:fs/promises`
  */
-export async function takeForItself(
+export async function openExclusively(
   path: string,
   openFile: (path: string, flags: number) => Promise<Pick<FileHandle, "close">> = open,
 ): Promise<LevelLock | undefined> {

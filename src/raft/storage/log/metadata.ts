@@ -3,7 +3,7 @@ import { decodeConfiguration, encodeConfiguration } from "../../configuration-co
 import type { Configuration, HardState, Position } from "../../core/types.js";
 import { damaged, writtenByNewerVersion } from "../corruption.js";
 import type { Disk, DiskOperation } from "../disk.js";
-import { allocateRow, isSealed, seal, valueIn } from "../row-checksum.js";
+import { allocateRow, hasValidChecksum, rowValue, seal } from "../row-checksum.js";
 
 /** A position, and the checksum that the next record links to. */
 export interface LinkedPosition extends Position {
@@ -128,8 +128,8 @@ export function readHead(disk: Disk): LogHead | undefined {
 function readSealed(disk: Disk, key: string, what: string): Buffer | undefined {
   const row = disk.get(key);
   if (row === undefined) return undefined;
-  if (!isSealed(key, row)) throw damaged(disk.place, `${what} fails its checksum`);
-  const body = valueIn(row);
+  if (!hasValidChecksum(key, row)) throw damaged(disk.place, `${what} fails its checksum`);
+  const body = rowValue(row);
   if (body.length < POSITION_BYTES) throw damaged(disk.place, `${what} has an unknown form`);
   const version = body.readUInt8(0);
   if (version > VERSION) throw writtenByNewerVersion(disk.place, `${what} is of version ${version}`, VERSION);

@@ -1,6 +1,6 @@
 import { damaged } from "../corruption.js";
 import type { DiskOperation, DiskRow } from "../disk.js";
-import { allocateRow, isSealed, seal, valueIn } from "../row-checksum.js";
+import { allocateRow, hasValidChecksum, rowValue, seal } from "../row-checksum.js";
 
 /** All markers, and nothing else. */
 export const MARKER_RANGE = { gte: "!checkpoint/", lt: "!checkpoint0" } as const;
@@ -56,10 +56,11 @@ export class CheckpointMarkers {
       if (key !== markerKey(expected)) {
         throw damaged(place, `State checkpoint ${expected} was lost, though checkpoint ${numberOf(key)} is there`);
       }
-      if (!isSealed(key, row)) throw damaged(place, `The marker of state checkpoint ${expected} fails its checksum`);
+      if (!hasValidChecksum(key, row))
+        throw damaged(place, `The marker of state checkpoint ${expected} fails its checksum`);
       expected += 1;
     }
-    return new CheckpointMarkers(oldest, expected - 1, !valueIn(last[1]).equals(RELIABLE));
+    return new CheckpointMarkers(oldest, expected - 1, !rowValue(last[1]).equals(RELIABLE));
   }
 
   /** The last checkpoint was written by a version whose use of snapshots can make `get` return stale values. */

@@ -2,7 +2,7 @@ import { invariant } from "../../../lib/assert.js";
 import { damaged, unreadable } from "../corruption.js";
 import type { Disk, DiskRow, DiskView } from "../disk.js";
 import { StorageFailure } from "../log-store.js";
-import { isSealed, valueIn } from "../row-checksum.js";
+import { hasValidChecksum, rowValue } from "../row-checksum.js";
 import type { StateRange, StateRow, StateView } from "../state-store.js";
 
 /** The rows of one checkpoint, each verified against its checksum. */
@@ -53,11 +53,11 @@ export class CheckpointView implements StateView {
   #failureOf(error: Error | undefined, rows: readonly DiskRow[]): StorageFailure | undefined {
     const { place } = this.#disk;
     if (error !== undefined) return unreadable(place, "The state cannot be read from end to end", error);
-    const broken = rows.find(([key, row]) => !isSealed(key, row));
+    const broken = rows.find(([key, row]) => !hasValidChecksum(key, row));
     return broken === undefined ? undefined : damaged(place, `The state's record ${broken[0]} fails its checksum`);
   }
 }
 
 function stateRow([key, row]: DiskRow): StateRow {
-  return { key, value: valueIn(row) };
+  return { key, value: rowValue(row) };
 }

@@ -1,7 +1,7 @@
 import { damaged } from "../corruption.js";
 import type { Disk, DiskOperation } from "../disk.js";
 import type { StorageFailure } from "../log-store.js";
-import { allocateRow, isSealed, seal, valueIn } from "../row-checksum.js";
+import { allocateRow, hasValidChecksum, rowValue, seal } from "../row-checksum.js";
 
 /**
  * The disks of a state's generations. Writing the log's base is what switches generations; these calls only prepare for
@@ -38,7 +38,7 @@ export function assertBuilt(disk: Pick<Disk, "place" | "get">, generation: numbe
     if (generation === 0) return;
     throw damaged(disk.place, `The state of generation ${generation}, which the log goes by, was never finished`);
   }
-  const match = isSealed(BUILT_KEY, row) ? BUILT_TEXT.exec(valueIn(row).toString("latin1")) : null;
+  const match = hasValidChecksum(BUILT_KEY, row) ? BUILT_TEXT.exec(rowValue(row).toString("latin1")) : null;
   if (match === null) throw damaged(disk.place, "The record that the state was built whole is damaged");
   if (Number(match[1]) !== generation) {
     throw damaged(disk.place, `The state is of generation ${match[1]}, though the log goes by ${generation}`);

@@ -1,5 +1,5 @@
 import type { DiskRow } from "../disk.js";
-import { valueIn } from "../row-checksum.js";
+import { rowValue } from "../row-checksum.js";
 import type { StateRow } from "../state-store.js";
 import type { Change } from "./overlay.js";
 
@@ -25,10 +25,10 @@ export function mergePage(
       if (row?.[0] === changedKey) nextRow += 1;
       nextChange += 1;
       const change = changes.get(changedKey);
-      if (change !== undefined && change !== "deleted") page.push({ key: changedKey, value: valueIn(change) });
+      if (change !== undefined && change !== "deleted") page.push({ key: changedKey, value: rowValue(change) });
     } else if (row !== undefined) {
       nextRow += 1;
-      page.push({ key: row[0], value: valueIn(row[1]) });
+      page.push({ key: row[0], value: rowValue(row[1]) });
     } else {
       break;
     }

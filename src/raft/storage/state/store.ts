@@ -2,7 +2,7 @@ import { invariant } from "../../../lib/assert.js";
 import { damaged, unreadable } from "../corruption.js";
 import type { Disk, DiskOperation, DiskRow } from "../disk.js";
 import { StorageFailure } from "../log-store.js";
-import { isSealed, valueIn } from "../row-checksum.js";
+import { hasValidChecksum, rowValue } from "../row-checksum.js";
 import type { StateBuilder, StateRange, StateRow, StateStore, StateView } from "../state-store.js";
 import { levelsRequiredRow } from "../store-identity.js";
 import { DiskStateBuilder } from "./builder.js";
@@ -67,7 +67,7 @@ export class OverlayStateStore implements StateStore {
   get(key: string): Uint8Array | undefined {
     invariant(!this.#closed, "a closed state is not read");
     const change = this.#active.get(key) ?? this.#frozen?.get(key);
-    if (change !== undefined) return change === "deleted" ? undefined : valueIn(change);
+    if (change !== undefined) return change === "deleted" ? undefined : rowValue(change);
     if (this.#filter.isAbsent(key)) return undefined;
     const row = this.#disk.get(key);
     return row === undefined ? undefined : this.#checkedValue(key, row);
@@ -229,7 +229,7 @@ export class OverlayStateStore implements StateStore {
     order: { readonly limit: number; readonly reverse: boolean },
     done: (failure: StorageFailure | undefined, rows: StateRow[]) => void,
   ): void {
-    const broken = rows.find(([key, row]) => !isSealed(key, row));
+    const broken = rows.find(([key, row]) => !hasValidChecksum(key, row));
     if (broken === undefined) done(undefined, mergePage(rows, changes, order));
     else done(this.#checksumFailure(broken[0]), []);
   }
@@ -254,8 +254,8 @@ export class OverlayStateStore implements StateStore {
   }
 
   #checkedValue(key: string, row: Buffer): Buffer {
-    if (!isSealed(key, row)) throw this.#checksumFailure(key);
-    return valueIn(row);
+    if (!hasValidChecksum(key, row)) throw this.#checksumFailure(key);
+    return rowValue(row);
   }
 
   #checksumFailure(key: string): StorageFailure {

@@ -1,7 +1,7 @@
 import { createServer, type Server as TcpServer } from "node:net";
 import { Server, ServerCredentials, type ServerDuplexStream, type ServerWritableStream, status } from "@grpc/grpc-js";
 import { listenFailure } from "../../../lib/errors.js";
-import { isNodes } from "../../../lib/tls/node-names.js";
+import { belongsToNode } from "../../../lib/tls/node-names.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import { decodeFetch } from "../codec/frames.js";
 import { identify, identityOf, LISTENER_OPTIONS, PEER_SERVICE } from "../protocol.js";
@@ -128,7 +128,7 @@ function authenticate(self: NodeId, call: InboundCall | SnapshotCall): NodeId | 
   }
   // Undefined for a connection that was accepted without TLS.
   const certificate = call.getAuthContext().sslPeerCertificate;
-  if (certificate !== undefined && !isNodes(certificate, from)) {
+  if (certificate !== undefined && !belongsToNode(certificate, from)) {
     const details = `folio-node-id is ${from}, but the certificate is not node ${from}'s`;
     return { code: status.UNAUTHENTICATED, details };
   }

@@ -3,8 +3,8 @@ import { createSecureContext, type PeerCertificate, type SecureContext } from "n
 import { type ChannelOptions, Client, credentials } from "@grpc/grpc-js";
 import type { CertificateSource } from "../../../lib/tls/certificate-watcher.js";
 import { type Certificates, readCertificates } from "../../../lib/tls/certificates.js";
-import { holderOf, isNodes, nodeName } from "../../../lib/tls/node-names.js";
-import { SecurePort } from "../../../lib/tls/tls-acceptor.js";
+import { belongsToNode, holderOf, nodeName } from "../../../lib/tls/node-names.js";
+import { TlsAcceptor } from "../../../lib/tls/tls-acceptor.js";
 import type { NodeId } from "../../core/types.js";
 
 /** How connections between nodes are secured and authenticated. */
@@ -18,7 +18,7 @@ export interface PeerSecurity {
   /** Reports whether a channel from `open` connected. */
   tried(address: string, isUp: boolean): void;
   /** Secures incoming connections before handing them on. @returns undefined without TLS */
-  port(handOn: (socket: Socket) => void): SecurePort | undefined;
+  port(handOn: (socket: Socket) => void): TlsAcceptor | undefined;
   /** Called when the set of trusted authorities changes. */
   onAuthorities(listener: () => void): void;
 }
@@ -69,14 +69,14 @@ export class SecurePeers implements PeerSecurity {
     if (!this.#plain.delete(address)) this.#plain.add(address);
   }
 
-  port(handOn: (socket: Socket) => void): SecurePort {
-    return new SecurePort(
+  port(handOn: (socket: Socket) => void): TlsAcceptor {
+    return new TlsAcceptor(
       {
         certificates: this.#certificates,
         protocol: "h2",
         minVersion: MIN_VERSION,
         admits: (socket) => holderOf(socket.getPeerCertificate()) !== undefined,
-        isPlainTaken: this.#isChangingOver,
+        allowsPlain: this.#isChangingOver,
       },
       handOn,
     );
@@ -92,9 +92,9 @@ export class SecurePeers implements PeerSecurity {
 /**
  * The security for a one-off command that calls nodes.
  * @param folder as in PEER_TLS_DIR; undefined or empty for no TLS
- * @throws CertificateFault
+ * @throws CertificateError
  */
-export async function peersOf(folder: string | undefined): Promise<PeerSecurity> {
+export async function loadPeerSecurity(folder: string | undefined): Promise<PeerSecurity> {
   if (folder === undefined || folder === "") return PLAIN_PEERS;
   const current = await readCertificates(folder);
   return new SecurePeers({ certificates: { current, onChange: () => undefined }, isChangingOver: false });
@@ -106,7 +106,7 @@ function contextOf({ cert, key, ca }: Certificates): SecureContext {
 
 function strangerAt(address: string, peer: NodeId | undefined, certificate: PeerCertificate): Error | undefined {
   const holder = holderOf(certificate);
-  if (peer === undefined ? holder !== undefined : isNodes(certificate, peer)) return undefined;
+  if (peer === undefined ? holder !== undefined : belongsToNode(certificate, peer)) return undefined;
   const expected = peer === undefined ? "" : `; expected node ${peer}'s, with the DNS name ${nodeName(peer)}`;
   return new Error(`the certificate at ${address} is ${holder ?? "no node's"}${expected}`);
 }

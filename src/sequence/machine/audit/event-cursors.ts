@@ -1,4 +1,4 @@
-import { journalEntryOf, journalKey, journalLink, readJournal } from "../../../raft/state-machine/journal.js";
+import { decodeJournalEntry, journalKey, journalLink, readJournal } from "../../../raft/state-machine/journal.js";
 import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
@@ -46,7 +46,7 @@ export class EventCursors {
     const range = { gte: journalKey(0), lt: journalKey(index + 1), limit: 1, reverse: true };
     const [row] = await scanRows(this.#state, range);
     if (row === undefined) return undefined;
-    const entry = journalEntryOf(row.value);
+    const entry = decodeJournalEntry(row.value);
     return this.write(messageIdOf({ index: entry.index, ordinal: Math.max(0, entry.commands.length - 1) }));
   }
 

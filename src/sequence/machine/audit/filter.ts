@@ -1,7 +1,7 @@
 import type { AuditRecord } from "../../audit-trail.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import type { AuditFilter } from "../../query.js";
-import { EQUAL_TEXT_LEVEL, equalDocument, normalForms } from "../../state/normalize.js";
+import { EQUAL_TEXT_LEVEL, normalForms, normalizedDocument } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
 
 /** Compiles a filter into a test for records. */
@@ -29,5 +29,5 @@ function siteOf({ site, scopeKey = "" }: AuditRecord): string | undefined {
 
 /** Normalizes a document or site, so that spellings that look equal compare equal. */
 function equalText(documentRef: string): string {
-  return equalDocument({ documentRef, ...normalForms(EMPTY_SCOPE, documentRef) }, EQUAL_TEXT_LEVEL);
+  return normalizedDocument({ documentRef, ...normalForms(EMPTY_SCOPE, documentRef) }, EQUAL_TEXT_LEVEL);
 }

@@ -136,7 +136,7 @@ export function seriesOfRow({ key, value }: StateRow): Series {
   return series;
 }
 
-export function encodeMemo(memo: IdempotencyRecord, writer?: BinaryWriter, newest?: LaneTurn): Uint8Array {
+export function encodeIdempotencyRecord(memo: IdempotencyRecord, writer?: BinaryWriter, newest?: LaneTurn): Uint8Array {
   const { fingerprint, expiresAt, definitionVersion, epoch, place, confirmedIndex = 0, call = "" } = memo;
   const { index, ordinal, time } = place;
   const ranges = [...memo.ranges];
@@ -146,7 +146,7 @@ export function encodeMemo(memo: IdempotencyRecord, writer?: BinaryWriter, newes
   ).finish();
 }
 
-export function decodeMemo(bytes: Uint8Array): IdempotencyRecord {
+export function decodeIdempotencyRecord(bytes: Uint8Array): IdempotencyRecord {
   const { index, ordinal, time, confirmedIndex, call, newest: _ofLane, ...memo } = StoredMemo.decode(bytes);
   const placed = { ...memo, expiresAt: memo.expiresAt, place: { index, ordinal, time } };
   const read = call === "" ? placed : { ...placed, call };

@@ -14,7 +14,7 @@ import type {
 } from "../../slot-query.js";
 import { marksOfShortRun, runFrom, type SlotMark, stateOf } from "../../slots/slots.js";
 import type { NumberRange, Segment, Series } from "../../state/series.js";
-import { placeFrom, type SlotRange, sizeOf, within } from "../../state/slot-ranges.js";
+import { indexFrom, type SlotRange, sizeOf, within } from "../../state/slot-ranges.js";
 import type { SlotState } from "../../state/slot-states.js";
 import type { Pause } from "../audit/reader.js";
 import { marksKey, marksRangeFrom, marksRangeUpTo, seriesKey, seriesRange } from "../codec/row-keys.js";
@@ -230,7 +230,7 @@ export class GapScan {
     const skipped: Stretch[] = [];
     if (withSkipped) for await (const stretch of this.#skipped(series, next, before, from)) skipped.push(stretch);
     let first = Math.max(from, (before?.last ?? -1) + 1);
-    for (let place = placeFrom(fills, first); ; place++) {
+    for (let place = indexFrom(fills, first); ; place++) {
       const fill = fills[place];
       if (fill === undefined || fill.first >= next.first) break;
       if (place % RUNS_PER_SLICE === 0) await this.#pause();
@@ -345,7 +345,7 @@ function* skippedFrom({ first, last, step }: SlotRange, from: number, passing?: 
 }
 
 function* partsWithin(stretches: readonly Stretch[], bounds: NumberRange): Generator<Stretch> {
-  for (let place = placeFrom(stretches, bounds.first); ; place++) {
+  for (let place = indexFrom(stretches, bounds.first); ; place++) {
     const stretch = stretches[place];
     if (stretch === undefined || stretch.first > bounds.last) return;
     const part = within(stretch, bounds);

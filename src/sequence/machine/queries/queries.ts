@@ -10,7 +10,7 @@ import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
 import { numbersOfDocument } from "../../draws/replay.js";
 import { dateProblem, scopeProblem, validityProblem } from "../../draws/select-series.js";
-import { reachedElsewhere } from "../../draws/series-spellings.js";
+import { highestOfOtherSpellings } from "../../draws/series-spellings.js";
 import type { NumberRenderers } from "../../format/render.js";
 import type {
   AuditQuery,
@@ -30,7 +30,7 @@ import type {
 import { lowestFree, poolCounts } from "../../slots/pool.js";
 import { type ReuseLimits, reuseLimits } from "../../slots/reuse-limits.js";
 import { floorFor, type Sequence } from "../../state/ledger.js";
-import { equalScope, normalForms } from "../../state/normalize.js";
+import { normalForms, normalizedScope } from "../../state/normalize.js";
 import { currentCounter, nextCounter, roomFrom, type Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../../state/settings.js";
@@ -41,7 +41,7 @@ import { AuditExport } from "../audit/export.js";
 import { AuditReader, type Pause, type ReadingNode } from "../audit/reader.js";
 import { definitionRange } from "../codec/row-keys.js";
 import { decodeDefinition } from "../codec/rows.js";
-import { dryRun, rehearseTakeOver } from "../dry-run.js";
+import { dryRun, dryRunTakeOver } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { KnownNumbers } from "../tables/overlap-cache.js";
 import type { SequenceTables } from "../tables/tables.js";
@@ -214,7 +214,7 @@ export class SequenceQueries {
     const isCurrent = query.period === "" && query.scopeKey === undefined;
     const period = isCurrent ? periodOf(localDate(now, definition.zoneTransitions), definition) : query.period;
     const scopeKey =
-      query.scopeKey ?? scopeKeyOf(definition.scope, equalScope({ scope, ...normalForms(scope, "") }, level));
+      query.scopeKey ?? scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }, level));
     const slot = { period, scopeKey, counter };
     return { kind: "number", numbers: await this.#numbers.findSlot(query, slot, this.#steadyTime(now), pause) };
   }
@@ -308,7 +308,7 @@ export class SequenceQueries {
     this.#tables.flush();
     return {
       kind: "takeOverRehearsal",
-      results: rehearseTakeOver(this.#state, commands, { time, steadyTime: this.#steadyTime(time), level }),
+      results: dryRunTakeOver(this.#state, commands, { time, steadyTime: this.#steadyTime(time), level }),
     };
   }
 
@@ -317,12 +317,12 @@ export class SequenceQueries {
     const date = localDate(now, definition.zoneTransitions);
     const period = periodOf(date, definition);
     const given = { scope: asked, ...normalForms(asked, "") };
-    const scope = equalScope(given, level);
+    const scope = normalizedScope(given, level);
     const series = tables.series(definition.prefix, period, scopeKeyOf(definition.scope, scope));
     const place = { definition, place: { period }, scope, found: series };
     const floor = Math.max(
       floorFor(ledger, series, periodStartDays(date, definition)),
-      reachedElsewhere(tables, place, given, level),
+      highestOfOtherSpellings(tables, place, given, level),
     );
     const next = nextCounter(definition, series?.current, floor);
     return { sequence, date, period, scope, series, floor, next, limits: reuseLimits(sequence, date, level) };

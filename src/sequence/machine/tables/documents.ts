@@ -3,7 +3,7 @@ import type { StateStore } from "../../../raft/storage/state-store.js";
 import { type AuditKind, DOCUMENT_KINDS } from "../../audit-trail.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import type { AuditFilter } from "../../query.js";
-import { EQUAL_TEXT_LEVEL, equalDocument, normalForms, otherSpellings } from "../../state/normalize.js";
+import { EQUAL_TEXT_LEVEL, normalForms, normalizedDocument, otherSpellings } from "../../state/normalize.js";
 import { auditIndexOf, explanationRange, seriesRange } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
 import { eachPrefix } from "./prefixes.js";
@@ -40,7 +40,7 @@ export class DocumentEntries {
     if (documentRef === undefined || documentRef === "") return undefined;
     if (kinds.some((kind) => DOCUMENT_KINDS.includes(kind) && !REMEMBERED_KINDS.includes(kind))) return undefined;
     const forms = normalForms(EMPTY_SCOPE, documentRef);
-    const equal = equalDocument({ documentRef, ...forms }, EQUAL_TEXT_LEVEL);
+    const equal = normalizedDocument({ documentRef, ...forms }, EQUAL_TEXT_LEVEL);
     const spellings = [equal, ...otherSpellings(equal, documentRef, forms.decomposed?.documentRef)];
     const entries = new Set<number>();
     for await (const one of prefix === undefined ? eachPrefix(this.#state, this.#tables, pause) : [prefix]) {

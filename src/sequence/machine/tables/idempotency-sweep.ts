@@ -1,7 +1,7 @@
 import { invariant } from "../../../lib/assert.js";
 import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
 import { keyedDrawRange } from "../codec/row-keys.js";
-import { decodeMemo } from "../codec/rows.js";
+import { decodeIdempotencyRecord } from "../codec/rows.js";
 
 export interface Swept {
   readonly examined: number;
@@ -46,7 +46,7 @@ export class KeySweep {
       // The row may have been replaced since the scan, so read it again.
       const bytes = this.#state.get(key);
       if (bytes === undefined) continue;
-      const { expiresAt } = decodeMemo(bytes);
+      const { expiresAt } = decodeIdempotencyRecord(bytes);
       if (expiresAt === undefined || expiresAt > time) continue;
       this.#state.delete(key);
       deleted++;

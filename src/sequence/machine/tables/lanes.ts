@@ -5,7 +5,7 @@ import { Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Lane } from "../../state/lane.js";
 import { keyedDrawKey } from "../codec/row-keys.js";
-import { decodeMemo, encodeMemo } from "../codec/rows.js";
+import { decodeIdempotencyRecord, encodeIdempotencyRecord } from "../codec/rows.js";
 
 const LANES_KEPT = 10_000;
 
@@ -18,7 +18,7 @@ export class LaneTable extends Table<Lane> {
         const bytes = state.get(rowKey(id));
         return bytes && decodeLane(id, bytes);
       },
-      store: (id, { memo, newest }) => state.put(rowKey(id), encodeMemo(memo, writer, newest)),
+      store: (id, { memo, newest }) => state.put(rowKey(id), encodeIdempotencyRecord(memo, writer, newest)),
     });
   }
 }
@@ -32,5 +32,5 @@ function rowKey(id: string): string {
 function decodeLane(id: string, bytes: Uint8Array): Lane {
   const { newest } = StoredMemo.decode(bytes);
   invariant(newest !== undefined, "a stored lane has a turn");
-  return { id, newest, memo: decodeMemo(bytes) };
+  return { id, newest, memo: decodeIdempotencyRecord(bytes) };
 }

@@ -49,16 +49,16 @@ import {
 } from "../codec/row-keys.js";
 import {
   decodeClosings,
+  decodeIdempotencyRecord,
   decodeKeyRing,
   decodeKeyUsage,
   decodeLedger,
-  decodeMemo,
   encodeClosings,
   encodeDefinition,
+  encodeIdempotencyRecord,
   encodeKeyRing,
   encodeKeyUsage,
   encodeLedger,
-  encodeMemo,
 } from "../codec/rows.js";
 import {
   decodeMarks,
@@ -327,11 +327,11 @@ export class SequenceTables implements SequenceState {
 
   keyedDraw(scope: KeyScope): IdempotencyRecord | undefined {
     const bytes = this.#state.get(keyedDrawKey(scope));
-    return bytes && decodeMemo(bytes);
+    return bytes && decodeIdempotencyRecord(bytes);
   }
 
   putKeyedDraw(scope: KeyScope, memo: IdempotencyRecord): void {
-    this.#state.put(keyedDrawKey(scope), encodeMemo(memo, this.#writer));
+    this.#state.put(keyedDrawKey(scope), encodeIdempotencyRecord(memo, this.#writer));
   }
 
   keyUsage(): KeyUsage {
@@ -345,11 +345,11 @@ export class SequenceTables implements SequenceState {
 
   documentDraw(prefix: string, documentRef: string): IdempotencyRecord | undefined {
     const bytes = this.#state.get(documentKey(prefix, documentRef));
-    return bytes && decodeMemo(bytes);
+    return bytes && decodeIdempotencyRecord(bytes);
   }
 
   putDocumentDraw(prefix: string, documentRef: string, memo: IdempotencyRecord): void {
-    this.#state.put(documentKey(prefix, documentRef), encodeMemo(memo, this.#writer));
+    this.#state.put(documentKey(prefix, documentRef), encodeIdempotencyRecord(memo, this.#writer));
   }
 
   clockSetBackAt(): number {

@@ -63,7 +63,7 @@ export interface KnownCallers {
  * @param otherwise the key of callers that send none
  * @throws Problem
  */
-export async function recognise(
+export async function authenticate(
   request: FastifyRequest,
   { access, callers }: KnownCallers,
   { needed, otherwise }: { readonly needed: "reader" | "drawer" | "operator"; readonly otherwise?: string | undefined },

@@ -8,7 +8,7 @@ import { stockAuthorOf } from "../wire/route-options.js";
 import type { StockPort } from "./backend.js";
 import type { CallLimit } from "./rate-limit.js";
 import { refuseLostChanges } from "./read-only-fields.js";
-import { noteRefusal, sendJson, sendResults, shownAdministration } from "./replies.js";
+import { administrationResponse, noteRefusal, sendJson, sendResults } from "./replies.js";
 import {
   type AllotmentBody,
   allotmentsBody,
@@ -18,7 +18,7 @@ import {
   settingsBody,
   shareQuery,
 } from "./requests.js";
-import { ANSWERS } from "./responses.js";
+import { RESPONSES } from "./responses.js";
 
 type FaultDetail = Readonly<Record<"field" | "issue", string>>;
 
@@ -26,7 +26,7 @@ const LIMIT_ROUTES = "/v1/admin/rate-limit";
 
 /** Registers the routes that create, change and delete products. */
 export function administrationRoutes(app: RestApp, stock: StockPort): void {
-  const route = (summary: string) => ({ summary, tags: ["administration"], response: ANSWERS.administration });
+  const route = (summary: string) => ({ summary, tags: ["administration"], response: RESPONSES.administration });
   app.post(
     "/v1/admin/products/create",
     { schema: { ...route("Create products"), body: creationBody } },
@@ -91,7 +91,7 @@ export function allotmentRoutes(app: RestApp, stock: StockPort): void {
         description: "A store sells its share also while it is cut off from the others. To ask again does no harm.",
         tags: ["administration"],
         body: allotmentsBody,
-        response: ANSWERS.administration,
+        response: RESPONSES.administration,
       },
     },
     async (request, reply) => {
@@ -134,7 +134,7 @@ async function run(
     [`successful${done}`]: succeeded,
     [`failed${done}`]: outcomes.length - succeeded,
   };
-  const shown = (outcome: Outcome, place: number) => shownAdministration(ids[place] ?? "", outcome);
+  const shown = (outcome: Outcome, place: number) => administrationResponse(ids[place] ?? "", outcome);
   return sendResults(reply, { results: outcomes, shown, behind: { summary } });
 }
 
@@ -173,7 +173,7 @@ function emptyFaults({ name, available, price }: ProductBody, place: number): Fa
 
 /** Registers the routes that show and reset the rate limit. */
 export function limitRoutes(app: RestApp, limit: CallLimit | undefined): void {
-  const route = (summary: string) => ({ schema: { summary, tags: ["administration"], response: ANSWERS.limits } });
+  const route = (summary: string) => ({ schema: { summary, tags: ["administration"], response: RESPONSES.limits } });
   app.get(`${LIMIT_ROUTES}/status`, route("How calls are limited"), async (_request, reply) =>
     sendJson(reply, 200, present(limit).status()),
   );

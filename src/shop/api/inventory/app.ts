@@ -1,15 +1,15 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
-import type { RefusalLog } from "../../../api/observability/denial-log.js";
-import { describe, type ListenerOptions, openTo } from "../../../api/plugin-app.js";
-import { namedPages, refuseForeignPages } from "../../../api/rest/hooks/cors.js";
+import type { DenialLog } from "../../../api/observability/denial-log.js";
+import { describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
+import { configuredOriginCheck, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
 import { collectMethods } from "../../../api/rest/hooks/not-found.js";
-import { addressOf } from "../../../api/rest/request-context.js";
+import { clientAddress } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import type { Problem } from "../../../api/schema/problem.js";
 import { stockRoutes } from "../products/routes.js";
-import { speakEnvelopes } from "../wire/envelope.js";
-import { answerErrors, logRefusals, type Reporting } from "../wire/errors.js";
-import { type KnownCallers, recognise } from "./access.js";
+import { useEnvelopes } from "../wire/envelope.js";
+import { handleErrors, logRefusals, type Reporting } from "../wire/errors.js";
+import { authenticate, type KnownCallers } from "./access.js";
 import { administrationRoutes, allotmentRoutes, limitRoutes } from "./administration-routes.js";
 import type { StockPort } from "./backend.js";
 import { plainApp, refuseOtherMethods } from "./base-app.js";
@@ -19,7 +19,7 @@ import { sendJson, shownProblem } from "./replies.js";
 import type { StockMetrics } from "./stock-metrics.js";
 import { updateRoutes } from "./update-routes.js";
 
-export interface StockEdgeOptions extends ListenerOptions, Reporting, KnownCallers {
+export interface StockServerOptions extends ListenerOptions, Reporting, KnownCallers {
   readonly stock: StockPort;
   /** The origins of other web pages that may make changes; default: none. */
   readonly allowedOrigins?: readonly string[];
@@ -29,7 +29,7 @@ export interface StockEdgeOptions extends ListenerOptions, Reporting, KnownCalle
   readonly keyRetentionMs: number;
   readonly version: string;
   /** Logs refused changes. */
-  readonly refusals?: RefusalLog | undefined;
+  readonly refusals?: DenialLog | undefined;
   readonly metrics?: Pick<StockMetrics, "answered">;
 }
 
@@ -47,18 +47,18 @@ const ADMINISTRATION = "/v1/admin/";
  * Builds the server for callers of the older inventory system, with that system's paths, fields, codes and headers. It
  * binds no port: call `listenAt` on the result, and `close` to stop it.
  */
-export async function buildStockApp(options: StockEdgeOptions): Promise<RestApp> {
+export async function buildStockApp(options: StockServerOptions): Promise<RestApp> {
   const { stock, limit, keyRetentionMs } = options;
   const app = plainApp(options.logger);
-  answerErrors(app, options, sendError);
+  handleErrors(app, options, sendError);
   logRefusals(app, options, (request, problem) => ({
     role: roleOf(request),
     code: shownProblem(problem, "bad_request").error.code,
   }));
-  refuseForeignPages(app, namedPages(options.allowedOrigins ?? []));
+  rejectForeignOrigins(app, configuredOriginCheck(options.allowedOrigins ?? []));
   const closing = new AbortController();
   app.addHook("preClose", async () => closing.abort());
-  openTo(app, options, DRAIN_MS);
+  setUpListener(app, options, DRAIN_MS);
   await describe(app, {
     version: options.version,
     title: "Folio: stock",
@@ -85,9 +85,9 @@ export async function buildStockApp(options: StockEdgeOptions): Promise<RestApp>
 }
 
 /** Registers Folio's own stock routes here too, so `folio stock` works with either port. */
-function ownCalls(options: StockEdgeOptions) {
+function ownCalls(options: StockServerOptions) {
   return async (own: RestApp): Promise<void> => {
-    speakEnvelopes(own, options);
+    useEnvelopes(own, options);
     measure(own, options);
     admit(own, options);
     stockRoutes(own, options.stock);
@@ -95,7 +95,7 @@ function ownCalls(options: StockEdgeOptions) {
 }
 
 /** Counts requests. This hook comes first, so that refused requests count too. */
-function measure(api: RestApp, { metrics, proxies }: StockEdgeOptions): void {
+function measure(api: RestApp, { metrics, proxies }: StockServerOptions): void {
   api.decorateRequest("eventsGiven", 0);
   api.addHook("onResponse", (request, reply, done) => {
     const { method, routeOptions, body, eventsGiven: events } = request;
@@ -104,7 +104,7 @@ function measure(api: RestApp, { metrics, proxies }: StockEdgeOptions): void {
       method,
       route: routeOptions.url ?? "",
       status: reply.statusCode,
-      address: addressOf(request, proxies),
+      address: clientAddress(request, proxies),
       storeId: typeof storeId === "string" ? storeId : "",
       events,
       seconds: reply.elapsedTime / 1000,
@@ -114,14 +114,14 @@ function measure(api: RestApp, { metrics, proxies }: StockEdgeOptions): void {
 }
 
 /** Calls with a wrong key are counted separately, so guessing doesn't lock out valid keys. */
-function admit(api: RestApp, options: StockEdgeOptions): void {
+function admit(api: RestApp, options: StockServerOptions): void {
   const { limit, proxies } = options;
   api.decorateRequest("principal", "");
   api.decorateRequest("keyId", undefined);
   api.addHook("onRequest", async (request, reply) => {
     const needed = roleOf(request);
-    const call = { address: addressOf(request, proxies), isAdministration: needed === "operator" };
-    const refusal = await recognise(request, options, { needed }).catch((error: unknown) => ({ error }));
+    const call = { address: clientAddress(request, proxies), isAdministration: needed === "operator" };
+    const refusal = await authenticate(request, options, { needed }).catch((error: unknown) => ({ error }));
     limit?.spend({ ...call, isUnknown: refusal !== undefined }, reply);
     if (refusal !== undefined) throw refusal.error;
   });

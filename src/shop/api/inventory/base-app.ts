@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
 import type { HTTPMethods } from "fastify";
 import type { Logger } from "pino";
-import { portApp } from "../../../api/plugin-app.js";
-import { whenDue } from "../../../api/rest/scheduler.js";
+import { createPluginApp } from "../../../api/plugin-app.js";
+import { parseWhenDue } from "../../../api/rest/scheduler.js";
 import type { RestApp } from "../../../api/rest/types.js";
-import { refuseStrayQueries, strayValidator } from "../../../api/rest/validator.js";
+import { rejectStrayQueries, strayValidator } from "../../../api/rest/validator.js";
 import { invalidFields } from "../../../api/schema/problem.js";
 import { strayLog } from "../../../api/schema/unknown-fields.js";
 import { COSTLY_NAMES } from "../wire/costly-names.js";
@@ -19,7 +19,7 @@ const PARAMETER_LENGTH_MAX = 1000;
  * schemas.
  */
 export function plainApp(logger?: Pick<Logger, "info">): RestApp {
-  const app = portApp({
+  const app = createPluginApp({
     silenceMs: SILENCE_MS,
     notFound: "404 page not found\n",
     routerOptions: { maxParamLength: PARAMETER_LENGTH_MAX },
@@ -28,7 +28,7 @@ export function plainApp(logger?: Pick<Logger, "info">): RestApp {
   app.setValidatorCompiler(
     strayValidator(strayLog(logger), (invalid, strays) => invalidFields([...invalid, ...strays]), COSTLY_NAMES),
   );
-  refuseStrayQueries(app);
+  rejectStrayQueries(app);
   acceptAnyJson(app);
   // The framework adds a charset, which callers that compare the whole type do not expect.
   app.addHook("onSend", (_request, reply, _payload, done) => {
@@ -46,7 +46,7 @@ function acceptAnyJson(app: RestApp): void {
     const parsed = (error: Error | null, value: unknown) =>
       done(error, text.includes("null") ? withoutNulls(value) : value);
     if (text === "") done(null, undefined);
-    else whenDue(text.length, () => void parse(request, text, parsed));
+    else parseWhenDue(text.length, () => void parse(request, text, parsed));
   });
 }
 

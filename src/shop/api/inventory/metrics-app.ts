@@ -1,7 +1,7 @@
 import type { Registry } from "prom-client";
 import type { ApiKeys } from "../../../api/auth/api-keys.js";
-import { type ListenerOptions, openTo } from "../../../api/plugin-app.js";
-import { letMonitors } from "../../../api/rest/hooks/monitoring-auth.js";
+import { type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
+import { requireMonitoringKey } from "../../../api/rest/hooks/monitoring-auth.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { plainApp } from "./base-app.js";
 
@@ -14,8 +14,8 @@ export function buildMetricsApp(
   monitors: ApiKeys | undefined,
 ): RestApp {
   const app = plainApp();
-  openTo(app, door ?? {}, DRAIN_MS);
-  const onRequest = letMonitors(monitors);
+  setUpListener(app, door ?? {}, DRAIN_MS);
+  const onRequest = requireMonitoringKey(monitors);
   app.get("/metrics", { onRequest }, async (_request, reply) =>
     reply.type(registry.contentType).send(await registry.metrics()),
   );

@@ -6,7 +6,7 @@ export function wholeNumber(text: string | undefined): number | undefined {
 }
 
 /** Parses a query value. One that is out of bounds counts as absent. */
-export function within(
+export function boundedNumber(
   text: string | undefined,
   { least, most, preset }: { readonly least: number; readonly most: number; readonly preset: number },
 ): number {

@@ -75,19 +75,19 @@ export function noteRefusal(request: FastifyRequest, [first]: readonly Outcome[]
   if (first?.refusal === "unauthenticated") request.problem = new Problem("UNAUTHENTICATED", first.detail);
 }
 
-export function shownProduct(product: Product): object {
+export function productResponse(product: Product): object {
   const { productId, name, available, version, lastUpdated, price, setAside } = product;
   const shown = { productId, name, available, version, lastUpdated: timeText(lastUpdated), price };
   return setAside === 0 ? shown : { ...shown, setAside };
 }
 
-export function shownEvent({ kind, product, time, documentNumber }: StockEvent, offset: number): object {
+export function eventResponse({ kind, product, time, documentNumber }: StockEvent, offset: number): object {
   return {
     offset,
     timestamp: timeText(time),
     eventType: kind,
     productId: product.productId,
-    data: shownProduct(product),
+    data: productResponse(product),
     version: product.version,
     ...(documentNumber === "" ? {} : { documentNumber }),
   };
@@ -119,18 +119,18 @@ function outcomeFields(productId: string, outcome: Outcome): ShownOutcome {
 }
 
 /** The response to a single update. Empty, 0 and false fields are left out. */
-export function shownUpdate(productId: string, outcome: Outcome): object {
+export function updateResponse(productId: string, outcome: Outcome): object {
   const fields = Object.entries(outcomeFields(productId, outcome));
   return Object.fromEntries(fields.filter(([, value]) => value !== "" && value !== 0 && value !== false));
 }
 
 /** The response for one item of a batch. Its first five fields are always present. */
-export function shownBatchItem(productId: string, outcome: Outcome): object {
+export function batchItemResponse(productId: string, outcome: Outcome): object {
   const { documentNumber: _none, errorType, errorMessage, ...item } = outcomeFields(productId, outcome);
   return errorType === "" ? item : { ...item, errorType, errorMessage };
 }
 
-export function shownAdministration(productId: string, { refusal, detail, version, lastUpdated }: Outcome): object {
+export function administrationResponse(productId: string, { refusal, detail, version, lastUpdated }: Outcome): object {
   if (refusal !== "") return { productId, success: false, errorType: refusal, errorMessage: detail };
   return { productId, success: true, newVersion: version, lastUpdated: timeText(lastUpdated) };
 }

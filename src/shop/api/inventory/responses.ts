@@ -66,7 +66,7 @@ function answers(success: TSchema, others: Readonly<Record<number, TSchema>> = {
   return { 200: success, 401: fault, 429: fault, ...others };
 }
 
-export const ANSWERS = {
+export const RESPONSES = {
   product: answers(product, { 404: fault }),
   page: answers(page),
   events: answers(events, { 400: fault }),

@@ -4,9 +4,9 @@ import type { Outcome } from "../../domain/inventory/outcome.js";
 import { stockAuthorOf } from "../wire/route-options.js";
 import { type StockPort, undecided } from "./backend.js";
 import { NOT_UPDATED, refuseLostChanges, storeOfList } from "./read-only-fields.js";
-import { noteRefusal, sendJson, sendResults, shownBatchItem, shownUpdate } from "./replies.js";
+import { batchItemResponse, noteRefusal, sendJson, sendResults, updateResponse } from "./replies.js";
 import { type ChangeBody, type UpdateBody, updateBody } from "./requests.js";
-import { ANSWERS } from "./responses.js";
+import { RESPONSES } from "./responses.js";
 
 /** Registers the route that changes quantities, singly or as a list of independent updates. */
 export function updateRoutes(app: RestApp, stock: StockPort, keyRetentionMs: number): void {
@@ -19,7 +19,7 @@ export function updateRoutes(app: RestApp, stock: StockPort, keyRetentionMs: num
           "Each update names the version that its sender saw. A key stands for one update: a repeat is answered as the first call was, refusal or not. " +
           "It is a batch when `updates` is not empty.",
         body: updateBody,
-        response: ANSWERS.update,
+        response: RESPONSES.update,
       },
     },
     async (request, reply) => {
@@ -50,12 +50,12 @@ function sendSingle(reply: FastifyReply, { productId = "", version = 0 }: Update
   if (outcome === undefined) throw new Error("an update has an outcome");
   // In the old system, errorType says what is wrong, not the status.
   const refusedStatus = version < 0 ? 400 : 409;
-  return sendJson(reply, outcome.refusal === "" ? 200 : refusedStatus, shownUpdate(productId, outcome));
+  return sendJson(reply, outcome.refusal === "" ? 200 : refusedStatus, updateResponse(productId, outcome));
 }
 
 function sendBatch(reply: FastifyReply, updates: readonly ChangeBody[], outcomes: readonly Outcome[]) {
   const succeeded = outcomes.filter(({ refusal }) => refusal === "").length;
   const summary = { total: outcomes.length, succeeded, failed: outcomes.length - succeeded };
-  const shown = (outcome: Outcome, place: number) => shownBatchItem(updates[place]?.productId ?? "", outcome);
+  const shown = (outcome: Outcome, place: number) => batchItemResponse(updates[place]?.productId ?? "", outcome);
   return sendResults(reply, { results: outcomes, shown, behind: { summary } });
 }

@@ -1,19 +1,19 @@
 import { randomUUID } from "node:crypto";
 import type { ApiKeys } from "../../../api/auth/api-keys.js";
-import type { RefusalLog } from "../../../api/observability/denial-log.js";
-import { describe, type ListenerOptions, openTo, portApp } from "../../../api/plugin-app.js";
+import type { DenialLog } from "../../../api/observability/denial-log.js";
+import { createPluginApp, describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
-import { letMonitors } from "../../../api/rest/hooks/monitoring-auth.js";
-import { addressOf } from "../../../api/rest/request-context.js";
+import { requireMonitoringKey } from "../../../api/rest/hooks/monitoring-auth.js";
+import { clientAddress } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
-import { refuseLostHeaders } from "../../../api/rest/validator.js";
+import { rejectUnsupportedHeaders } from "../../../api/rest/validator.js";
 import { Problem } from "../../../api/schema/problem.js";
-import { askForUsers } from "../users/checks.js";
+import { startUserChecks } from "../users/checks.js";
 import type { UserDirectory } from "../users/directory.js";
 import { loginRoute, requireTokens } from "../users/login.js";
 import { userRoutes } from "../users/routes.js";
-import type { OwnTokens } from "../users/token-issuer.js";
-import { speakEnvelopes } from "../wire/envelope.js";
+import type { LoginTokens } from "../users/token-issuer.js";
+import { useEnvelopes } from "../wire/envelope.js";
 import { logRefusals, type Reporting } from "../wire/errors.js";
 import { auditRoutes } from "./audit-routes.js";
 import type { OrdersPort } from "./backend.js";
@@ -31,11 +31,11 @@ export interface ServiceOptions extends ListenerOptions, Reporting {
   /** The external user service; undefined if users are stored here. */
   readonly directory?: UserDirectory | undefined;
   /** undefined if callers don't log in, which also selects the earlier dialect's fields. */
-  readonly tokens?: OwnTokens | undefined;
+  readonly tokens?: LoginTokens | undefined;
   /** Verifies tokens from the node's other ports; undefined if they are not accepted. */
   readonly callers?: ClusterCallers | undefined;
   /** Logs refused changes. */
-  readonly refusals?: RefusalLog | undefined;
+  readonly refusals?: DenialLog | undefined;
   /** undefined: calls are not limited. */
   readonly limit: TokenBuckets | undefined;
   /** The keys that may read metrics; undefined if everyone may. */
@@ -61,7 +61,7 @@ const CORS = {
  */
 export async function buildServiceApp(options: ServiceOptions): Promise<RestApp> {
   const { service } = options;
-  const app = portApp({
+  const app = createPluginApp({
     silenceMs: SILENCE_MS,
     notFound: "404 page not found",
     routerOptions: { ignoreTrailingSlash: true },
@@ -72,18 +72,18 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
   app.addContentTypeParser<string>("application/json", { parseAs: "string" }, (request, text, done) =>
     text === "" && request.routeOptions.schema?.body === undefined ? done(null) : parse(request, text, done),
   );
-  speakEnvelopes(app, options);
-  openTo(app, options, DRAIN_MS);
+  useEnvelopes(app, options);
+  setUpListener(app, options, DRAIN_MS);
   admit(app, options);
   logRefusals(app, options, (_request, { code }) => ({ role: "drawer", code }));
-  askForUsers(app, options);
+  startUserChecks(app, options);
   const metrics = countCalls(app, service.replaceAll("-", "_"), options.directory);
   await describe(app, { title: TITLES[service], version: options.version, hasKeys: false });
   app.get("/health", { schema: { summary: "Whether this port answers" } }, async () => ({
     status: "healthy",
     service,
   }));
-  const onRequest = letMonitors(options.monitors);
+  const onRequest = requireMonitoringKey(options.monitors);
   app.get("/metrics", { onRequest, schema: { summary: "For Prometheus" } }, async (_request, reply) =>
     reply.type(metrics.contentType).send(await metrics.metrics()),
   );
@@ -94,7 +94,7 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
 function calls({ service, orders, directory, tokens, callers }: ServiceOptions) {
   const dialect = tokens === undefined ? PLAIN : WITH_TOKENS;
   return async (api: RestApp): Promise<void> => {
-    refuseLostHeaders(api);
+    rejectUnsupportedHeaders(api);
     if (tokens !== undefined && service === "user-service") loginRoute(api, tokens);
     await api.register((own: RestApp, _options, done) => {
       if (tokens !== undefined) requireTokens(own, tokens, callers);
@@ -121,7 +121,7 @@ const TITLES: Readonly<Record<ServiceName, string>> = {
 function admit(app: RestApp, { limit, proxies }: ServiceOptions): void {
   app.addHook("onRequest", async (request, reply) => {
     reply.headers(CORS).header("x-request-id", request.id);
-    if (limit?.take(addressOf(request, proxies)) === false) {
+    if (limit?.take(clientAddress(request, proxies)) === false) {
       throw new Problem("RATE_LIMIT_EXCEEDED", "too many requests: try again later");
     }
     if (request.method === "OPTIONS") return reply.code(204).send();

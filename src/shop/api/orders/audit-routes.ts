@@ -7,7 +7,7 @@ import { described, idParams, timeText } from "../wire/field-schemas.js";
 import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
 import { routesOf } from "../wire/route-options.js";
 import type { OrdersPort } from "./backend.js";
-import { ANSWERS } from "./responses.js";
+import { RESPONSES } from "./responses.js";
 
 const text = (most: number) =>
   Type.Optional(described(Type.String({ maxLength: most }), `a text of at most ${most} characters`));
@@ -31,7 +31,7 @@ export function auditRoutes(app: RestApp, orders: OrdersPort): void {
       "listAuditLogs",
       "List changes of users and orders, newest first",
       { querystring: listQuery },
-      ANSWERS.audits,
+      RESPONSES.audits,
     ),
     async ({ query }, reply) => {
       const { search, actor, action, resource_type: resource, resource_id: resourceId, status } = query;
@@ -43,7 +43,7 @@ export function auditRoutes(app: RestApp, orders: OrdersPort): void {
       return sendCursorPage(reply, query, page, shownEntry);
     },
   );
-  const one = route("getAuditLog", "One change of a user or an order", { params: idParams }, ANSWERS.audit);
+  const one = route("getAuditLog", "One change of a user or an order", { params: idParams }, RESPONSES.audit);
   app.get("/audit-logs/:id", one, async ({ params: { id } }, reply) => {
     const entry = await orders.auditEntry(Number(id));
     if (entry === undefined) throw new Problem("NOT_FOUND", `there is no audit log ${id}`);

@@ -1,5 +1,5 @@
 import type { AuditEntry, AuditFilter } from "../../domain/orders/audit.js";
-import type { AskedCart } from "../../domain/orders/cart.js";
+import type { CartRequest } from "../../domain/orders/cart.js";
 import type { OrdersCommand } from "../../domain/orders/command.js";
 import type { OrderStatus } from "../../domain/orders/orders.js";
 import type { Outcome } from "../../domain/orders/outcome.js";
@@ -37,7 +37,7 @@ export interface NewOrder extends Ordering {
 }
 
 export interface NewCart extends Ordering {
-  readonly cart: AskedCart;
+  readonly cart: CartRequest;
   /** How long the pieces are held for a confirmation; undefined to invoice at once. */
   readonly holdMs: number | undefined;
 }
@@ -96,7 +96,7 @@ export interface OrdersPort {
 }
 
 /** The dependencies of the shop's routes on the node's own REST port. */
-export interface OrdersAtRest {
+export interface ShopDependencies {
   readonly orders: OrdersPort;
   readonly stock: StockPort;
   /** The external user service; undefined if users are stored here. */

@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
-import { type AskedCart, LINES_MAX } from "../../domain/orders/cart.js";
-import { counted, described, keyFields } from "../wire/field-schemas.js";
+import { type CartRequest, LINES_MAX } from "../../domain/orders/cart.js";
+import { described, keyFields, positiveInteger } from "../wire/field-schemas.js";
 
 /** Far more than a customer orders, and few enough that quantities of all lines are counted exactly. */
 const QUANTITY_MAX = 1_000_000_000;
@@ -31,7 +31,7 @@ export const newCart = () =>
   Type.Object(
     {
       lines: described(Type.Array(line, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
-      user_id: counted(),
+      user_id: positiveInteger(),
       currency: described(Type.Enum([...Intl.supportedValuesOf("currency")]), "a currency of ISO 4217, such as EUR"),
       taxes_included: Type.Optional(described(Type.Boolean(), "true or false")),
       total_price: Type.Optional(amount()),
@@ -60,7 +60,7 @@ export const newCart = () =>
 type CartBody = Static<ReturnType<typeof newCart>>;
 
 /** Converts a request to a cart. Its hash identifies retries, so the conversion must never change. */
-export function askedCart(body: CartBody): AskedCart {
+export function cartRequest(body: CartBody): CartRequest {
   const { currency, taxes_included: taxesIncluded = false, billing_address: billingAddress = "" } = body;
   const lines = body.lines.map((one) => {
     const { product_id, quantity, unit_price: unitPrice, discount = 0, tax_rate: taxRate = 0 } = one;

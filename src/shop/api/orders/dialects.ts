@@ -1,11 +1,11 @@
 import { type TProperties, Type } from "typebox";
-import { creditedLines } from "../../domain/orders/credits.js";
+import { uncreditedLines } from "../../domain/orders/credits.js";
 import { ORDER_STATUSES, type OrderStatus } from "../../domain/orders/orders.js";
 import type { Order, User } from "../../domain/orders/state.js";
-import type { ShownUser } from "../users/directory.js";
+import type { UserSummary } from "../users/directory.js";
 import { described, timeText } from "../wire/field-schemas.js";
-import { shownLines } from "./invoice.js";
-import type { DialectAnswers } from "./responses.js";
+import { lineResponses } from "./invoice.js";
+import type { DialectResponses } from "./responses.js";
 
 /** A validated body or query. */
 type Given = object;
@@ -14,7 +14,7 @@ type Given = object;
  * One of the older services' two dialects. They differ in some fields of users and orders, and in whether callers have
  * tokens. The routes declare the fields that both have.
  */
-export interface Dialect extends DialectAnswers {
+export interface Dialect extends DialectResponses {
   /** Whether callers log in first. */
   readonly hasTokens: boolean;
   /** The dialect's request fields, by route. */
@@ -28,7 +28,7 @@ export interface Dialect extends DialectAnswers {
   /** Whether the query asks for deleted records. */
   readonly asksForDeleted: (given: Given) => boolean;
   readonly user: (user: User) => object;
-  readonly userOfOrder: (user: ShownUser) => object;
+  readonly userOfOrder: (user: UserSummary) => object;
   readonly order: (order: Order) => object;
 }
 
@@ -57,8 +57,8 @@ export const PLAIN: Dialect = {
   },
   statusIn: (given) => (given as { readonly status?: OrderStatus }).status,
   asksForDeleted: () => false,
-  user: ({ active, ...user }) => ({ ...whoIs(user), active, ...timesOf(user) }),
-  userOfOrder: ({ active, ...user }) => ({ ...whoIs(user), active }),
+  user: ({ active, ...user }) => ({ ...callerName(user), active, ...timesOf(user) }),
+  userOfOrder: ({ active, ...user }) => ({ ...callerName(user), active }),
   order: (order) => ({ ...whatWasOrdered(order), status: order.status, ...timesOf(order), ...invoiceOf(order) }),
 };
 
@@ -89,19 +89,19 @@ export const WITH_TOKENS: Dialect = {
   },
   statusIn: (given) => (given as { readonly order_status?: OrderStatus }).order_status,
   asksForDeleted: (given) => (given as { readonly status?: string }).status === "deleted",
-  user: (user) => ({ ...whoIs(user), status: stateOf(user), ...authorsOf(user), ...timesOf(user) }),
-  userOfOrder: (user) => ({ ...whoIs(user), status: stateOf(user) }),
+  user: (user) => ({ ...callerName(user), status: stateOf(user), ...authorsOf(user), ...timesOf(user) }),
+  userOfOrder: (user) => ({ ...callerName(user), status: stateOf(user) }),
   order: (order) => ({
     ...{ ...whatWasOrdered(order), order_status: order.status, status: order.deleted ? "deleted" : "active" },
     ...{ ...authorsOf(order), ...timesOf(order), ...invoiceOf(order) },
   }),
 };
 
-function whoIs({ id, email, name, age }: Omit<ShownUser, "active">) {
+function callerName({ id, email, name, age }: Omit<UserSummary, "active">) {
   return { id, email, name, age };
 }
 
-function stateOf({ active, deleted = false }: ShownUser & { readonly deleted?: boolean }): string {
+function stateOf({ active, deleted = false }: UserSummary & { readonly deleted?: boolean }): string {
   if (deleted) return "deleted";
   return active ? "active" : "inactive";
 }
@@ -125,9 +125,9 @@ function invoiceOf(order: Order) {
   return {
     invoice_number: order.invoiceNumber,
     ...(cart && { currency: cart.currency, taxes_included: cart.taxesIncluded }),
-    ...(cart && { billing_address: cart.billingAddress, lines: shownLines(cart) }),
+    ...(cart && { billing_address: cart.billingAddress, lines: lineResponses(cart) }),
     ...(hold && { held_until: timeText(hold.until) }),
-    ...(notes.length > 0 && { credit_notes: notes, fully_credited: creditedLines(order).length === 0 }),
+    ...(notes.length > 0 && { credit_notes: notes, fully_credited: uncreditedLines(order).length === 0 }),
     ...(cancellation && { cancellation: { reason: cancellation.reason, number_gone: cancellation.numberGone } }),
   };
 }

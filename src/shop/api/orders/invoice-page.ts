@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { decimalsOf } from "../../domain/orders/money.js";
-import type { ShownDocument, ShownLine } from "./responses.js";
+import type { DocumentResponse, LineResponse } from "./responses.js";
 
 const STYLE = `
 body { font: 11pt/1.5 system-ui, sans-serif; max-width: 18cm; margin: 2cm auto; color: #111 }
@@ -52,7 +52,7 @@ function markupOf(part: Part): string {
 }
 
 /** An invoice or a credit note to print. Browsers repeat thead and tfoot on each page, so the totals are in neither. */
-export function documentPage(document: ShownDocument): { readonly headers: typeof HEADERS; readonly page: string } {
+export function documentPage(document: DocumentResponse): { readonly headers: typeof HEADERS; readonly page: string } {
   const { number, date, order_id: id, seller, customer, billing_address: address, currency } = document;
   const { invoice_number: credited, reason = "", lines, taxes, total_price: total } = document;
   const title = `${credited === undefined ? "Invoice" : "Credit note"} ${number}`;
@@ -78,7 +78,7 @@ ${document.void === true ? html`<p><strong>Void</strong></p>` : ""}${reason === 
   return { headers: HEADERS, page: text };
 }
 
-function lineRow(line: ShownLine, money: (amount: number) => string): Html {
+function lineRow(line: LineResponse, money: (amount: number) => string): Html {
   const { name, quantity, unit_price: price, discount = 0, tax_rate: rate, amount } = line;
   return html`<tr><td>${name}</td><td>${quantity}</td><td>${price === undefined ? "" : money(price)}</td>
 <td>${discount === 0 ? "" : money(discount)}</td><td>${rate === undefined ? "" : `${rate}%`}</td><td>${money(amount)}</td></tr>`;

@@ -7,18 +7,26 @@ import { reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
 import type { CreditNote, Order } from "../../domain/orders/state.js";
-import type { Found } from "../users/directory.js";
+import type { UserLookup } from "../users/directory.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
-import { counted, described, idParams, keyFields, keyOf, noQuery, wholeText } from "../wire/field-schemas.js";
+import {
+  described,
+  idParams,
+  integerParameter,
+  keyFields,
+  keyOf,
+  noQuery,
+  positiveInteger,
+} from "../wire/field-schemas.js";
 import { authorOf, routesOf } from "../wire/route-options.js";
 import type { OrdersPort } from "./backend.js";
 import { creditDocument, invoiceDocument } from "./invoice.js";
 import { documentPage } from "./invoice-page.js";
-import { documentAnswers, type ShownDocument } from "./responses.js";
+import { type DocumentResponse, documentResponses } from "./responses.js";
 
-const noteParams = Type.Object({ ...idParams.properties, note: wholeText("a whole number from 1 on") });
-const credited = Type.Object({ line: counted(), quantity: counted() });
+const noteParams = Type.Object({ ...idParams.properties, note: integerParameter("a whole number from 1 on") });
+const credited = Type.Object({ line: positiveInteger(), quantity: positiveInteger() });
 const newNote = Type.Object(
   {
     lines: Type.Optional(
@@ -33,7 +41,7 @@ const newNote = Type.Object(
 
 interface Invoicing {
   readonly orders: OrdersPort;
-  readonly userOf: (id: number) => Promise<Found>;
+  readonly userOf: (id: number) => Promise<UserLookup>;
 }
 
 /** Registers the routes for invoices and credit notes, as JSON or as a page to print. */
@@ -47,7 +55,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
     return order;
   };
   /** Builds the invoice, or one of its credit notes. */
-  const documentOf = async (order: Order, note?: CreditNote): Promise<ShownDocument> => {
+  const documentOf = async (order: Order, note?: CreditNote): Promise<DocumentResponse> => {
     const found = order.customer === undefined ? await userOf(order.userId) : undefined;
     const customer = found?.kind === "known" ? found.user : null;
     const shown = note === undefined ? invoiceDocument(order, customer) : creditDocument(order, note, customer);
@@ -57,7 +65,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
     "getInvoice",
     "An order's invoice, as JSON or as a page",
     { params: idParams, ...noQuery },
-    documentAnswers.one,
+    documentResponses.one,
   );
   app.get("/orders/:id/invoice", getting, async (request, reply) => {
     return sendDocument(request, reply, await documentOf(await invoiced(Number(request.params.id))));
@@ -67,7 +75,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
     "getCreditNote",
     "One of an order's credit notes",
     { params: noteParams, ...noQuery },
-    documentAnswers.one,
+    documentResponses.one,
   );
   app.get(`${notes}/:note`, gettingNote, async (request, reply) => {
     const { id, note: place } = request.params;
@@ -80,7 +88,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
     "creditOrder",
     "Credit some of an invoice, or all that is left, under a number of its own",
     { params: idParams, body: newNote, headers: keyFields.headers },
-    documentAnswers.created,
+    documentResponses.created,
   );
   app.post(notes, crediting, async (request, reply) => {
     const { lines, reason = "", restock: restocks = false } = request.body;
@@ -93,7 +101,7 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
   });
 }
 
-function sendDocument({ headers }: FastifyRequest, reply: FastifyReply, document: ShownDocument): FastifyReply {
+function sendDocument({ headers }: FastifyRequest, reply: FastifyReply, document: DocumentResponse): FastifyReply {
   reply.header("vary", "Accept");
   if (!accepts(headers.accept, "text/html")) return sendData(reply, 200, document);
   const { headers: own, page } = documentPage(document);

@@ -10,7 +10,7 @@ import {
 import { CANCELLED } from "../../domain/orders/orders.js";
 import type { Cart, CreditedLine, CreditNote, Order } from "../../domain/orders/state.js";
 import { timeText } from "../wire/field-schemas.js";
-import type { ShownDocument, ShownLine } from "./responses.js";
+import type { DocumentResponse, LineResponse } from "./responses.js";
 
 type Pieces = readonly CreditedLine[];
 
@@ -19,7 +19,7 @@ type Pieces = readonly CreditedLine[];
  * @param pieces the pieces to show; default: all
  * @param before the pieces credited earlier, so that the parts of a line add up to it
  */
-export function shownLines(cart: Cart, pieces: Pieces = allOf(cart), before: Pieces = []): ShownLine[] {
+export function lineResponses(cart: Cart, pieces: Pieces = allOf(cart), before: Pieces = []): LineResponse[] {
   const { lines, currency } = cart;
   const counted = creditedPieces(cart, before);
   return pieces.flatMap(({ line: place, quantity }) => {
@@ -42,13 +42,13 @@ function allOf({ lines }: Cart): Pieces {
 }
 
 /** Builds an order's invoice. @param customer used for orders from before level 5, which don't store one */
-export function invoiceDocument(order: Order, customer: ShownDocument["customer"]) {
+export function invoiceDocument(order: Order, customer: DocumentResponse["customer"]) {
   const { cart, invoiceNumber, invoicedAt = order.createdAt, productId, quantity, totalPrice } = order;
   const only = { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };
   const whole = { taxes: [], total_price: totalPrice, lines: [only] };
   return {
     ...{ number: invoiceNumber, issued_at: timeText(invoicedAt), ...partiesOf(order, customer) },
-    ...(cart === undefined ? whole : { lines: shownLines(cart), ...shownTotals(totalsOf(cart), cart) }),
+    ...(cart === undefined ? whole : { lines: lineResponses(cart), ...shownTotals(totalsOf(cart), cart) }),
     void: order.status === CANCELLED,
     credit_notes: order.creditNotes.map((note, place) => {
       return { id: place + 1, number: note.number, total_price: totalOfNote(order, note).total_price };
@@ -56,17 +56,17 @@ export function invoiceDocument(order: Order, customer: ShownDocument["customer"
   };
 }
 
-export function creditDocument(order: Order, note: CreditNote, customer: ShownDocument["customer"]) {
+export function creditDocument(order: Order, note: CreditNote, customer: DocumentResponse["customer"]) {
   const { cart } = order;
   return {
     ...{ number: note.number, issued_at: timeText(note.createdAt), ...partiesOf(order, customer) },
-    ...{ lines: cart === undefined ? [] : shownLines(cart, note.lines, creditedBefore(order, note)) },
+    ...{ lines: cart === undefined ? [] : lineResponses(cart, note.lines, creditedBefore(order, note)) },
     ...totalOfNote(order, note),
     ...{ invoice_number: order.invoiceNumber, reason: note.reason },
   };
 }
 
-function partiesOf({ id, seller = "", cart, customer: then }: Order, customer: ShownDocument["customer"]) {
+function partiesOf({ id, seller = "", cart, customer: then }: Order, customer: DocumentResponse["customer"]) {
   const { billingAddress = "", currency = "", taxesIncluded = false } = cart ?? {};
   const known = then ?? customer;
   return {

@@ -2,7 +2,7 @@ import type { FastifyReply } from "fastify";
 import { versionTag } from "../../../api/rest/etag.js";
 import { Problem } from "../../../api/schema/problem.js";
 import type { Order } from "../../domain/orders/state.js";
-import type { Found } from "../users/directory.js";
+import type { UserLookup } from "../users/directory.js";
 import { sendData } from "../wire/envelope.js";
 import type { OrdersPort } from "./backend.js";
 import type { Dialect } from "./dialects.js";
@@ -11,7 +11,7 @@ interface Shown {
   readonly order: Order | undefined;
   readonly dialect: Dialect;
   /** The order's user; undefined to leave it out. */
-  readonly found?: Found;
+  readonly found?: UserLookup;
 }
 
 /** Sends an order, with its revision as the ETag. */

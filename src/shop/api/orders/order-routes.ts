@@ -1,32 +1,41 @@
 import { randomUUID } from "node:crypto";
 import { Type } from "typebox";
 import { timeOf } from "../../../api/audit/filter.js";
-import { requireWanted } from "../../../api/rest/etag.js";
+import { requireIfMatch } from "../../../api/rest/etag.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { instantField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
-import type { Found, UserDirectory } from "../users/directory.js";
+import type { UserDirectory, UserLookup } from "../users/directory.js";
 import { accepted, badRequest } from "../wire/errors.js";
-import { counted, described, eitherBody, idParams, keyFields, keyOf, own, wholeText } from "../wire/field-schemas.js";
+import {
+  described,
+  dialectFields,
+  eitherBody,
+  idParams,
+  integerParameter,
+  keyFields,
+  keyOf,
+  positiveInteger,
+} from "../wire/field-schemas.js";
 import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
 import { authorOf, routesOf } from "../wire/route-options.js";
 import type { OrdersPort } from "./backend.js";
-import { askedCart, newCart, productId } from "./cart-fields.js";
+import { cartRequest, newCart, productId } from "./cart-fields.js";
 import type { Dialect } from "./dialects.js";
 import { invoiceRoutes } from "./invoice-routes.js";
 import { orderChangeRoutes } from "./order-change-routes.js";
 import { existingOrder, sendOrder } from "./order-response.js";
 import { requireStart, strayRules } from "./read-only-fields.js";
-import { orderAnswers } from "./responses.js";
+import { orderResponses } from "./responses.js";
 import { versionHeaders } from "./versions.js";
 
 const newOrder = () =>
   Type.Object(
     {
-      user_id: counted(),
+      user_id: positiveInteger(),
       product_id: productId(),
-      quantity: counted(),
+      quantity: positiveInteger(),
       total_price: described(Type.Number({ exclusiveMinimum: 0 }), "a number above 0"),
       ...keyFields.body,
     },
@@ -42,8 +51,8 @@ interface OrderParts {
 
 export function orderRoutes(app: RestApp, parts: OrderParts): void {
   const { orders, directory, dialect } = parts;
-  const answers = orderAnswers(dialect);
-  const userOf = async (id: number): Promise<Found> => {
+  const answers = orderResponses(dialect);
+  const userOf = async (id: number): Promise<UserLookup> => {
     if (directory !== undefined) return directory.find(id);
     // The order was just read or placed at this node, so its state is recent enough.
     const user = orders.knownUser(id);
@@ -74,18 +83,18 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
     const customer = user?.kind === "known" ? user.user : undefined;
     const ordering = { userId, reference, foreignUser, uncheckedUser, customer };
     const placed = hasLines(body)
-      ? { ...ordering, cart: askedCart(body), holdMs: body.hold_seconds && body.hold_seconds * 1000 }
+      ? { ...ordering, cart: cartRequest(body), holdMs: body.hold_seconds && body.hold_seconds * 1000 }
       : { ...ordering, productId: body.product_id, quantity: body.quantity, totalPrice: body.total_price };
     const { order } = accepted(await orders.place(placed, authorOf(request)));
     return sendOrder(reply, 201, { order, dialect, found: user ?? (await userOf(userId)) });
   });
   const total = () => Type.Optional(described(Type.String({ pattern: "^[0-9]{1,15}([.][0-9]{1,4})?$" }), "an amount"));
   const filters = {
-    ...{ user_id: Type.Optional(wholeText("a whole number")), product_id: Type.Optional(productId()) },
+    ...{ user_id: Type.Optional(integerParameter("a whole number")), product_id: Type.Optional(productId()) },
     invoice_number: Type.Optional(described(Type.String({ minLength: 1, maxLength: 200 }), "an invoice's number")),
     ...{ from: Type.Optional(instantField), to: Type.Optional(instantField), min_total: total(), max_total: total() },
   };
-  const listQuery = Type.Object({ ...cursorQuery, ...filters, ...own(dialect.fields.orderQuery) });
+  const listQuery = Type.Object({ ...cursorQuery, ...filters, ...dialectFields(dialect.fields.orderQuery) });
   app.get(
     "/orders",
     route("listOrders", "List orders, newest first", { querystring: listQuery }, answers.all),
@@ -108,7 +117,7 @@ export function orderRoutes(app: RestApp, parts: OrderParts): void {
   const one = { params: idParams, headers: versionHeaders };
   app.get("/orders/:id", route("getOrder", "One order", one, answers.one), async (request, reply) => {
     const order = await existingOrder(orders, Number(request.params.id));
-    requireWanted(order.revision, request.headers);
+    requireIfMatch(order.revision, request.headers);
     return sendOrder(reply, 200, { order, dialect, found: await userOf(order.userId) });
   });
   orderChangeRoutes(app, parts);
@@ -125,7 +134,7 @@ function read(text: string | undefined, of: (text: string) => number): number | 
 }
 
 /** @throws Problem */
-function requireActive(found: Found, id: number): Found {
+function requireActive(found: UserLookup, id: number): UserLookup {
   if (found.kind === "unknown") throw new Problem("NOT_FOUND", `there is no user ${id}`);
   if (found.kind === "known" && !found.user.active) throw badRequest(`user ${id} is not active`);
   return found;

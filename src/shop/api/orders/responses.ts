@@ -56,8 +56,8 @@ const document = Type.Object({
   reason: Type.Optional(Type.String()),
 });
 /** An invoice or a credit note. An order without lines has no currency, unit price or taxes. */
-export type ShownDocument = Static<typeof document>;
-export type ShownLine = ShownDocument["lines"][number];
+export type DocumentResponse = Static<typeof document>;
+export type LineResponse = DocumentResponse["lines"][number];
 
 const login = Type.Object({
   access_token: Type.String(),
@@ -151,12 +151,12 @@ function list(item: TSchema, place: TSchema = metaWithCursors): Readonly<Record<
   return { 200: success, 400: fault, 429: fault, 503: fault };
 }
 
-export interface DialectAnswers {
+export interface DialectResponses {
   /** The response fields in which the dialects differ. */
   readonly answers: Readonly<Record<"user" | "userOfOrder" | "order", TProperties>>;
 }
 
-export function userAnswers({ answers: own }: DialectAnswers) {
+export function userResponses({ answers: own }: DialectResponses) {
   const whole = Type.Object({ ...user, ...own.user, ...times });
   return {
     one: answers(200, whole, [400, 404]),
@@ -165,7 +165,7 @@ export function userAnswers({ answers: own }: DialectAnswers) {
   };
 }
 
-export function orderAnswers({ answers: own }: DialectAnswers) {
+export function orderResponses({ answers: own }: DialectResponses) {
   const whole = { ...order, ...own.order, ...times, ...cart };
   const withUser = Type.Object({ ...whole, user: Type.Optional(Type.Object({ ...user, ...own.userOfOrder })) });
   return {
@@ -176,12 +176,12 @@ export function orderAnswers({ answers: own }: DialectAnswers) {
 }
 
 /** The responses for invoices and credit notes. */
-export const documentAnswers = {
+export const documentResponses = {
   one: answers(200, document, [400, 404]),
   created: answers(201, document, [400, 404, 409]),
 } as const;
 
-export const ANSWERS = {
+export const RESPONSES = {
   login: answers(200, login, [400, 401, 403]),
   audit: answers(200, audit, [400, 404]),
   audits: list(audit),

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { Type } from "typebox";
-import { conditionOf, expectedVersionOf } from "../../../api/rest/etag.js";
+import { parseCondition, resolveExpectedVersion } from "../../../api/rest/etag.js";
 
 /**
  * Users and orders have versions, like definitions of sequences: the ETag names the one that was read, and If-Match the
@@ -15,5 +15,5 @@ export const versionHeaders = Type.Object({
 
 /** The version that the request's conditions require; undefined for any. @throws Problem */
 export function seenVersion(headers: IncomingHttpHeaders, inForce: () => Promise<number>): Promise<number | undefined> {
-  return expectedVersionOf(conditionOf(headers), inForce);
+  return resolveExpectedVersion(parseCondition(headers), inForce);
 }

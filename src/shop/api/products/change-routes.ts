@@ -3,7 +3,7 @@ import type { FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { timeOf } from "../../../api/audit/filter.js";
 import { untilClosed } from "../../../api/rest/disconnect.js";
-import { idempotencyKeyOf } from "../../../api/rest/request-context.js";
+import { readIdempotencyKey } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import {
   INSTANT_EXPECTED,
@@ -15,13 +15,13 @@ import {
 import { invalidField, Problem } from "../../../api/schema/problem.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Held, PastChange } from "../../domain/inventory/history.js";
-import { CHANGE_KNOWN_MS } from "../../domain/inventory/keyed-request.js";
+import { CHANGE_KEY_TTL_MS } from "../../domain/inventory/keyed-request.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { offsetProblem, type StockPort } from "../inventory/backend.js";
-import { ANSWERS } from "../orders/responses.js";
+import { RESPONSES } from "../orders/responses.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted, badRequest } from "../wire/errors.js";
-import { described, keyFields, timeText, wholeText } from "../wire/field-schemas.js";
+import { described, integerParameter, keyFields, timeText } from "../wire/field-schemas.js";
 import { pageQuery, windowOf } from "../wire/paging.js";
 import { routesOf, stockAuthorOf } from "../wire/route-options.js";
 import { productFields } from "./product-routes.js";
@@ -68,9 +68,11 @@ const historyQuery = Type.Object({
   from: instant("changes from then on"),
   to: instant("changes before then"),
   page_size: pageQuery.page_size,
-  cursor: Type.Optional(wholeText("next_cursor of an answer's meta")),
-  after: Type.Optional(wholeText("the id of a change: those that came after it, oldest first, instead of a page")),
-  wait_seconds: Type.Optional(wholeText(`with after, how long to wait for one: 0 to ${WAIT_SECONDS_MAX}`)),
+  cursor: Type.Optional(integerParameter("next_cursor of an answer's meta")),
+  after: Type.Optional(
+    integerParameter("the id of a change: those that came after it, oldest first, instead of a page"),
+  ),
+  wait_seconds: Type.Optional(integerParameter(`with after, how long to wait for one: 0 to ${WAIT_SECONDS_MAX}`)),
 });
 
 /** Registers the routes that change stock and list its history. */
@@ -82,7 +84,7 @@ export function changeRoutes(app: RestApp, stock: StockPort): void {
     "listStockChanges",
     "Who changed stock, when and why, newest first",
     { querystring: historyQuery },
-    ANSWERS.stockChanges,
+    RESPONSES.stockChanges,
   );
   app.get("/stock/changes", listing, async ({ query }, reply) => {
     const { cursor, ...page } = query;
@@ -105,13 +107,13 @@ export function changeRoutes(app: RestApp, stock: StockPort): void {
       limit,
     });
     const meta = { page_size: limit, ...(next === undefined ? {} : { next_cursor: String(next) }) };
-    return sendData(reply, 200, changes.map(shownChange), meta);
+    return sendData(reply, 200, changes.map(changeResponse), meta);
   });
   const changing = route(
     "changeStock",
     "Top up, take out, count or move the pieces of a product",
     { headers: keyFields.headers, body: changeBody },
-    ANSWERS.stockChanged,
+    RESPONSES.stockChanged,
   );
   app.post("/stock/changes", changing, async (request, reply) => {
     const outcome = await changeStock(stock, request);
@@ -132,7 +134,7 @@ async function changesAfter(
   const problem = offsetProblem(offset, end);
   if (problem !== undefined) throw badRequest(problem);
   const changes = events.map((event, place) => ({ ...event, offset: offset + place }));
-  return changes.filter(({ product }) => id === undefined || product.productId === id).map(shownChange);
+  return changes.filter(({ product }) => id === undefined || product.productId === id).map(changeResponse);
 }
 
 /** @throws Problem if the fields belong to different kinds of change */
@@ -160,12 +162,12 @@ async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: Cha
   const change = {
     ...{ productId: body.product_id, delta: pieces, version: version ?? 0, anyVersion: version === undefined, counted },
     ...(isTransfer ? { transfer: { fromStore: fromStore ?? "", toStore: toStore ?? "", force } } : {}),
-    idempotencyKey: idempotencyKeyOf(request) ?? randomUUID(),
+    idempotencyKey: readIdempotencyKey(request) ?? randomUUID(),
   };
   const { reason = "", reference = "", generated_by: generatedBy = "", store_id: store = "" } = body;
   const command = (held?: Held): StockCommand => ({
     ...{ author: stockAuthorOf(request, store), reason, reference, generatedBy },
-    body: { $case: "update", value: { changes: [{ ...change, held }], keyRetentionMs: CHANGE_KNOWN_MS } },
+    body: { $case: "update", value: { changes: [{ ...change, held }], keyRetentionMs: CHANGE_KEY_TTL_MS } },
   });
   const [outcome] = await (counted === undefined
     ? stock.change(command())
@@ -176,7 +178,7 @@ async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: Cha
 /** The kinds of events from before level 5, which have no movement. */
 const EARLIER_KINDS = { product_created: "created", product_deleted: "deleted" } as const;
 
-function shownChange({ offset, kind, time, product, documentNumber, movement }: PastChange): object {
+function changeResponse({ offset, kind, time, product, documentNumber, movement }: PastChange): object {
   const { principal = "", generatedBy = "", storeId: store = "", reference = "", reason = "", moved } = movement ?? {};
   return {
     id: offset,

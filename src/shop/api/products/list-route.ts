@@ -7,11 +7,11 @@ import type { StockCommand } from "../../domain/inventory/command.js";
 import { changeOf } from "../../domain/inventory/product-fields.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import type { StockPort } from "../inventory/backend.js";
-import { ANSWERS } from "../orders/responses.js";
+import { RESPONSES } from "../orders/responses.js";
 import { sendData } from "../wire/envelope.js";
 import { described } from "../wire/field-schemas.js";
 import { stockAuthorOf } from "../wire/route-options.js";
-import { asNew, productFields, shownProduct } from "./product-routes.js";
+import { asNew, productFields, productResponse } from "./product-routes.js";
 
 const ITEMS_MAX = 100;
 const LIST_BYTES_MAX = 1024 * 1024;
@@ -64,7 +64,7 @@ export function productListRoute(app: RestApp, stock: StockPort): void {
         summary: "Create products, or change those that are there",
         body: productList,
         description: "Each product is on its own: the answer says what became of it.",
-        response: ANSWERS.productsPut,
+        response: RESPONSES.productsPut,
       },
     },
     async (request, reply) => sendData(reply, 200, await putProducts(stock, request.body, stockAuthorOf(request))),
@@ -81,7 +81,7 @@ async function putProducts(
   // A product that equals the stored one is no conflict, whatever its version.
   const differing = products.filter((product, place) => {
     const stored = known[place];
-    return stored !== undefined && lostChanges(product, { ...shownProduct(stored) }, Object.keys(fields)).length > 0;
+    return stored !== undefined && lostChanges(product, { ...productResponse(stored) }, Object.keys(fields)).length > 0;
   });
   const absent = products.filter((_, place) => known[place] === undefined);
   const results = new Map<ListedProduct, object>(products.map((product) => [product, { result: "kept" }]));

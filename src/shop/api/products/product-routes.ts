@@ -12,7 +12,7 @@ import {
 } from "../../domain/inventory/product-fields.js";
 import type { Product } from "../../domain/inventory/state.js";
 import type { StockPort } from "../inventory/backend.js";
-import { ANSWERS } from "../orders/responses.js";
+import { RESPONSES } from "../orders/responses.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
 import { described, noQuery, timeText } from "../wire/field-schemas.js";
@@ -52,7 +52,7 @@ export function productRoutes(app: RestApp, stock: StockPort): void {
   const route = routesOf("orders");
   app.get(
     "/products",
-    route("listProducts", "List products, by id", { querystring: Type.Object(listQuery) }, ANSWERS.products),
+    route("listProducts", "List products, by id", { querystring: Type.Object(listQuery) }, RESPONSES.products),
     async ({ query }, reply) => {
       const { cursor, ...page } = query;
       if (cursor !== undefined && page.page !== undefined) windowOf(query);
@@ -64,20 +64,20 @@ export function productRoutes(app: RestApp, stock: StockPort): void {
         products.length > limit && last !== undefined
           ? `after-${Buffer.from(last.productId).toString("base64url")}`
           : undefined;
-      return sendPage(reply, page, { items: products.slice(0, limit), total, next }, shownProduct);
+      return sendPage(reply, page, { items: products.slice(0, limit), total, next }, productResponse);
     },
   );
   app.get(
     "/products/:product_id",
-    route("getProduct", "One product", { params: productParams, ...noQuery }, ANSWERS.product),
+    route("getProduct", "One product", { params: productParams, ...noQuery }, RESPONSES.product),
     async ({ params: { product_id: id } }, reply) => {
       const product = await stock.product(id);
       if (product === undefined) throw new Problem("NOT_FOUND", `there is no product ${id}`);
-      return sendData(reply, 200, shownProduct(product));
+      return sendData(reply, 200, productResponse(product));
     },
   );
   const summary = "Create a product that orders take from stock";
-  const creating = route("createProduct", summary, { body: newProduct }, ANSWERS.productCreated, "operator");
+  const creating = route("createProduct", summary, { body: newProduct }, RESPONSES.productCreated, "operator");
   app.post("/products", creating, async (request, reply) => {
     const { body } = request;
     const products = [asNew(body)];
@@ -96,7 +96,7 @@ export function asNew(sent: Parameters<typeof changeOf>[0]) {
   return { ...others, name, available, price, version };
 }
 
-export function shownProduct({ details, lastUpdated, setAside, ...product }: Product): object {
+export function productResponse({ details, lastUpdated, setAside, ...product }: Product): object {
   const fields = byName((field) => valueIn(field.isDetail ? (details ?? {}) : product, field));
   return { ...fields, updated_at: timeText(lastUpdated), version: product.version, set_aside: setAside };
 }

@@ -1,19 +1,19 @@
 import type { FastifyReply } from "fastify";
-import { describe, type ListenerOptions, openTo } from "../../../api/plugin-app.js";
-import { namedPages, refuseForeignPages } from "../../../api/rest/hooks/cors.js";
+import { describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
+import { configuredOriginCheck, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
 import { collectMethods } from "../../../api/rest/hooks/not-found.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import type { Problem } from "../../../api/schema/problem.js";
-import { type KnownCallers, PRESET_KEY, recognise } from "../inventory/access.js";
+import { authenticate, type KnownCallers, PRESET_KEY } from "../inventory/access.js";
 import { plainApp, refuseOtherMethods } from "../inventory/base-app.js";
 import { sendJson, shownProblem } from "../inventory/replies.js";
-import { answerErrors, type Reporting } from "../wire/errors.js";
+import { handleErrors, type Reporting } from "../wire/errors.js";
 import { timeText } from "../wire/field-schemas.js";
 import type { StorePort } from "./backend.js";
 import { storePage } from "./page.js";
 import { storeRoutes } from "./routes.js";
 
-export interface StoreEdgeOptions extends ListenerOptions, Reporting, KnownCallers {
+export interface StoreServerOptions extends ListenerOptions, Reporting, KnownCallers {
   readonly store: StorePort;
   /** The origins of other web pages that may make changes; default: none. */
   readonly allowedOrigins?: readonly string[];
@@ -29,12 +29,12 @@ const PAGE_CALLS = "/api";
  * Builds a store's server for callers of the older system. It binds no port: call `listenAt` on the result, and `close`
  * to stop it.
  */
-export async function buildStoreApp(options: StoreEdgeOptions): Promise<RestApp> {
+export async function buildStoreApp(options: StoreServerOptions): Promise<RestApp> {
   const { store, version, hasPage } = options;
   const app = plainApp(options.logger);
-  answerErrors(app, options, sendError);
-  openTo(app, options, DRAIN_MS);
-  refuseForeignPages(app, namedPages(options.allowedOrigins ?? []));
+  handleErrors(app, options, sendError);
+  setUpListener(app, options, DRAIN_MS);
+  rejectForeignOrigins(app, configuredOriginCheck(options.allowedOrigins ?? []));
   if (hasPage) storePage(app);
   else await document(app, version);
   app.get("/health", { schema: { summary: "Whether the store hears from the cluster" } }, async (_request, reply) => {
@@ -68,11 +68,11 @@ async function document(app: RestApp, version: string): Promise<void> {
 }
 
 /** @param otherwise the key of callers that send none */
-function admit(api: RestApp, options: StoreEdgeOptions, otherwise: string | undefined): void {
+function admit(api: RestApp, options: StoreServerOptions, otherwise: string | undefined): void {
   api.decorateRequest("principal", "");
   api.decorateRequest("keyId", undefined);
   api.addHook("onRequest", async (request) => {
-    await recognise(request, options, { needed: request.method === "GET" ? "reader" : "drawer", otherwise });
+    await authenticate(request, options, { needed: request.method === "GET" ? "reader" : "drawer", otherwise });
   });
 }
 

@@ -4,7 +4,7 @@ import type { Product } from "../../domain/inventory/state.js";
 import type { ProductPage } from "../inventory/backend.js";
 
 /** A store's connection to the cluster, and how stale its data may be. */
-export interface StoreStanding {
+export interface StoreStatus {
   readonly storeId: string;
   /** Whether the store has recently heard from the cluster. */
   readonly isConnected: boolean;
@@ -32,7 +32,7 @@ export interface SaleAuthor {
 
 /** The API's interface to a store. Reads use the node's own state, so they work offline. */
 export interface StorePort {
-  standing(): StoreStanding;
+  standing(): StoreStatus;
   /** The size of the node's data on disk, in bytes. */
   storedBytes(): Promise<number>;
   /** Catches up with the cluster. @returns whether it responded */

@@ -6,12 +6,12 @@ import { OperatingFailure } from "../../../lib/errors.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { pageOf } from "../inventory/product-routes.js";
 import { NOT_UPDATED, refuseList, refuseLostChanges, storeOfList } from "../inventory/read-only-fields.js";
-import { sendJson, sendResults, shownProduct } from "../inventory/replies.js";
+import { productResponse, sendJson, sendResults } from "../inventory/replies.js";
 import { type ChangeBody, pageQuery, updateBody } from "../inventory/requests.js";
-import { ANSWERS } from "../inventory/responses.js";
+import { RESPONSES } from "../inventory/responses.js";
 import { changeOf } from "../inventory/update-routes.js";
 import { timeText } from "../wire/field-schemas.js";
-import type { StorePort, StoreStanding } from "./backend.js";
+import type { StorePort, StoreStatus } from "./backend.js";
 
 /** Statuses by errorType; all others are 500. */
 const STATUSES: ReadonlyMap<string, number> = new Map([
@@ -43,7 +43,7 @@ export function storeRoutes(app: RestApp, store: StorePort): void {
 }
 
 /** Sets the headers that say how stale the response may be. */
-function tellAge(reply: FastifyReply, store: StorePort): void {
+function setAgeHeaders(reply: FastifyReply, store: StorePort): void {
   reply.header("age", store.standing().ageSeconds);
 }
 
@@ -55,25 +55,25 @@ function readingRoutes(app: RestApp, store: StorePort): void {
         summary: "Products as this store has them, by id",
         description: "The header Age says how many seconds ago the store heard from the cluster.",
         querystring: pageQuery,
-        response: ANSWERS.page,
+        response: RESPONSES.page,
       },
     },
     async ({ query }, reply) => {
-      tellAge(reply, store);
+      setAgeHeaders(reply, store);
       return sendJson(reply, 200, await pageOf(query, (page) => store.products(page)));
     },
   );
   app.get<{ Params: { productId: string } }>(
     "/inventory/:productId",
-    { schema: { summary: "One product as this store has it", response: ANSWERS.product } },
+    { schema: { summary: "One product as this store has it", response: RESPONSES.product } },
     async ({ params: { productId } }, reply) => {
       const product = store.product(productId);
       if (product === undefined) {
         const older = { code: "product_not_found", details: { productId } };
         throw new Problem("NOT_FOUND", `product not found: ${productId}`, { older });
       }
-      tellAge(reply, store);
-      return sendJson(reply, 200, shownProduct(product));
+      setAgeHeaders(reply, store);
+      return sendJson(reply, 200, productResponse(product));
     },
   );
 }
@@ -86,7 +86,7 @@ function updatingRoutes(app: RestApp, store: StorePort): void {
   ) => store.update(changes.map(changeOf), { principal: by.principal, requestId: by.id, keyId: by.keyId, numberFrom });
   app.post(
     "/inventory/updates",
-    { schema: { summary: "Sell, or change a quantity", body: updateBody, response: ANSWERS.update } },
+    { schema: { summary: "Sell, or change a quantity", body: updateBody, response: RESPONSES.update } },
     async (request, reply) => {
       const { body } = request;
       refuseList(body, "batch-updates");
@@ -176,7 +176,7 @@ function standingRoutes(app: RestApp, store: StorePort): void {
 
 const CUT_OFF = "the cluster cannot be reached";
 
-function shownStanding(known: StoreStanding): object {
+function shownStanding(known: StoreStatus): object {
   const { storeId, isConnected, asOf, ageSeconds, products, unsettledSales } = known;
   return {
     storeId,

@@ -7,7 +7,7 @@ import type { UserDirectory } from "./directory.js";
 
 const INTERVAL_MS = 10_000;
 
-interface Asking {
+interface TaskOptions {
   readonly orders: OrdersPort;
   /** The external user service; undefined if users are stored here. */
   readonly directory?: UserDirectory | undefined;
@@ -15,10 +15,10 @@ interface Asking {
 }
 
 /** Periodically checks the users of unchecked orders, until the app closes. */
-export function askForUsers(app: RestApp, { orders, directory, logger }: Asking): void {
+export function startUserChecks(app: RestApp, { orders, directory, logger }: TaskOptions): void {
   if (directory === undefined) return;
   app.addHook("preClose", async () => directory.close());
-  keepDoing(app, {
+  runPeriodically(app, {
     work: () => checkUsers(orders, directory),
     failure: "the users of orders could not be checked",
     logger,
@@ -26,19 +26,19 @@ export function askForUsers(app: RestApp, { orders, directory, logger }: Asking)
 }
 
 /** Periodically cancels orders whose hold has expired, until the app closes. Several nodes may do so at once. */
-export function releaseHeld(app: RestApp, { orders, logger }: Omit<Asking, "directory">): void {
+export function releaseHeld(app: RestApp, { orders, logger }: Omit<TaskOptions, "directory">): void {
   const work = () => orders.releaseHeld({ principal: "", requestId: randomUUID() });
-  keepDoing(app, { work, failure: "pieces that orders held could not be released", logger });
+  runPeriodically(app, { work, failure: "pieces that orders held could not be released", logger });
 }
 
-interface Chore extends Pick<Asking, "logger"> {
+interface PeriodicTask extends Pick<TaskOptions, "logger"> {
   readonly work: () => Promise<void>;
   /** The message to log if the task fails. */
   readonly failure: string;
 }
 
 /** Runs a task periodically until the app closes, even after failures. */
-function keepDoing(app: RestApp, { work, failure, logger }: Chore): void {
+function runPeriodically(app: RestApp, { work, failure, logger }: PeriodicTask): void {
   let isWorking = false;
   const timer = setInterval(() => {
     if (isWorking) return;

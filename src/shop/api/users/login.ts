@@ -3,10 +3,10 @@ import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
-import { ANSWERS } from "../orders/responses.js";
+import { RESPONSES } from "../orders/responses.js";
 import { sendData } from "../wire/envelope.js";
 import { described, timeText } from "../wire/field-schemas.js";
-import type { OwnTokens } from "./token-issuer.js";
+import type { LoginTokens } from "./token-issuer.js";
 
 /** The token roles that may call each route. */
 const ROLES_OF: Readonly<Record<string, readonly string[]>> = {
@@ -43,7 +43,7 @@ const credentials = withUnknownFields(
 );
 
 /** Registers POST /auth/token, which exchanges a client id and secret for the token that all other routes need. */
-export function loginRoute(app: RestApp, tokens: OwnTokens): void {
+export function loginRoute(app: RestApp, tokens: LoginTokens): void {
   app.post(
     "/auth/token",
     {
@@ -52,7 +52,7 @@ export function loginRoute(app: RestApp, tokens: OwnTokens): void {
         summary: "Get a token, which all other calls need",
         tags: ["users"],
         body: credentials,
-        response: ANSWERS.login,
+        response: RESPONSES.login,
       },
     },
     async (request, reply) => {
@@ -74,7 +74,7 @@ export function loginRoute(app: RestApp, tokens: OwnTokens): void {
  * Requires a token with a suitable role for every route of this scope.
  * @param callers verifies tokens that were not issued here; undefined to reject them
  */
-export function requireTokens(app: RestApp, tokens: OwnTokens, callers: ClusterCallers | undefined): void {
+export function requireTokens(app: RestApp, tokens: LoginTokens, callers: ClusterCallers | undefined): void {
   app.decorateRequest("principal", "");
   app.decorateRequest("keyId", undefined);
   app.addHook("onRoute", ({ schema, method, url }) => {

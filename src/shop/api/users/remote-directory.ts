@@ -1,8 +1,8 @@
 import CircuitBreaker from "opossum";
 import { type Static, Type } from "typebox";
 import { fieldCheck } from "../../../api/schema/validator.js";
-import type { Found, UserDirectory } from "./directory.js";
-import type { OwnTokens } from "./token-issuer.js";
+import type { UserDirectory, UserLookup } from "./directory.js";
+import type { LoginTokens } from "./token-issuer.js";
 
 export interface CircuitSettings {
   /** The window in which the circuit breaker counts calls, ms. */
@@ -36,8 +36,8 @@ const check = fieldCheck(answer);
 
 /** Calls a user service through a circuit breaker. An unknown user is a valid response, and never opens the circuit. */
 export class RemoteUsers implements UserDirectory {
-  readonly #create: () => CircuitBreaker<[id: number], Found>;
-  #breaker: CircuitBreaker<[id: number], Found>;
+  readonly #create: () => CircuitBreaker<[id: number], UserLookup>;
+  #breaker: CircuitBreaker<[id: number], UserLookup>;
 
   /**
    * @param url the service's address, such as http://users.example:8081
@@ -46,9 +46,9 @@ export class RemoteUsers implements UserDirectory {
   constructor(
     url: string,
     { intervalMs, openMs, trials = 1, timeoutMs = TIMEOUT_MS }: CircuitSettings,
-    tokens?: Pick<OwnTokens, "ofService">,
+    tokens?: Pick<LoginTokens, "ofService">,
   ) {
-    const ask = async (id: number): Promise<Found> => {
+    const ask = async (id: number): Promise<UserLookup> => {
       const signal = AbortSignal.timeout(timeoutMs);
       const headers = tokens === undefined ? {} : { authorization: `Bearer ${await tokens.ofService()}` };
       const response = await fetch(new URL(`/api/v1/users/${id}`, url), { signal, headers });
@@ -59,7 +59,7 @@ export class RemoteUsers implements UserDirectory {
       return { kind: "known", user: { ...user, active: active ?? status === "active" } };
     };
     // The library closes the circuit after one successful call, so that call makes all the trials.
-    const askSurely = async (id: number): Promise<Found> => {
+    const askSurely = async (id: number): Promise<UserLookup> => {
       for (let left = this.#breaker.halfOpen ? trials - 1 : 0; left > 0; left--) await ask(id);
       return ask(id);
     };
@@ -87,7 +87,7 @@ export class RemoteUsers implements UserDirectory {
     return this.#breaker.opened ? 2 : 0;
   }
 
-  async find(id: number): Promise<Found> {
+  async find(id: number): Promise<UserLookup> {
     // The library would count a call that it rejects as a success.
     if (!this.#breaker.closed && !this.#breaker.pendingClose) return { kind: "unreachable" };
     try {

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { FastifyReply } from "fastify";
 import { Type } from "typebox";
-import { requireWanted, versionTag } from "../../../api/rest/etag.js";
+import { requireIfMatch, versionTag } from "../../../api/rest/etag.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { invalidFields, Problem } from "../../../api/schema/problem.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
@@ -12,11 +12,11 @@ import { versionOf } from "../../domain/orders/users.js";
 import type { OrdersPort } from "../orders/backend.js";
 import type { Dialect } from "../orders/dialects.js";
 import { requireSentBack, requireStart, strayRules } from "../orders/read-only-fields.js";
-import { ANSWERS, userAnswers } from "../orders/responses.js";
+import { RESPONSES, userResponses } from "../orders/responses.js";
 import { seenVersion, versionHeaders } from "../orders/versions.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
-import { described, idParams, noQuery, own } from "../wire/field-schemas.js";
+import { described, dialectFields, idParams, noQuery } from "../wire/field-schemas.js";
 import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
 import { authorOf, routesOf } from "../wire/route-options.js";
 
@@ -33,7 +33,7 @@ const newUser = () =>
 const search = Type.Optional(described(Type.String({ maxLength: 254 }), "a part of a name or an e-mail address"));
 
 export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): void {
-  const answers = userAnswers(dialect);
+  const answers = userResponses(dialect);
   const send = (reply: FastifyReply, status: number, user: User): FastifyReply =>
     sendData(reply.header("etag", versionTag(versionOf(user))), status, dialect.user(user));
   const existing = async (id: number): Promise<User> => {
@@ -55,7 +55,7 @@ export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): 
       return send(reply, 201, userOf(outcome));
     },
   );
-  const listQuery = Type.Object({ ...cursorQuery, search, ...own(dialect.fields.userQuery) });
+  const listQuery = Type.Object({ ...cursorQuery, search, ...dialectFields(dialect.fields.userQuery) });
   app.get(
     "/users",
     route("listUsers", "List users, newest first", { querystring: listQuery }, answers.all),
@@ -72,13 +72,13 @@ export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): 
   const one = { params: idParams, headers: versionHeaders };
   app.get("/users/:id", route("getUser", "One user", one, answers.one), async (request, reply) => {
     const user = await existing(Number(request.params.id));
-    requireWanted(versionOf(user), request.headers);
+    requireIfMatch(versionOf(user), request.headers);
     return send(reply, 200, user);
   });
   const changedUser = Type.Object({
     name: Type.Optional(name()),
     age: Type.Optional(age()),
-    ...own(dialect.fields.changedUser),
+    ...dialectFields(dialect.fields.changedUser),
   });
   const changing = { ...one, body: withUnknownFields(changedUser, strays.changed) };
   app.put("/users/:id", route("changeUser", "Change a user", changing, answers.one), async (request, reply) => {
@@ -96,7 +96,7 @@ export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): 
     const value = { id: Number(request.params.id) };
     return send(reply, 200, userOf(await orders.change({ $case: "restoreUser", value }, authorOf(request))));
   });
-  const deleting = route("deleteUser", "Delete a user: the address stays taken", one, ANSWERS.message);
+  const deleting = route("deleteUser", "Delete a user: the address stays taken", one, RESPONSES.message);
   app.delete("/users/:id", deleting, async (request, reply) => {
     const id = Number(request.params.id);
     const revision = await versionMeant(request.headers, id);

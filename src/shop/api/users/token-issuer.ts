@@ -39,7 +39,7 @@ const CLOCK_TOLERANCE_SECONDS = 30;
 const TOKEN_LENGTH_MAX = 8192;
 
 /** Issues and verifies tokens (JWT, RFC 7519). Every node with the same secret accepts them. */
-export class OwnTokens {
+export class LoginTokens {
   readonly #settings: LoginSettings;
   readonly #key: Uint8Array;
   readonly #now: () => number;

@@ -1,16 +1,16 @@
 import type { FastifyReply } from "fastify";
 import type { TSchema } from "typebox";
 import type { RestApp } from "../../../api/rest/types.js";
-import { refuseStrayQueries, strayValidator } from "../../../api/rest/validator.js";
+import { rejectStrayQueries, strayValidator } from "../../../api/rest/validator.js";
 import { type FieldError, Problem } from "../../../api/schema/problem.js";
 import { strayLog } from "../../../api/schema/unknown-fields.js";
 import { COSTLY_NAMES } from "./costly-names.js";
-import { answerErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
+import { handleErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
 import { kindsOf } from "./field-schemas.js";
 
 /** Makes this scope's routes validate, respond and fail as the older services for users and orders did. */
-export function speakEnvelopes(app: RestApp, reporting: Reporting): void {
-  refuseStrayQueries(app);
+export function useEnvelopes(app: RestApp, reporting: Reporting): void {
+  rejectStrayQueries(app);
   const compile = strayValidator(strayLog(reporting.logger), inOneSentence, COSTLY_NAMES);
   app.setValidatorCompiler<TSchema>((route) => {
     const kinds = kindsOf(route.schema);
@@ -24,7 +24,7 @@ export function speakEnvelopes(app: RestApp, reporting: Reporting): void {
   });
   // Responses keep their fields in the order of the code, not of the schema.
   app.setSerializerCompiler(() => (answer) => JSON.stringify(answer));
-  answerErrors(app, reporting, sendError);
+  handleErrors(app, reporting, sendError);
 }
 
 /** Joins field errors into one message, since an envelope has no list of errors. */

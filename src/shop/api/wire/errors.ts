@@ -1,11 +1,11 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
-import type { RefusalLog, RefusedChange } from "../../../api/observability/denial-log.js";
+import type { DenialLog, DeniedChange } from "../../../api/observability/denial-log.js";
 import type { ListenerOptions } from "../../../api/plugin-app.js";
-import { problemOfFastify } from "../../../api/rest/error-handler.js";
-import { addressOf } from "../../../api/rest/request-context.js";
+import { fromFastifyError } from "../../../api/rest/error-handler.js";
+import { clientAddress } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
-import { Problem, type ProblemCode, problemOf } from "../../../api/schema/problem.js";
+import { Problem, type ProblemCode, toProblem } from "../../../api/schema/problem.js";
 import { InvariantViolation } from "../../../lib/assert.js";
 
 export interface Reporting {
@@ -18,11 +18,11 @@ export interface Reporting {
 export type ProblemWriter = (reply: FastifyReply, problem: Problem, origin: "parser" | "route") => FastifyReply;
 
 /** Every error of this scope becomes a `Problem`, and leaves through `write`. */
-export function answerErrors(app: RestApp, { logger, crash }: Reporting, write: ProblemWriter): void {
+export function handleErrors(app: RestApp, { logger, crash }: Reporting, write: ProblemWriter): void {
   app.setErrorHandler((error, request, reply) => {
     if (error instanceof InvariantViolation) crash(error);
-    const unreadable = problemOfFastify(error, request.routeOptions.bodyLimit);
-    const problem = unreadable ?? problemOf(error);
+    const unreadable = fromFastifyError(error, request.routeOptions.bodyLimit);
+    const problem = unreadable ?? toProblem(error);
     // For the logs and metrics of requests.
     request.problem = problem;
     if (problem.code === "INTERNAL_ERROR") logger.error({ err: error, request_id: request.id }, "request failed");
@@ -40,13 +40,13 @@ export function isUnavailable({ code }: Problem): boolean {
 /** Logs the changes that a caller was not allowed to make. */
 export function logRefusals(
   app: RestApp,
-  { refusals, proxies }: ListenerOptions & { readonly refusals?: RefusalLog | undefined },
-  describe: (request: FastifyRequest, problem: Problem) => Pick<RefusedChange, "role" | "code">,
+  { refusals, proxies }: ListenerOptions & { readonly refusals?: DenialLog | undefined },
+  describe: (request: FastifyRequest, problem: Problem) => Pick<DeniedChange, "role" | "code">,
 ): void {
   app.addHook("onResponse", (request, _reply, done) => {
     if (request.problem !== undefined) {
       const { status, message: detail, principal } = request.problem;
-      const caller = addressOf(request, proxies);
+      const caller = clientAddress(request, proxies);
       refusals?.answered(request, { status, detail, principal, caller, ...describe(request, request.problem) });
     }
     done();

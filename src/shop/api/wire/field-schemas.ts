@@ -1,6 +1,6 @@
 import type { FastifyRequest } from "fastify";
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
-import { idempotencyKeyOf, KEY_HEADER } from "../../../api/rest/request-context.js";
+import { KEY_HEADER, readIdempotencyKey } from "../../../api/rest/request-context.js";
 import { Problem } from "../../../api/schema/problem.js";
 
 /** Adds a description to a schema. It completes the error message "expected …". */
@@ -9,20 +9,20 @@ export function described<Schema extends TSchema>(schema: Schema, description: s
 }
 
 /** A number in a path or a query, small enough to be counted exactly. */
-export function wholeText(description: string) {
+export function integerParameter(description: string) {
   return described(Type.String({ pattern: "^[0-9]{1,15}$" }), description);
 }
 
-export const counted = () =>
+export const positiveInteger = () =>
   described(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), "a whole number from 1 on");
 
 /** The schema of routes without query parameters. */
 export const noQuery = { querystring: Type.Object({}) };
 
-export const idParams = Type.Object({ id: wholeText("a whole number") });
+export const idParams = Type.Object({ id: integerParameter("a whole number") });
 
 /** Hides the types of fields that only the dialect reads. */
-export function own(fields: TProperties): object {
+export function dialectFields(fields: TProperties): object {
   return fields;
 }
 
@@ -78,7 +78,7 @@ export const keyFields = {
 /** @throws Problem */
 export function keyOf(request: FastifyRequest<{ Body: { readonly idempotency_key?: string } }>): string | undefined {
   const { idempotency_key: written } = request.body;
-  const sent = idempotencyKeyOf(request);
+  const sent = readIdempotencyKey(request);
   if (written === undefined || sent === undefined || written === sent) return sent ?? written;
   throw new Problem("VALIDATION_ERROR", `idempotency_key: expected what the header ${KEY_HEADER} has, or nothing`);
 }

@@ -3,14 +3,14 @@ import { type TProperties, Type } from "typebox";
 import { Problem } from "../../../api/schema/problem.js";
 import type { Page, Window } from "../../domain/orders/pages.js";
 import { sendData } from "./envelope.js";
-import { described, wholeText } from "./field-schemas.js";
+import { described, integerParameter } from "./field-schemas.js";
 
 const PAGE_SIZE = 10;
 const PAGE_SIZE_MAX = 100;
 
 /** The query parameters for paging. 0 counts as absent. */
 export const pageQuery = {
-  page: Type.Optional(wholeText("a whole number from 1 on")),
+  page: Type.Optional(integerParameter("a whole number from 1 on")),
   page_size: Type.Optional(
     described(Type.String({ pattern: "^([0-9]?[0-9]|100)$" }), `a whole number from 1 to ${PAGE_SIZE_MAX}`),
   ),

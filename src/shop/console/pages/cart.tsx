@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { Failure } from "../../../console/components/feedback.js";
 import { count, money } from "../../../console/format.js";
 import { linkTo } from "../../../console/router.js";
-import { newKey } from "../../../console/sequences/use-drawing.js";
+import { newIdempotencyKey } from "../../../console/sequences/use-drawing.js";
 import { useLoaded, useShared } from "../../../console/state.js";
 import { NoProducts } from "../parts/no-products.js";
 import { ProductForm } from "../parts/product-form.js";
@@ -24,7 +24,7 @@ interface Cart {
   readonly key: string;
 }
 
-const EMPTY: Cart = { lines: new Map(), key: newKey() };
+const EMPTY: Cart = { lines: new Map(), key: newIdempotencyKey() };
 
 /** The page that builds an order from a customer and products. */
 export function CartPage() {
@@ -40,7 +40,10 @@ export function CartPage() {
   );
   const put = (product: Product, quantity: number): void => {
     // Another quantity is another order: its key must be new.
-    setCart(({ lines }) => ({ lines: new Map(lines).set(product.product_id, { product, quantity }), key: newKey() }));
+    setCart(({ lines }) => ({
+      lines: new Map(lines).set(product.product_id, { product, quantity }),
+      key: newIdempotencyKey(),
+    }));
   };
   const add = (product: Product) => put(product, (cart.lines.get(product.product_id)?.quantity ?? 0) + 1);
   return (
@@ -111,7 +114,7 @@ interface CartCardProps {
 }
 
 function CartCard({ cart, user, onQuantity, onCart }: CartCardProps) {
-  const { connection, withKey, tell } = useShared();
+  const { connection, withKey, showToast: tell } = useShared();
   const [isOrdering, setOrdering] = useState(false);
   const [refusal, setRefusal] = useState<string>();
   const lines = [...cart.lines.values()];
@@ -202,7 +205,7 @@ function CartLine({ line, onQuantity, onDrop }: CartLineProps) {
 }
 
 function without({ lines }: Cart, { product }: Line): Cart {
-  return { lines: new Map([...lines].filter(([id]) => id !== product.product_id)), key: newKey() };
+  return { lines: new Map([...lines].filter(([id]) => id !== product.product_id)), key: newIdempotencyKey() };
 }
 
 /** Adds up the lines, rounded so that 3 × 0.1 is 0.3. */

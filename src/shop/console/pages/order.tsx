@@ -4,7 +4,7 @@ import { CallFailure } from "../../../console/api/connection.js";
 import { Failure } from "../../../console/components/feedback.js";
 import { FormDialog } from "../../../console/components/form-dialog.js";
 import { Records } from "../../../console/components/records.js";
-import { count, instant, money, whoIs } from "../../../console/format.js";
+import { callerName, count, instant, money } from "../../../console/format.js";
 import { linkTo } from "../../../console/router.js";
 import { saveAs } from "../../../console/save-as.js";
 import { useLoaded, useShared } from "../../../console/state.js";
@@ -17,7 +17,7 @@ const CHANGES_MAX = 50;
 
 /** The page of one order, with its number's history and the remaining stock. */
 export function OrderPage({ id }: { readonly id: string }) {
-  const { connection, withKey, tell } = useShared();
+  const { connection, withKey, showToast: tell } = useShared();
   const [isEnding, setEnding] = useState(false);
   const path = `api/v1/orders/${encodeURIComponent(id)}`;
   const { value, error, reload } = useLoaded(
@@ -91,7 +91,7 @@ export function OrderPage({ id }: { readonly id: string }) {
       <Facts order={order} />
       <div class="columns">
         <History order={order} />
-        {order.invoice_number !== "" && <NumberLife order={order} />}
+        {order.invoice_number !== "" && <NumberHistory order={order} />}
         <Stock order={order} />
       </div>
       {isEnding && isCredited && (
@@ -209,7 +209,7 @@ function History({ order: { id, updated_at: version } }: { readonly order: Order
           <li key={change.id}>
             <time>{instant(change.created_at)}</time> {change.description}
             {change.actor !== "" && (
-              <span class="aside"> by {whoIs({ principal: change.actor, generated_by: "" })}</span>
+              <span class="aside"> by {callerName({ principal: change.actor, generated_by: "" })}</span>
             )}
           </li>
         ))}
@@ -219,7 +219,7 @@ function History({ order: { id, updated_at: version } }: { readonly order: Order
 }
 
 /** Shows the history of the order's invoice number. */
-function NumberLife({ order: { id, invoice_number: invoice, updated_at: version } }: { readonly order: Order }) {
+function NumberHistory({ order: { id, invoice_number: invoice, updated_at: version } }: { readonly order: Order }) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded<FoundNumbers>(
     (signal) => connection.get("api/v1/numbers", { query: { full_number: invoice }, signal }),

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { Empty, Failure } from "../../../console/components/feedback.js";
 import { type Column, Table } from "../../../console/components/table.js";
-import { count, instant, whoIs, wordOf } from "../../../console/format.js";
+import { callerName, count, fieldLabel, instant } from "../../../console/format.js";
 import { linkTo } from "../../../console/router.js";
 import { useLoaded, useShared } from "../../../console/state.js";
 import { NoProducts } from "../parts/no-products.js";
@@ -137,8 +137,9 @@ function History({ productId, before }: { readonly productId: string; readonly b
 /** Describes a change, such as "SKU-001 −2 (8 left), order 7, by Ada: broken". */
 function sentenceOf(change: StockChange): string {
   const { product_id: id, kind, pieces, available, reference, reason, store_id: store, by, generated_by } = change;
-  const moved = pieces === null || pieces === 0 ? wordOf(kind) : `${pieces > 0 ? "+" : "−"}${count(Math.abs(pieces))}`;
-  const who = by === "" && generated_by === "" ? "" : `by ${whoIs({ generated_by, principal: by })}`;
+  const moved =
+    pieces === null || pieces === 0 ? fieldLabel(kind) : `${pieces > 0 ? "+" : "−"}${count(Math.abs(pieces))}`;
+  const who = by === "" && generated_by === "" ? "" : `by ${callerName({ generated_by, principal: by })}`;
   const way = [
     change.moved,
     change.from_store && ` from ${change.from_store}`,

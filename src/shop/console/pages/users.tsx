@@ -4,7 +4,7 @@ import { Empty, Failure } from "../../../console/components/feedback.js";
 import { type Column, Table } from "../../../console/components/table.js";
 import { instant } from "../../../console/format.js";
 import { linkTo } from "../../../console/router.js";
-import { useLoaded, useSettled, useShared } from "../../../console/state.js";
+import { useDebounced, useLoaded, useShared } from "../../../console/state.js";
 import { Pager } from "../parts/pager.js";
 import { UserForm } from "../parts/user-form.js";
 import type { List, User } from "../shop.js";
@@ -19,7 +19,7 @@ export function UsersPage({ query }: { readonly query: URLSearchParams }) {
   const active = query.get("active") ?? "";
   const [search, setSearch] = useState(searched);
   const [isAdding, setAdding] = useState(false);
-  const wanted = useSettled(search.trim());
+  const wanted = useDebounced(search.trim());
   // A new search starts at its first page.
   const cursor = wanted === searched ? (query.get("cursor") ?? "") : "";
   const asked = { search: wanted, active, cursor, page_size: PAGE };
@@ -74,7 +74,7 @@ interface TableProps {
 }
 
 function UserTable({ users, isFiltered, onChanged }: TableProps) {
-  const { connection, withKey, tell } = useShared();
+  const { connection, withKey, showToast: tell } = useShared();
   const [changing, setChanging] = useState<User>();
   const [deleting, setDeleting] = useState<User>();
   const remove = async ({ id, name }: User): Promise<void> => {

@@ -11,7 +11,7 @@ const SAMPLES = [
 
 /** The empty state of the stock page, with a button that adds samples. */
 export function NoProducts({ onAdded }: { readonly onAdded: () => void }) {
-  const { connection, withKey, tell } = useShared();
+  const { connection, withKey, showToast: tell } = useShared();
   const add = async (): Promise<void> => {
     try {
       for (const body of SAMPLES) await withKey(() => connection.post("api/v1/products", { body }));

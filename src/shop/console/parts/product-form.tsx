@@ -21,7 +21,7 @@ const PRESETS: Partial<Product> = { available: 10 };
 
 /** The form that creates or edits a product. */
 export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const isNew = product === undefined;
   // Pieces are topped up or counted instead, so that the history says why.
   const editable = PRODUCT_FIELDS.filter(({ name }) => isNew || (name !== "product_id" && name !== "available"));

@@ -2,7 +2,7 @@ import { useRef } from "preact/hooks";
 import { Field } from "../../../console/components/field.js";
 import { FormDialog } from "../../../console/components/form-dialog.js";
 import { count } from "../../../console/format.js";
-import { newKey } from "../../../console/sequences/use-drawing.js";
+import { newIdempotencyKey } from "../../../console/sequences/use-drawing.js";
 import { useShared } from "../../../console/state.js";
 import type { One, Product } from "../shop.js";
 
@@ -21,10 +21,10 @@ interface StockFormProps {
 
 /** The form that tops up or counts a product. */
 export function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const isCount = kind === "Count";
   // All attempts share one idempotency key, so a lost response doesn't repeat the change.
-  const key = useRef(newKey()).current;
+  const key = useRef(newIdempotencyKey()).current;
   const save = async ({ pieces, reference, reason, generated_by }: Readonly<Record<string, string>>): Promise<void> => {
     const { product_id } = product;
     const changed = isCount ? { counted: Number(pieces) } : { pieces: Number(pieces) };

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { Failure } from "../../../console/components/feedback.js";
-import { useLoaded, useSettled, useShared } from "../../../console/state.js";
+import { useDebounced, useLoaded, useShared } from "../../../console/state.js";
 import type { List, User } from "../shop.js";
 import { UserForm } from "./user-form.js";
 
@@ -32,7 +32,7 @@ export function UserChoice({ chosen, onChoose }: UserChoiceProps) {
   const { connection } = useShared();
   const [search, setSearch] = useState("");
   const [isAdding, setAdding] = useState(false);
-  const wanted = useSettled(search.trim());
+  const wanted = useDebounced(search.trim());
   const { value, error, reload } = useLoaded<List<User>>(
     (signal) => connection.get("api/v1/users", { query: { search: wanted, active: "true", page_size: SHOWN }, signal }),
     wanted,

@@ -16,7 +16,7 @@ const STATES = [
 ] as const;
 
 export function UserForm({ user, onClose, onSaved }: UserFormProps) {
-  const { connection, tell } = useShared();
+  const { connection, showToast: tell } = useShared();
   const save = async ({ email, name, age, state }: Readonly<Record<string, string>>): Promise<void> => {
     const { data } =
       user === undefined

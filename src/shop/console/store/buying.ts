@@ -1,4 +1,4 @@
-import { KeyNeeded, type Product, type SaleAnswer, type StoreCalls } from "./calls.js";
+import { KeyNeeded, type Product, type SaleResponse, type StoreCalls } from "./calls.js";
 
 const ATTEMPTS = 6;
 const PAUSE_MS = 200;
@@ -21,7 +21,7 @@ export async function buy(
 ): Promise<void> {
   let sale = { productId, delta: -quantity, version, idempotencyKey: newKey() };
   for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
-    const answer = await calls.sell(sale).catch((error: unknown): SaleAnswer => {
+    const answer = await calls.sell(sale).catch((error: unknown): SaleResponse => {
       if (error instanceof KeyNeeded) throw error;
       return { errorType: "timeout" };
     });

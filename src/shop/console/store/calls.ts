@@ -20,7 +20,7 @@ export interface Standing {
   readonly unsettledSales: number;
 }
 
-export interface SaleAnswer {
+export interface SaleResponse {
   readonly applied?: boolean;
   readonly newQuantity?: number;
   readonly newVersion?: number;
@@ -59,7 +59,7 @@ export class StoreCalls {
     readonly delta: number;
     readonly version: number;
     readonly idempotencyKey: string;
-  }): Promise<SaleAnswer> {
+  }): Promise<SaleResponse> {
     return this.#call("inventory/updates", sale);
   }
 

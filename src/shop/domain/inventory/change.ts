@@ -2,18 +2,18 @@ import type { Change, Outcome } from "../../../generated/folio/inventory/v1/inve
 import { changeShare, shareInUse } from "./allotments.js";
 import { recordChange, SHELF_LEVEL } from "./history.js";
 import {
-  CHANGE_KNOWN_MS,
+  CHANGE_KEY_TTL_MS,
+  findKey,
   KEYED_REQUEST_LEVEL,
-  keptUnder,
   keyedRequest,
   keyProblem,
-  REFUSAL_KNOWN_MS,
+  REFUSAL_KEY_TTL_MS,
 } from "./keyed-request.js";
 import { outcomeOf, refused, versionConflict } from "./outcome.js";
 import type { Product, StockContext, StockState } from "./state.js";
 
 /** A stock change, with the fields that it inherits from its command. */
-export interface AskedChange {
+export interface ChangeRequest {
   readonly change: Change;
   /** "" if the command names no store. */
   readonly storeId: string;
@@ -53,11 +53,11 @@ interface Move {
  * Plans a stock change. The first check that fails decides: product and key are given; the key is new; the product
  * exists; its version matches, if one is given; the stock stays within bounds.
  */
-export function decide(state: StockState, asked: AskedChange, context: StockContext): Decision {
+export function decide(state: StockState, asked: ChangeRequest, context: StockContext): Decision {
   const { productId, version, idempotencyKey, anyVersion = false, counted, held } = asked.change;
   if (productId === "") return refuses(refused("missing_product_id", "invalid request: productId is missing"));
   if (idempotencyKey === "") return refuses(refused("invalid_request", "invalid request: idempotencyKey is missing"));
-  const known = knownUnderKey(state, asked, context);
+  const known = replayDecision(state, asked, context);
   if (known !== undefined) return known;
   const product = state.product(productId);
   if (product === undefined) return refuses(refused("product_not_found", `product not found: ${productId}`));
@@ -124,12 +124,12 @@ function problemOf(state: StockState, product: Product, { storeId, more }: Move)
 }
 
 /** The decision for a retry; undefined if the idempotency key is new or has expired. */
-function knownUnderKey(
+function replayDecision(
   state: StockState,
-  { change, storeId }: AskedChange,
+  { change, storeId }: ChangeRequest,
   { steadyTime, level }: StockContext,
 ): Decision | undefined {
-  const kept = keptUnder(state, { key: change.idempotencyKey, storeId, now: steadyTime });
+  const kept = findKey(state, { key: change.idempotencyKey, storeId, now: steadyTime });
   if (kept === undefined) return undefined;
   const problem =
     level < KEYED_REQUEST_LEVEL ? undefined : keyProblem(kept.request, keyedRequest(change, storeId, steadyTime));
@@ -143,7 +143,7 @@ function refuses(outcome: Outcome): Decision {
 }
 
 /** Changes the stock, and stores the outcome under the change's idempotency key. */
-export function applyChange(state: StockState, asked: AskedChange, context: StockContext): Outcome {
+export function applyChange(state: StockState, asked: ChangeRequest, context: StockContext): Outcome {
   const { isKeyTaken, outcome, effect } = decide(state, asked, context);
   if (effect !== undefined) {
     const { before, after, moves } = effect;
@@ -163,8 +163,8 @@ function kindOf({ counted, transfer }: Change): "changed" | "counted" | "transfe
 }
 
 /** Remembers a refusal that another machine decided. */
-export function forgoChange(state: StockState, asked: AskedChange, why: string, context: StockContext): Outcome {
-  const known = context.level < KEYED_REQUEST_LEVEL ? undefined : knownUnderKey(state, asked, context);
+export function abortChange(state: StockState, asked: ChangeRequest, why: string, context: StockContext): Outcome {
+  const known = context.level < KEYED_REQUEST_LEVEL ? undefined : replayDecision(state, asked, context);
   if (known !== undefined) return known.outcome;
   const outcome = refused("document_refused", why);
   keep(state, asked, outcome, context);
@@ -175,7 +175,7 @@ export function forgoChange(state: StockState, asked: AskedChange, why: string, 
  * Stores an outcome under its key. A request without a product or key is not stored, because its sender will fix it and
  * retry.
  */
-function keep(state: StockState, asked: AskedChange, outcome: Outcome, context: StockContext): void {
+function keep(state: StockState, asked: ChangeRequest, outcome: Outcome, context: StockContext): void {
   const { change, storeId } = asked;
   const { productId, idempotencyKey } = change;
   if (productId === "" || idempotencyKey === "" || outcome.refusal === STALE_COUNT) return;
@@ -184,12 +184,12 @@ function keep(state: StockState, asked: AskedChange, outcome: Outcome, context: 
   if (asked.ofOrder === true && level >= SHELF_LEVEL) return;
   const request = level < KEYED_REQUEST_LEVEL ? undefined : keyedRequest(change, storeId, steadyTime);
   const expires = steadyTime + knownMs(asked, outcome, level);
-  state.keepOutcome(idempotencyKey, { outcome, expires, request }, steadyTime);
+  state.putIdempotencyEntry(idempotencyKey, { outcome, expires, request }, steadyTime);
 }
 
-function knownMs({ change, keyRetentionMs }: AskedChange, { refusal }: Outcome, level: number): number {
+function knownMs({ change, keyRetentionMs }: ChangeRequest, { refusal }: Outcome, level: number): number {
   if (level < KEYED_REQUEST_LEVEL) return keyRetentionMs;
-  if (refusal !== "") return Math.min(keyRetentionMs, REFUSAL_KNOWN_MS);
+  if (refusal !== "") return Math.min(keyRetentionMs, REFUSAL_KEY_TTL_MS);
   // A sender that names no version prevents duplicates in another way, so its key may expire sooner.
-  return change.anyVersion === true ? keyRetentionMs : Math.max(keyRetentionMs, CHANGE_KNOWN_MS);
+  return change.anyVersion === true ? keyRetentionMs : Math.max(keyRetentionMs, CHANGE_KEY_TTL_MS);
 }

@@ -1,7 +1,7 @@
 import type { Command, Outcome, ProductChange } from "../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../lib/assert.js";
 import { allot } from "./allotments.js";
-import { type AskedChange, applyChange, type Decision, decide, forgoChange } from "./change.js";
+import { abortChange, applyChange, type ChangeRequest, type Decision, decide } from "./change.js";
 import { causeOf, HISTORY_LEVEL } from "./history.js";
 import { KEYED_REQUEST_LEVEL, keyProblemsIn } from "./keyed-request.js";
 import { refused } from "./outcome.js";
@@ -98,7 +98,7 @@ function itemCountOf(body: StockCommand["body"]): number {
 }
 
 /** Plans a command that is one part of a transaction, without applying it. */
-export function judgeCommand(state: StockState, command: StockCommand, context: StockContext): Decision {
+export function prepareCommand(state: StockState, command: StockCommand, context: StockContext): Decision {
   const changes = changesTogether(command);
   const decisions = changes.map((asked) => {
     const decision = decide(state, asked, contextOf(command, context));
@@ -113,7 +113,7 @@ export function judgeCommand(state: StockState, command: StockCommand, context: 
 
 function applyTogether(state: StockState, command: StockCommand, context: StockContext): Outcome[] {
   const changes = changesTogether(command);
-  const { verdict, outcome } = judgeCommand(state, command, context);
+  const { verdict, outcome } = prepareCommand(state, command, context);
   if (verdict !== "acts") return changes.map(() => outcome);
   return changes.map((asked) => applyChange(state, asked, contextOf(command, context)));
 }
@@ -126,18 +126,18 @@ function contextOf({ body }: StockCommand, context: StockContext): StockContext 
 }
 
 /** Stores another part's refusal under this command's key, which is the key of the whole transaction. */
-export function forgoCommand(state: StockState, command: StockCommand, why: string, context: StockContext): Outcome[] {
-  return changesTogether(command).map((asked) => forgoChange(state, asked, why, context));
+export function abortCommand(state: StockState, command: StockCommand, why: string, context: StockContext): Outcome[] {
+  return changesTogether(command).map((asked) => abortChange(state, asked, why, context));
 }
 
-function changesOf({ author, body }: StockCommand): readonly AskedChange[] {
+function changesOf({ author, body }: StockCommand): readonly ChangeRequest[] {
   if (body.$case !== "update") return [];
   const { changes, keyRetentionMs, ofOrder } = body.value;
   return changes.map((change) => ({ change, storeId: author?.storeId ?? "", keyRetentionMs, ofOrder }));
 }
 
 /** The changes of a transaction's part: exactly one, or those of one order. Other lists are independent changes. */
-function changesTogether(command: StockCommand): readonly AskedChange[] {
+function changesTogether(command: StockCommand): readonly ChangeRequest[] {
   const changes = changesOf(command);
   const isOrder = command.body.$case === "update" && command.body.value.ofOrder === true;
   const products = new Set(changes.map(({ change }) => change.productId));

@@ -1,15 +1,15 @@
 import type { Change, KeyedRequest, Sale } from "../../../generated/folio/inventory/v1/inventory.js";
 import { type Outcome, refused } from "./outcome.js";
-import type { KeptOutcome, StockState } from "./state.js";
+import type { IdempotencyEntry, StockState } from "./state.js";
 
 export type { KeyedRequest };
 
 /** From this level on, a key belongs to one request and is remembered for a day. */
 export const KEYED_REQUEST_LEVEL = 4;
 /** A client that was cut off may retry a change this much later. */
-export const CHANGE_KNOWN_MS = 24 * 3_600_000;
+export const CHANGE_KEY_TTL_MS = 24 * 3_600_000;
 /** A refusal changed nothing, so its key expires soon and the sender can try again. */
-export const REFUSAL_KNOWN_MS = 120_000;
+export const REFUSAL_KEY_TTL_MS = 120_000;
 /**
  * For this long a retry may carry a newer version, as callers of the old system send it. That system forgot keys after
  * the same time.
@@ -45,15 +45,15 @@ export function keyAtStore(storeId: string, key: string): string {
  * @param now the steady time
  * @returns undefined if the key is new or has expired
  */
-export function keptUnder(
-  state: Pick<StockState, "keptOutcome">,
+export function findKey(
+  state: Pick<StockState, "idempotencyEntry">,
   { key, storeId, now }: { readonly key: string; readonly storeId: string; readonly now: number },
-): KeptOutcome | undefined {
-  const kept = state.keptOutcome(key);
+): IdempotencyEntry | undefined {
+  const kept = state.idempotencyEntry(key);
   if (kept !== undefined && kept.expires > now) return kept;
   if (storeId === "") return undefined;
   const own = keyAtStore(storeId, "");
-  const elsewhere = state.keptOutcome(key.startsWith(own) ? key.slice(own.length) : own + key);
+  const elsewhere = state.idempotencyEntry(key.startsWith(own) ? key.slice(own.length) : own + key);
   return elsewhere !== undefined && elsewhere.expires > now && elsewhere.request?.storeId === storeId
     ? elsewhere
     : undefined;

@@ -102,7 +102,7 @@ const RULES = { ...BASICS, ...DETAILS } satisfies Record<Key, FieldRule>;
 export type ProductFields = { readonly [K in Key as (typeof RULES)[K]["name"]]: NonNullable<ProductChange[K]> };
 
 /** A product as REST returns it, including the fields that Folio maintains. */
-export interface ShownProduct extends ProductFields {
+export interface ProductResponse extends ProductFields {
   readonly updated_at: string;
   readonly version: number;
   readonly set_aside: number;
@@ -131,7 +131,7 @@ export function valueIn(product: Partial<ProductChange>, { key, kind }: ProductF
 }
 
 /** Converts REST field names to those of commands. Absent fields stay undefined. */
-export function changeOf(sent: Partial<ShownProduct> & Pick<ShownProduct, "product_id">): ProductChange {
+export function changeOf(sent: Partial<ProductResponse> & Pick<ProductResponse, "product_id">): ProductChange {
   const fields = Object.fromEntries(PRODUCT_FIELDS.map(({ key, name }) => [key, sent[name]]));
   return { ...fields, productId: sent.product_id, version: sent.version };
 }

@@ -1,7 +1,7 @@
 import type { OpenStore, Outcome, Sale, Settle } from "../../../generated/folio/inventory/v1/inventory.js";
 import { changeShare } from "./allotments.js";
 import { recordChange } from "./history.js";
-import { KEYED_REQUEST_LEVEL, keptUnder, keyProblem, requestOfSale } from "./keyed-request.js";
+import { findKey, KEYED_REQUEST_LEVEL, keyProblem, requestOfSale } from "./keyed-request.js";
 import { outcomeOf, refused } from "./outcome.js";
 import type { KnownStore, StockContext, StockState } from "./state.js";
 
@@ -58,7 +58,7 @@ function settleSale(
   const { storeId, keyRetentionMs } = settlement;
   const { steadyTime, level } = context;
   const request = level < KEYED_REQUEST_LEVEL ? undefined : requestOfSale(sale, storeId);
-  const kept = keptUnder(state, { key: idempotencyKey, storeId, now: steadyTime });
+  const kept = findKey(state, { key: idempotencyKey, storeId, now: steadyTime });
   // The cluster may already have this sale, if the store went offline before the response. The version is ignored: a
   // store never sells anything else under a key it knows, and may not have seen the newest version.
   const isOther = request !== undefined && keyProblem(kept?.request, { ...request, version: undefined }) !== undefined;
@@ -79,7 +79,7 @@ function settleSale(
   changeShare(state, { storeId, productId }, -fromShare);
   recordChange(state, { kind: "settled", before: product, after: changed }, context);
   const outcome = outcomeOf(changed);
-  state.keepOutcome(idempotencyKey, { outcome, expires: steadyTime + keyRetentionMs, request }, steadyTime);
+  state.putIdempotencyEntry(idempotencyKey, { outcome, expires: steadyTime + keyRetentionMs, request }, steadyTime);
   // The goods have left the store, so a retry of the sale must succeed.
   return missing === 0 ? outcome : { ...outcome, detail: `${missing} of ${quantity} sold were not in stock` };
 }

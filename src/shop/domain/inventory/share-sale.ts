@@ -1,12 +1,12 @@
 import type { Change, Outcome, Sale } from "../../../generated/folio/inventory/v1/inventory.js";
-import { keptUnder, keyedRequest, keyProblem, requestOfSale } from "./keyed-request.js";
+import { findKey, keyedRequest, keyProblem, requestOfSale } from "./keyed-request.js";
 import { outcomeOf, refused, versionConflict } from "./outcome.js";
 import type { Product, StockState } from "./state.js";
 
-type KnownState = Pick<StockState, "product" | "share" | "store" | "settledSales" | "keptOutcome">;
+type KnownState = Pick<StockState, "product" | "share" | "store" | "settledSales" | "idempotencyEntry">;
 
 /** An offline store's view: its copy of the state, and the sales it has made since. */
-export interface StoreKnowledge {
+export interface StoreView {
   readonly storeId: string;
   readonly journal: string;
   readonly state: KnownState;
@@ -21,7 +21,7 @@ export interface KnownSales {
 }
 
 /** The store's share of a product; 0 if another journal is bound to the store. */
-function shareOf({ storeId, journal, state }: StoreKnowledge, productId: string): number {
+function shareOf({ storeId, journal, state }: StoreView, productId: string): number {
   return state.store(storeId).journal === journal ? state.share(storeId, productId) : 0;
 }
 
@@ -32,7 +32,7 @@ function shareOf({ storeId, journal, state }: StoreKnowledge, productId: string)
  * @returns undefined if the store has no share of the product
  */
 export function productAtStore(
-  knowledge: StoreKnowledge,
+  knowledge: StoreView,
   product: Product,
   through = Number.MAX_SAFE_INTEGER,
 ): Product | undefined {
@@ -61,11 +61,11 @@ export interface ShareSale {
  * @param now ms since the epoch
  * @returns undefined: the store has no share of the product
  */
-export function sellFromShare(knowledge: StoreKnowledge, change: Change, now: number): ShareSale | undefined {
+export function sellFromShare(knowledge: StoreView, change: Change, now: number): ShareSale | undefined {
   const { productId, delta, version, idempotencyKey } = change;
   if (productId === "") return refuses("missing_product_id", "invalid request: productId is missing");
   if (idempotencyKey === "") return refuses("invalid_request", "invalid request: idempotencyKey is missing");
-  const known = knownUnderKey(knowledge, change, now);
+  const known = replayDecision(knowledge, change, now);
   if (known !== undefined) return { outcome: known, sold: undefined };
   const product = knowledge.state.product(productId);
   if (product === undefined) return refuses("product_not_found", `product not found: ${productId}`);
@@ -87,11 +87,11 @@ export function sellFromShare(knowledge: StoreKnowledge, change: Change, now: nu
  * The earlier outcome of a key, here or in the cluster; undefined if the key is new, or the cluster refused the same
  * request.
  */
-function knownUnderKey(knowledge: StoreKnowledge, change: Change, now: number): Outcome | undefined {
+function replayDecision(knowledge: StoreView, change: Change, now: number): Outcome | undefined {
   const { storeId, state, sales } = knowledge;
   const { productId, idempotencyKey } = change;
   const request = keyedRequest(change, storeId, now);
-  const kept = keptUnder(state, { key: idempotencyKey, storeId, now });
+  const kept = findKey(state, { key: idempotencyKey, storeId, now });
   if (kept !== undefined) {
     const problem = keyProblem(kept.request, request);
     if (problem !== undefined || kept.outcome.refusal === "") return problem ?? kept.outcome;

@@ -37,7 +37,7 @@ export interface StockEvent {
 }
 
 /** The stored outcome of an idempotency key. */
-export interface KeptOutcome {
+export interface IdempotencyEntry {
   readonly outcome: Outcome;
   /** The steady time at which the key expires, ms. */
   readonly expires: number;
@@ -61,9 +61,9 @@ export interface StockState {
   /** Remembers that the product was deleted, until it is created again. @param time ms since the epoch */
   markDeleted(productId: string, time: number): void;
   /** Looks up an idempotency key. An expired one may or may not be returned, so apply must check `expires`. */
-  keptOutcome(key: string): KeptOutcome | undefined;
+  idempotencyEntry(key: string): IdempotencyEntry | undefined;
   /** Stores an outcome, and deletes some keys that have expired by `now`. */
-  keepOutcome(key: string, kept: KeptOutcome, now: number): void;
+  putIdempotencyEntry(key: string, kept: IdempotencyEntry, now: number): void;
   addEvent(event: StockEvent): void;
   /** The pieces of a product that are set aside for a store. */
   share(storeId: string, productId: string): number;

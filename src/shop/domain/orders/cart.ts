@@ -5,7 +5,7 @@ import type { Cart, Line } from "./state.js";
 export const LINES_MAX = 100;
 
 /** An order line as the caller sent it, with decimal amounts. */
-export interface AskedLine {
+export interface LineRequest {
   readonly productId: string;
   readonly quantity: number;
   /** undefined to use the price in stock. */
@@ -16,8 +16,8 @@ export interface AskedLine {
   readonly taxRate: number;
 }
 
-export interface AskedCart {
-  readonly lines: readonly AskedLine[];
+export interface CartRequest {
+  readonly lines: readonly LineRequest[];
   readonly currency: string;
   readonly taxesIncluded: boolean;
   readonly billingAddress: string;
@@ -26,7 +26,7 @@ export interface AskedCart {
 }
 
 /** An ordered product, looked up in stock. */
-export interface Ware {
+export interface OrderedProduct {
   readonly productId: string;
   /** undefined if the product is sold without stock. */
   readonly product: { readonly name: string; readonly price: number } | undefined;
@@ -36,7 +36,7 @@ export interface Ware {
  * Prices a cart, or returns the refusal. @param wares one for each line @param request the request's hash
  * (`Cart.request`)
  */
-export function pricedCart(asked: AskedCart, wares: readonly Ware[], request: string): Cart | Outcome {
+export function pricedCart(asked: CartRequest, wares: readonly OrderedProduct[], request: string): Cart | Outcome {
   const { currency, taxesIncluded, billingAddress, totalPrice } = asked;
   const lines: Line[] = [];
   for (const [place, line] of asked.lines.entries()) {
@@ -53,7 +53,7 @@ export function pricedCart(asked: AskedCart, wares: readonly Ware[], request: st
 }
 
 /** Prices a line, or returns an error message. */
-function pricedLine(asked: AskedLine, ware: Ware | undefined, currency: string): Line | string {
+function pricedLine(asked: LineRequest, ware: OrderedProduct | undefined, currency: string): Line | string {
   const { quantity, taxRate: percent } = asked;
   const { productId = asked.productId, product } = ware ?? {};
   const decimals = `with at most ${decimalsOf(currency)} decimals, as ${currency} has them`;

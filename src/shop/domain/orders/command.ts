@@ -1,9 +1,9 @@
 import type { Command } from "../../../generated/folio/orders/v1/orders.js";
-import { orderCredited } from "./credits.js";
-import { orderChanged, orderCreated, orderDeleted } from "./orders.js";
+import { planCreditOrder } from "./credits.js";
+import { planChangeOrder, planCreateOrder, planDeleteOrder } from "./orders.js";
 import type { Decision, Outcome } from "./outcome.js";
 import type { OrdersContext, OrdersState } from "./state.js";
-import { userChanged, userCreated, userDeleted, userRestored } from "./users.js";
+import { planChangeUser, planCreateUser, planDeleteUser, planRestoreUser } from "./users.js";
 
 export type OrdersCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
 
@@ -18,21 +18,21 @@ export function decideCommand(state: OrdersState, { author, body }: OrdersComman
   const context = { ...place, by: author?.principal ?? "" };
   switch (body.$case) {
     case "createUser":
-      return userCreated(state, body.value, context);
+      return planCreateUser(state, body.value, context);
     case "changeUser":
-      return userChanged(state, body.value, context);
+      return planChangeUser(state, body.value, context);
     case "deleteUser":
-      return userDeleted(state, body.value, context);
+      return planDeleteUser(state, body.value, context);
     case "createOrder":
-      return orderCreated(state, body.value, context);
+      return planCreateOrder(state, body.value, context);
     case "changeOrder":
-      return orderChanged(state, body.value, context);
+      return planChangeOrder(state, body.value, context);
     case "deleteOrder":
-      return orderDeleted(state, body.value, context);
+      return planDeleteOrder(state, body.value, context);
     case "restoreUser":
-      return userRestored(state, body.value, context);
+      return planRestoreUser(state, body.value, context);
     case "creditOrder":
-      return orderCredited(state, body.value, context);
+      return planCreditOrder(state, body.value, context);
   }
 }
 

@@ -7,7 +7,7 @@ import type { OrdersContext, OrdersState } from "./state.js";
 export const CREDIT_NOTES_MAX = 100;
 
 /** Adds a credit note to an order. No more pieces can be credited than were invoiced. */
-export function orderCredited(state: OrdersState, credit: CreditOrder, context: OrdersContext): Decision {
+export function planCreditOrder(state: OrdersState, credit: CreditOrder, context: OrdersContext): Decision {
   const { id, revision, reason, reference, lines, restocks } = credit;
   const order = liveOrder(state, id);
   if (order === undefined) return noOrder(id);
@@ -36,7 +36,7 @@ export function orderCredited(state: OrdersState, credit: CreditOrder, context: 
 }
 
 /** The pieces of each line that have not been credited yet. */
-export function creditedLines({ cart, creditNotes }: Order): CreditOrder["lines"] {
+export function uncreditedLines({ cart, creditNotes }: Order): CreditOrder["lines"] {
   if (cart === undefined) return [];
   const pieces = creditedPieces(
     cart,

@@ -15,7 +15,7 @@ export const INVOICES_LEVEL = 5;
 const CANCELLATIONS_LEVEL = 6;
 
 /** Whether the order is shipped or delivered. */
-export function hasLeft({ status }: { readonly status: string }): boolean {
+export function hasShipped({ status }: { readonly status: string }): boolean {
   return status === "shipped" || status === "delivered";
 }
 
@@ -25,7 +25,7 @@ export function liveOrder(state: OrdersState, id: number): Order | undefined {
   return order === undefined || order.deleted ? undefined : order;
 }
 
-export function orderCreated(state: OrdersState, created: CreateOrder, context: OrdersContext): Decision {
+export function planCreateOrder(state: OrdersState, created: CreateOrder, context: OrdersContext): Decision {
   const { userId, productId, askedProductId, quantity, totalPrice, reference, takesStock, cart, holdMs } = created;
   const known = state.order(state.orderWithReference(reference) ?? 0);
   if (known !== undefined) {
@@ -72,7 +72,7 @@ function askedOf({ productId, askedProductId }: Pick<Order, "productId" | "asked
  * Changes an order's status. The proposer chose the command's other parts (number and stock) for the revision that it
  * saw, so the command is refused if the order has changed since.
  */
-export function orderChanged(state: OrdersState, change: ChangeOrder, context: OrdersContext): Decision {
+export function planChangeOrder(state: OrdersState, change: ChangeOrder, context: OrdersContext): Decision {
   const order = liveOrder(state, change.id);
   if (order === undefined) return noOrder(change.id);
   if (order.revision !== change.revision) return changedMeanwhile(order.id);
@@ -127,7 +127,11 @@ function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steady
 }
 
 /** Hides an order. Its number stays used, and its pieces don't return unless it was cancelled first. */
-export function orderDeleted(state: OrdersState, { id, revision }: DeleteOrder, { time, by }: OrdersContext): Decision {
+export function planDeleteOrder(
+  state: OrdersState,
+  { id, revision }: DeleteOrder,
+  { time, by }: OrdersContext,
+): Decision {
   const order = liveOrder(state, id);
   if (order === undefined) return noOrder(id);
   if (revision !== undefined && revision !== order.revision) return outdated(`order ${id}`, order.revision);

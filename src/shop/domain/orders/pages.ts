@@ -8,7 +8,7 @@ export interface Window {
 }
 
 /** Is given all matching ids, newest first, and keeps those of one page. */
-export class PageOfIds {
+export class PageCollector {
   readonly #window: Window;
   #ids: number[] = [];
   /** The number of matches that are newer than the page. */

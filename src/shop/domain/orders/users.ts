@@ -23,7 +23,7 @@ function revisionAfter({ revision }: Pick<User, "revision">, { level }: OrdersCo
   return level < REVISIONS_LEVEL ? revision : revision + 1;
 }
 
-export function userCreated(state: OrdersState, { email, name, age }: CreateUser, context: OrdersContext): Decision {
+export function planCreateUser(state: OrdersState, { email, name, age }: CreateUser, context: OrdersContext): Decision {
   const { time, by } = context;
   // A deleted user keeps the address, since invoices may still go there.
   const holder = state.userWithEmail(email);
@@ -38,18 +38,18 @@ export function userCreated(state: OrdersState, { email, name, age }: CreateUser
   return acts({ user: { id, email, name, age, active: true, ...stamps, deleted: false, revision } });
 }
 
-export function userChanged(state: OrdersState, change: ChangeUser, context: OrdersContext): Decision {
+export function planChangeUser(state: OrdersState, change: ChangeUser, context: OrdersContext): Decision {
   return changed(state, change, context, (user) => {
     const { name = user.name, age = user.age, active = user.active } = change;
     return { name, age, active };
   });
 }
 
-export function userDeleted(state: OrdersState, deletion: DeleteUser, context: OrdersContext): Decision {
+export function planDeleteUser(state: OrdersState, deletion: DeleteUser, context: OrdersContext): Decision {
   return changed(state, deletion, context, () => ({ deleted: true }));
 }
 
-export function userRestored(state: OrdersState, { id }: RestoreUser, context: OrdersContext): Decision {
+export function planRestoreUser(state: OrdersState, { id }: RestoreUser, context: OrdersContext): Decision {
   const user = state.user(id);
   if (user === undefined) return noUser(id);
   // A retry finds the user already restored.

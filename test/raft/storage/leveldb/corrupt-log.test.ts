@@ -5,7 +5,7 @@ import t from "tap";
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
 import { encodeRecord, recordKey } from "../../../../src/raft/storage/log/record.js";
 import type { LogStore } from "../../../../src/raft/storage/log-store.js";
-import { allocateRow, seal, valueIn } from "../../../../src/raft/storage/row-checksum.js";
+import { allocateRow, rowValue, seal } from "../../../../src/raft/storage/row-checksum.js";
 import {
   command,
   FOUNDING,
@@ -269,7 +269,7 @@ t.test("a cut that was lost from the middle is told by every later write", async
 t.test("records of the version before are read, and a later version's are not taken for damage", async (t) => {
   const directory = await closedLog(t);
   const asBefore = async (level: Database, key: string, change: (body: Buffer) => Buffer) => {
-    const body = change(Buffer.from(valueIn(await stored(level, key))));
+    const body = change(Buffer.from(rowValue(await stored(level, key))));
     await level.put(key, seal(key, allocateRow(body)));
   };
   const versioned = (version: number) => (body: Buffer) => {

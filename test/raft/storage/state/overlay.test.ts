@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import fc from "fast-check";
 import { test } from "tap";
-import { isSealed, valueIn } from "../../../../src/raft/storage/row-checksum.js";
+import { hasValidChecksum, rowValue } from "../../../../src/raft/storage/row-checksum.js";
 import { hashKey, Overlay } from "../../../../src/raft/storage/state/overlay.js";
 
 /** Many keys have the same. */
@@ -19,7 +19,7 @@ const value = fc.oneof(
 const change = fc.tuple(key, fc.option(value, { freq: 4, nil: undefined }));
 
 function hexOf(row: Buffer | "deleted" | undefined): string | undefined {
-  return row === undefined || row === "deleted" ? row : valueIn(row).toString("hex");
+  return row === undefined || row === "deleted" ? row : rowValue(row).toString("hex");
 }
 
 test("an overlay has the newest change of each key, as a map has", async (t) => {
@@ -53,7 +53,7 @@ test("an overlay has the newest change of each key, as a map has", async (t) => 
       const operation = written.get(name);
       const row = operation?.type === "put" ? operation.value : "deleted";
       if (hexOf(row) !== content) throw new Error(`${name.slice(-20)} is written as another`);
-      if (row !== "deleted" && !isSealed(name, row)) throw new Error(`${name.slice(-20)} is not sealed`);
+      if (row !== "deleted" && !hasValidChecksum(name, row)) throw new Error(`${name.slice(-20)} is not sealed`);
     }
   });
   fc.assert(property, { numRuns: 40 });

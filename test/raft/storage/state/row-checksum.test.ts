@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import { test } from "tap";
-import { allocateRow, isSealed, seal } from "../../../../src/raft/storage/row-checksum.js";
+import { allocateRow, hasValidChecksum, seal } from "../../../../src/raft/storage/row-checksum.js";
 
 test("the seal of a row is the CRC-32 of its key and value, however long they are", async (t) => {
   for (const keyLength of [1, 40, 99, 100, 101, 300]) {
@@ -9,9 +9,9 @@ test("the seal of a row is the CRC-32 of its key and value, however long they ar
       const value = Buffer.from(Array.from({ length }, (_, place) => (place * 31) & 0xff));
       const row = seal(key, allocateRow(value));
       t.equal(row.readUInt32LE(length), crc32(value, crc32(key)), `${keyLength} and ${length} bytes`);
-      t.ok(isSealed(key, row));
+      t.ok(hasValidChecksum(key, row));
       row[length >> 1] = (row[length >> 1] ?? 0) ^ 1;
-      t.notOk(isSealed(key, row), "a flipped bit breaks it");
+      t.notOk(hasValidChecksum(key, row), "a flipped bit breaks it");
     }
   }
 });

@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
 import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
-import type { OrdersAtRest } from "../../../../src/shop/api/orders/backend.js";
+import type { ShopDependencies } from "../../../../src/shop/api/orders/backend.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { call, startTestServer } from "../../../api/harness/rest.js";
 import { create, LoneReplica, startStockServer, stockOf } from "./stock-edge.js";
@@ -20,8 +20,8 @@ async function start(t: Test, level = NEWEST_LEVEL): Promise<Call> {
   for (const store of ["s1", "s2"]) replica.inventory.tables.putStore(store, { journal: store, setAside: 0 });
   const access = new ApiKeys({ clients: [{ name: "till", key: "c" }], admins: [{ name: "boss", key: "a" }] });
   // A timer calls this every ten seconds.
-  const noOrders: Partial<OrdersAtRest["orders"]> = { releaseHeld: async () => {} };
-  const orders = { stock: stockOf(replica), orders: noOrders as OrdersAtRest["orders"] };
+  const noOrders: Partial<ShopDependencies["orders"]> = { releaseHeld: async () => {} };
+  const orders = { stock: stockOf(replica), orders: noOrders as ShopDependencies["orders"] };
   const { app } = await startTestServer(t, { access, plugins: [shopRoutes(orders)] });
   return async (method, path, payload, headers = {}) => {
     const key = method === "PUT" || path === "products" ? "a" : "c";

@@ -3,16 +3,16 @@ import { pino } from "pino";
 import t, { type Test } from "tap";
 import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import { isRole } from "../../../../src/api/auth/roles.js";
-import { RefusalLog } from "../../../../src/api/observability/denial-log.js";
+import { DenialLog } from "../../../../src/api/observability/denial-log.js";
 import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
-import { HeldKeys } from "../../../../src/node/cluster-keys.js";
+import { ReplicatedKeys } from "../../../../src/node/cluster-keys.js";
 import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
 import { startStockServer } from "./stock-edge.js";
 
 /** The port for stock, whose callers may come with keys of the cluster called `erp`, `held` and `slow`, and with tokens that are a role's name. */
 async function start(test: Test) {
   let ring = new KeyRing([], false);
-  const held = new HeldKeys(
+  const held = new ReplicatedKeys(
     () => ring,
     () => 1,
   );
@@ -24,7 +24,7 @@ async function start(test: Test) {
   const access = new ApiKeys({ clients: [], admins: [] }, held, tokens);
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "warn" }, { write: (line) => lines.push(JSON.parse(line)) });
-  const edge = await startStockServer(test, { callers: new ClusterCallers(access), refusals: new RefusalLog(logger) });
+  const edge = await startStockServer(test, { callers: new ClusterCallers(access), refusals: new DenialLog(logger) });
   const holder = (name: string, limits: object) => ({
     ...{ name, role: "drawer", limits: { ...NO_LIMITS, ...limits }, formerNames: [], changedAt: 1, changedBy: "boss" },
     keys: [{ digest: createHash("sha256").update(name).digest("hex"), madeAt: 1 }],

@@ -46,14 +46,14 @@ t.test("parts of long lists take turns, and other changes do not wait for them",
   };
   const lists = [1, 2, 3, 4].map((list) => create(list, 250));
   await turn();
-  const atOnce = underWay.length;
-  t.ok(atOnce < lists.length, `${atOnce} parts at once`);
+  const runToEnd = underWay.length;
+  t.ok(runToEnd < lists.length, `${runToEnd} parts at once`);
   const single = create(5, 1);
-  t.equal(underWay.length, atOnce + 1);
+  t.equal(underWay.length, runToEnd + 1);
   underWay.pop()?.();
   t.match(await single, [{ refusal: "" }]);
   while (underWay.length > 0) {
-    t.ok(underWay.length <= atOnce);
+    t.ok(underWay.length <= runToEnd);
     underWay.shift()?.();
     await turn();
   }

@@ -7,7 +7,7 @@ import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import type { SequenceMachine } from "../../../../src/sequence/machine/sequence-machine.js";
 import { StockAccess } from "../../../../src/shop/api/inventory/access.js";
-import { buildStockApp, type StockEdgeOptions } from "../../../../src/shop/api/inventory/app.js";
+import { buildStockApp, type StockServerOptions } from "../../../../src/shop/api/inventory/app.js";
 import { StockBackend } from "../../../../src/shop/backend/stock-backend.js";
 import type { InventoryMachine } from "../../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
@@ -79,7 +79,7 @@ interface Answer {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-export interface StockEdge {
+export interface StockServer {
   readonly app: RestApp;
   readonly replica: LoneReplica;
   /** @param body JSON, or text as it is */
@@ -93,8 +93,8 @@ export async function startStockServer(
     level = NEWEST_LEVEL,
     replica = new LoneReplica(level),
     ...options
-  }: Partial<StockEdgeOptions> & { readonly level?: number; readonly replica?: LoneReplica } = {},
-): Promise<StockEdge> {
+  }: Partial<StockServerOptions> & { readonly level?: number; readonly replica?: LoneReplica } = {},
+): Promise<StockServer> {
   const app = await buildStockApp({
     stock: stockOf(replica),
     access: new StockAccess({ clients: ["demo", "central-api-key"], admins: ["admin-demo"] }),
@@ -124,7 +124,7 @@ export async function startStockServer(
   };
 }
 
-export async function create(edge: StockEdge, ...products: readonly (readonly [string, number])[]): Promise<void> {
+export async function create(edge: StockServer, ...products: readonly (readonly [string, number])[]): Promise<void> {
   const body = {
     products: products.map(([productId, available]) => ({ productId, name: productId, available, price: 1.5 })),
   };

@@ -3,7 +3,7 @@ import { createConfig, lintFromString } from "@redocly/openapi-core";
 import t, { type Test } from "tap";
 import { ApiKeys, type ClusterKeys } from "../../../../src/api/auth/api-keys.js";
 import { KeyRing } from "../../../../src/sequence/state/api-keys.js";
-import type { OrdersAtRest } from "../../../../src/shop/api/orders/backend.js";
+import type { ShopDependencies } from "../../../../src/shop/api/orders/backend.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { FolioOrders } from "../../../../src/shop/client/folio-orders.js";
 import { call, startTestServer } from "../../../api/harness/rest.js";
@@ -17,7 +17,7 @@ const LAMP = { product_id: "SKU-001", name: "Lamp", available: 10, price: 39.9 }
 type Method = "GET" | "POST" | "PUT" | "DELETE";
 
 /** The node's own REST port over the real domain. */
-async function start(t: Test, more: Partial<OrdersAtRest> = {}) {
+async function start(t: Test, more: Partial<ShopDependencies> = {}) {
   const services: Services = await startServices(t);
   const access = new ApiKeys({ clients: ["c"], admins: ["a"] }, HELD);
   const { app, log } = await startTestServer(t, {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { OwnTokens } from "../../../../src/shop/api/users/token-issuer.js";
+import { LoginTokens } from "../../../../src/shop/api/users/token-issuer.js";
 import { startServices, stockUp } from "./services.js";
 
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
@@ -39,7 +39,7 @@ t.test("each change of a user or an order is listed, as the journal has it", asy
 t.test("with tokens they name who logged in", async (t) => {
   const settings = { secret: "0123456789abcdef0123456789abcdef", issuer: "i", audience: "a", lifetimeMinutes: 5 };
   const client = { clientId: "erp", clientSecret: "s", clientRoles: ["admin"], serviceSubject: "s", serviceRoles: [] };
-  const { users, audits } = await startServices(t, { tokens: new OwnTokens({ ...settings, ...client }, Date.now) });
+  const { users, audits } = await startServices(t, { tokens: new LoginTokens({ ...settings, ...client }, Date.now) });
   t.equal((await audits("GET", "/api/v1/audit-logs")).status, 401);
   const { body } = await users("POST", "/api/v1/auth/token", { client_id: "erp", client_secret: "s" });
   const headers = { authorization: `Bearer ${(body.data as { readonly access_token: string }).access_token}` };

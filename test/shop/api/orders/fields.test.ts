@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { OwnTokens } from "../../../../src/shop/api/users/token-issuer.js";
+import { LoginTokens } from "../../../../src/shop/api/users/token-issuer.js";
 import { startServices } from "./services.js";
 
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
@@ -77,7 +77,7 @@ t.test("fields that nobody knows pass, and a new record's empty ones", async (t)
 });
 
 t.test("where callers log in, an order's status is the record's, and order_status says how it stands", async (t) => {
-  const tokens = new OwnTokens(
+  const tokens = new LoginTokens(
     {
       ...{ secret: "0123456789abcdef0123456789abcdef", issuer: "folio", audience: "folio", lifetimeMinutes: 60 },
       ...{ clientId: "admin", clientSecret: "s3cret", clientRoles: ["admin"] },

@@ -2,7 +2,7 @@ import t, { type Test } from "tap";
 import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import { isRole } from "../../../../src/api/auth/roles.js";
 import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
-import { type LoginSettings, OwnTokens } from "../../../../src/shop/api/users/token-issuer.js";
+import { type LoginSettings, LoginTokens } from "../../../../src/shop/api/users/token-issuer.js";
 import { type Call, startServices } from "./services.js";
 
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
@@ -17,7 +17,7 @@ const CREDENTIALS = { client_id: "admin", client_secret: "s3cret" };
 
 async function start(t: Test) {
   const clock = { now: Date.UTC(2026, 10, 20, 8) };
-  const tokens = new OwnTokens(SETTINGS, () => clock.now);
+  const tokens = new LoginTokens(SETTINGS, () => clock.now);
   const services = await startServices(t, { tokens });
   /** Logs in with these roles. */
   const as = async (...roles: string[]): Promise<{ readonly users: Call; readonly orders: Call }> => {
@@ -63,8 +63,8 @@ t.test("tokens of the node's other ports count beside those of a login", async (
       isRole(token) ? { principal: "token:ada", role: token } : { fault: "it is none of theirs" },
   };
   const callers = new ClusterCallers(new ApiKeys({ clients: [], admins: [] }, undefined, theirs));
-  const services = await startServices(t, { tokens: new OwnTokens(SETTINGS, Date.now), callers });
-  const ended = await new OwnTokens(SETTINGS, () => Date.UTC(2020, 0, 1)).ofService();
+  const services = await startServices(t, { tokens: new LoginTokens(SETTINGS, Date.now), callers });
+  const ended = await new LoginTokens(SETTINGS, () => Date.UTC(2020, 0, 1)).ofService();
   t.match(
     await withToken(services, ended).users("GET", "/api/v1/users"),
     { status: 401, body: { error: { message: /expired: log in again/ } } },
@@ -90,7 +90,7 @@ t.test("each call needs a token with a role that may make it", async (t) => {
   const service = withToken({ users, ...services }, await tokens.ofService());
   await admin.users("POST", "/api/v1/users", USER);
   await user.orders("POST", "/api/v1/orders", ORDER);
-  const others = new OwnTokens({ ...SETTINGS, secret: "another secret, as long as the first" }, () =>
+  const others = new LoginTokens({ ...SETTINGS, secret: "another secret, as long as the first" }, () =>
     Date.UTC(2026, 10, 20, 8),
   );
   const foreign = withToken({ users, ...services }, await others.ofService());

@@ -16,8 +16,8 @@ t.test(
       author: undefined,
       body: { $case: "update", value: { changes, keyRetentionMs: 1000 } },
     };
-    const [paused, atOnce] = [new World(), new World()];
-    for (const world of [paused, atOnce]) world.create("A", 100);
+    const [paused, runToEnd] = [new World(), new World()];
+    for (const world of [paused, runToEnd]) world.create("A", 100);
     const { time, level } = paused;
     const place = { index: 2, ordinal: 0, time, steadyTime: time, stamp: time, level };
     const steps = paused.machine.applying(encodeCommand(command), place);
@@ -28,8 +28,8 @@ t.test(
     }
     const { done, value } = steps.next();
     t.equal(done, true);
-    t.same(paused.machine.outcomeOf(new Uint8Array(), value?.record ?? new Uint8Array()), atOnce.run(command));
+    t.same(paused.machine.outcomeOf(new Uint8Array(), value?.record ?? new Uint8Array()), runToEnd.run(command));
     t.match(value?.result, { [ITEMS - 1]: { refusal: "invalid_idempotency_key" } });
-    t.same(paused.rows(), atOnce.rows());
+    t.same(paused.rows(), runToEnd.rows());
   },
 );

@@ -1,9 +1,9 @@
 import type { DiskRow } from "../../../../src/raft/storage/disk.js";
-import { valueIn } from "../../../../src/raft/storage/row-checksum.js";
+import { rowValue } from "../../../../src/raft/storage/row-checksum.js";
 import type { Draw } from "../../../../src/sequence/command.js";
 import { ONE_CALL_LEVEL } from "../../../../src/sequence/draws/idempotency-keys.js";
 import { keyedDrawKey } from "../../../../src/sequence/machine/codec/row-keys.js";
-import { decodeMemo } from "../../../../src/sequence/machine/codec/rows.js";
+import { decodeIdempotencyRecord } from "../../../../src/sequence/machine/codec/rows.js";
 import type { CommandResult, Drawn } from "../../../../src/sequence/result.js";
 import { isLiving } from "../../operations/prefixes.js";
 import type { Effect } from "../effect.js";
@@ -127,7 +127,7 @@ export class MemoModel {
           if (expiresAt > this.#time) this.#report("same state everywhere", `n${id} has lost the key ${key}`);
           continue;
         }
-        const memo = decodeMemo(valueIn(row));
+        const memo = decodeIdempotencyRecord(rowValue(row));
         if (memo.expiresAt === expiresAt && `${memo.place.index}-${memo.place.ordinal}` === drawn.messageId) continue;
         this.#report("same state everywhere", `n${id} remembers another draw under the key ${key}`);
       }

@@ -1,7 +1,7 @@
 import type { Change, Outcome } from "../../../../src/generated/folio/inventory/v1/inventory.js";
 import type { CommandContext } from "../../../../src/raft/state-machine/state-machine.js";
 import type { StockCommand } from "../../../../src/shop/domain/inventory/command.js";
-import { CHANGE_KNOWN_MS, KEYED_REQUEST_LEVEL } from "../../../../src/shop/domain/inventory/keyed-request.js";
+import { CHANGE_KEY_TTL_MS, KEYED_REQUEST_LEVEL } from "../../../../src/shop/domain/inventory/keyed-request.js";
 import type { Effect } from "../effect.js";
 import type { ReportViolation } from "../violation.js";
 
@@ -62,7 +62,7 @@ export class JointModel {
     const change = body.$case === "update" ? body.value.changes[0] : undefined;
     if (body.$case !== "update" || change === undefined) return;
     const isLong = outcome.refusal === "" && context.level >= KEYED_REQUEST_LEVEL;
-    const expires = context.steadyTime + (isLong ? CHANGE_KNOWN_MS : body.value.keyRetentionMs);
+    const expires = context.steadyTime + (isLong ? CHANGE_KEY_TTL_MS : body.value.keyRetentionMs);
     const earlier = this.#keys.get(change.idempotencyKey);
     if (earlier === undefined || earlier.expires <= context.steadyTime) {
       this.#keys.set(change.idempotencyKey, { text, version: change.version, time: context.steadyTime, expires });

@@ -8,9 +8,9 @@ import type {
   PrepareResult,
   SenderCheck,
 } from "../../../../raft/state-machine/state-machine.js";
-import { atOnce, type Steps } from "../../../../raft/state-machine/steps.js";
+import { runToEnd, type Steps } from "../../../../raft/state-machine/steps.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
-import { applying, forgoCommand, judgeCommand, refuseCommand, type StockCommand } from "../command.js";
+import { abortCommand, applying, prepareCommand, refuseCommand, type StockCommand } from "../command.js";
 import { StockTables } from "./stock-tables.js";
 
 /** Tags stock commands in the log. It must never change. */
@@ -37,7 +37,7 @@ export class InventoryMachine implements Machine {
   }
 
   apply(payload: Uint8Array, context: CommandContext): Applied {
-    return atOnce(this.applying(payload, context));
+    return runToEnd(this.applying(payload, context));
   }
 
   *applying(payload: Uint8Array, context: CommandContext): Steps<Applied> {
@@ -51,7 +51,7 @@ export class InventoryMachine implements Machine {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
     if (problem !== undefined) return { verdict: "refuses", output: problem };
-    const { verdict, outcome } = judgeCommand(this.tables, command, context);
+    const { verdict, outcome } = prepareCommand(this.tables, command, context);
     return { verdict, output: outcome.detail };
   }
 
@@ -60,7 +60,7 @@ export class InventoryMachine implements Machine {
     const problem = this.#problemOf(command, context);
     // The other part may have been refused for the same sender, and another caller may still use the key.
     if (problem !== undefined) return this.#applied(refuseCommand(command, problem));
-    return this.#applied(forgoCommand(this.tables, command, why, context));
+    return this.#applied(abortCommand(this.tables, command, why, context));
   }
 
   #problemOf({ author }: StockCommand, { steadyTime }: CommandContext): string | undefined {

@@ -53,7 +53,7 @@ export interface EventPage {
 }
 
 /** The result of a lookup that ignores case, spaces and hyphens in a product id. */
-export type MeantProduct =
+export type ProductMatch =
   | { readonly kind: "known"; readonly productId: string }
   /** Several products match, and none exactly. */
   | { readonly kind: "ambiguous"; readonly productIds: readonly string[] }
@@ -83,7 +83,7 @@ export class InventoryQueries {
    * Finds the product with this id, or else the only one whose id differs in case, spaces or hyphens. @throws
    * StorageFailure
    */
-  async meant(productId: string): Promise<MeantProduct> {
+  async match(productId: string): Promise<ProductMatch> {
     const { tables } = this.#machine;
     if (tables.product(productId) !== undefined) return { kind: "known", productId };
     const like = (await this.#readSpellings()).like(productId);

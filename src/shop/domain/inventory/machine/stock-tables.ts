@@ -13,7 +13,7 @@ import {
 import { invariant } from "../../../../lib/assert.js";
 import { Table } from "../../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
-import type { KeptOutcome, KnownStore, Product, StockEvent, StockState } from "../state.js";
+import type { IdempotencyEntry, KnownStore, Product, StockEvent, StockState } from "../state.js";
 import {
   COUNTS_KEY,
   deletionKey,
@@ -135,7 +135,7 @@ export class StockTables implements StockState {
     return this.#state.get(deletionKey(productId)) !== undefined;
   }
 
-  keptOutcome(key: string): KeptOutcome | undefined {
+  idempotencyEntry(key: string): IdempotencyEntry | undefined {
     const bytes = this.#state.get(idempotencyRowKey(key));
     if (bytes === undefined) return undefined;
     const { outcome, expires, request } = StoredKey.decode(bytes);
@@ -143,7 +143,7 @@ export class StockTables implements StockState {
     return { outcome, expires, request };
   }
 
-  keepOutcome(key: string, kept: KeptOutcome, now: number): void {
+  putIdempotencyEntry(key: string, kept: IdempotencyEntry, now: number): void {
     for (let looked = 0; looked < FORGOTTEN_PER_KEY; looked++) this.#forgetOldest(now);
     const place = this.#counted().nextKey++;
     if (key === this.#oldestKey?.key) this.#oldestKey = undefined;

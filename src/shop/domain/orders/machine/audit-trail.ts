@@ -1,7 +1,7 @@
 import { Command, Outcome } from "../../../../generated/folio/orders/v1/orders.js";
 import {
+  decodeJournalEntry,
   type JournaledCommand,
-  journalEntryOf,
   journalKey,
   readJournal,
 } from "../../../../raft/state-machine/journal.js";
@@ -9,7 +9,7 @@ import { eachRow } from "../../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
 import type { AuditEntry, AuditFilter } from "../audit.js";
 import { ORDER_STATUSES } from "../orders.js";
-import { type Page, PageOfIds, type Window } from "../pages.js";
+import { type Page, PageCollector, type Window } from "../pages.js";
 import { GrowingColumn } from "./growing-column.js";
 import { ORDERS_MACHINE_ID } from "./orders-machine.js";
 
@@ -85,7 +85,7 @@ export class AuditTrail {
       if (filter.resourceId !== undefined && String(this.#resources.values[id]) !== filter.resourceId) return false;
       return search === undefined || this.#described(id).toLowerCase().includes(search);
     };
-    const found = new PageOfIds(window);
+    const found = new PageCollector(window);
     for (let id = this.#newest; id > 0; id--) {
       if (id % ENTRIES_PER_TURN === 0) await this.#pause();
       if (isWanted(id)) found.add(id);
@@ -109,7 +109,7 @@ export class AuditTrail {
   async #follow(): Promise<void> {
     const range = { gte: journalKey(this.#nextIndex), lt: journalKey(Number.MAX_SAFE_INTEGER), limit: ROWS_PER_SCAN };
     for await (const { value } of eachRow(this.#state, range, this.#pause)) {
-      const { index, commands } = journalEntryOf(value);
+      const { index, commands } = decodeJournalEntry(value);
       for (const command of commands) this.#add(index, command);
       this.#nextIndex = index + 1;
     }

@@ -34,7 +34,7 @@ export function holdKey(freeAt: number, id: number): string {
 }
 
 /** The holds that have expired by `now`. */
-export function endedHolds(now: number): RowRange {
+export function expiredHoldRange(now: number): RowRange {
   return { gte: "m3/h/", lt: holdKey(now + 1, 0) };
 }
 

@@ -1,6 +1,6 @@
-import { creditedLines } from "../credits.js";
-import { CANCELLED, hasLeft, ORDER_STATUSES } from "../orders.js";
-import { type IdPage, type OrderFilter, PageOfIds, type Window } from "../pages.js";
+import { uncreditedLines } from "../credits.js";
+import { CANCELLED, hasShipped, ORDER_STATUSES } from "../orders.js";
+import { type IdPage, type OrderFilter, PageCollector, type Window } from "../pages.js";
 import type { Order } from "../state.js";
 import { GrowingColumn } from "./growing-column.js";
 
@@ -55,7 +55,7 @@ export class OrderList {
     if (order.hold === undefined) this.#held.delete(id);
     else this.#held.add(id);
     const before = ALL_STATUSES[((this.#statuses.values[id] ?? UNKNOWN) % DELETED) - 1] ?? "";
-    if (order.cart !== undefined) this.#shipped += Number(hasLeft(order)) - Number(hasLeft({ status: before }));
+    if (order.cart !== undefined) this.#shipped += Number(hasShipped(order)) - Number(hasShipped({ status: before }));
     this.#statuses.set(id, statusPlace(status) + (deleted ? DELETED : 0));
     this.#users.set(id, userId);
     this.#products.set(id, this.#placeOf(productId));
@@ -71,8 +71,8 @@ export class OrderList {
   #putUnshipped(order: Order): void {
     const { id, cart, status, deleted } = order;
     for (const { productId } of cart?.lines ?? []) this.#unshipped.get(productId)?.delete(id);
-    if (deleted || status === CANCELLED || hasLeft(order)) return;
-    for (const { line, quantity } of creditedLines(order)) {
+    if (deleted || status === CANCELLED || hasShipped(order)) return;
+    for (const { line, quantity } of uncreditedLines(order)) {
       const sold = cart?.lines[line - 1];
       if (sold?.takesStock !== true) continue;
       const byOrder = this.#unshipped.get(sold.productId) ?? new Map<number, number>();
@@ -110,7 +110,7 @@ export class OrderList {
     const isWanted = statusTest(status, deleted);
     const [statuses, users, products] = [this.#statuses.values, this.#users.values, this.#products.values];
     const [times, totals, invoices] = [this.#times.values, this.#totals.values, this.#invoices.values];
-    const found = new PageOfIds(window);
+    const found = new PageCollector(window);
     for (let id = this.#newest; id > 0; id--) {
       if (!isWanted(statuses[id] ?? UNKNOWN)) continue;
       if (userId !== undefined && users[id] !== userId) continue;

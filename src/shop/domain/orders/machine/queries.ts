@@ -5,7 +5,7 @@ import type { StateStore } from "../../../../raft/storage/state-store.js";
 import { liveOrder } from "../orders.js";
 import type { OrderFilter, Page, UserFilter, Window } from "../pages.js";
 import { liveUser } from "../users.js";
-import { ALL_ORDERS, ALL_USERS, endedHolds } from "./keys.js";
+import { ALL_ORDERS, ALL_USERS, expiredHoldRange } from "./keys.js";
 import { OrderList } from "./order-list.js";
 import type { OrdersMachine } from "./orders-machine.js";
 import { UserList } from "./user-list.js";
@@ -85,8 +85,8 @@ export class OrdersQueries {
   }
 
   /** Orders whose hold has expired, oldest first. @param now the steady time */
-  async heldTooLong(now: number): Promise<readonly Order[]> {
-    const rows = await scanRows(this.#state, { ...endedHolds(now), limit: ROWS_PER_SCAN });
+  async expiredHolds(now: number): Promise<readonly Order[]> {
+    const rows = await scanRows(this.#state, { ...expiredHoldRange(now), limit: ROWS_PER_SCAN });
     return rows.flatMap(({ value }) => this.order(StoredPlace.decode(value).id) ?? []);
   }
 

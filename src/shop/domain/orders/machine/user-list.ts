@@ -1,4 +1,4 @@
-import { type IdPage, PageOfIds, type UserFilter, type Window } from "../pages.js";
+import { type IdPage, PageCollector, type UserFilter, type Window } from "../pages.js";
 import type { User } from "../state.js";
 
 interface Listed {
@@ -32,7 +32,7 @@ export class UserList {
     pause: () => Promise<void>,
   ): Promise<IdPage> {
     const wanted = plain(search);
-    const found = new PageOfIds(window);
+    const found = new PageCollector(window);
     for (let id = this.#users.length - 1; id > 0; id--) {
       if (id % USERS_PER_TURN === 0) await pause();
       const user = this.#users[id];
