@@ -242,3 +242,13 @@ t.test("a gap keeps its reason when a number before it is imported after `start`
   t.match(world.apply(takeOver("A", 1, { expectedVersion: 2 })), { kind: "takenOver", skipped: undefined });
   t.same(await gapsOf(world), ["2-3 skipped"]);
 });
+
+t.test("a number is found although its batch drew across a reset that was undone", async (t) => {
+  const world = new World();
+  world.configured("A", { ...PLAIN, start: 10 });
+  for (const value of [10, 8]) world.reset("A", value);
+  const { messageId } = world.drawn(batch("A", 2));
+  t.match(await world.query({ kind: "number", prefix: "A", fullNumber: "A-10" }), {
+    numbers: [{ draw: { messageId } }],
+  });
+});

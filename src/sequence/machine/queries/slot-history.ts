@@ -7,7 +7,7 @@ import type { ScopeValues } from "../../definition/template/template.js";
 import type { NumberSlot } from "../../format/parse.js";
 import type { AuditRecord } from "../../query.js";
 import type { NumberRange } from "../../result.js";
-import { type ChangePlace, markOf } from "../../slots/slots.js";
+import { type ChangePlace, markOf, runOf } from "../../slots/slots.js";
 import type { Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
@@ -79,7 +79,7 @@ export class SlotHistory {
    */
   async of(prefix: string, slot: NumberSlot, most = Number.POSITIVE_INFINITY): Promise<readonly SlotLife[]> {
     const lives: SlotLife[] = [];
-    for (const index of await this.#entriesOf(prefix, slot)) {
+    for (const index of await this.#drawingEntries(prefix, slot)) {
       for (const first of await this.#firstDraws(index, prefix, slot)) {
         const { events, freeAt } = await this.#laterEvents(prefix, slot, first.taking.epoch, most);
         lives.push(...livesOf([first, ...events], freeAt));
@@ -157,6 +157,22 @@ export class SlotHistory {
       if (filled !== undefined) entries.add(StoredSlotIndex.decode(filled.value).index);
     }
     return [...entries].sort((one, other) => one - other);
+  }
+
+  /** A reset that was undone leaves its row behind. If a batch drew across that row, the batch's own row is an earlier one. */
+  async #drawingEntries(prefix: string, slot: NumberSlot): Promise<readonly number[]> {
+    const entries = await this.#entriesOf(prefix, slot);
+    const { tables } = this.#machine;
+    const series = tables.series(prefix, slot.period, slot.scopeKey);
+    if (series === undefined || runOf(tables, series, slot.counter) === undefined) return entries;
+    for (const index of entries) {
+      const draws = await this.#firstDraws(index, prefix, slot);
+      if (draws.some((draw) => draw.taking.epoch === series.epoch)) return entries;
+    }
+    const range = slotRangeUpTo(series, series.epoch, slot.counter);
+    const rows = await scanRows(this.#state, { ...range, limit: ROWS_PER_SCAN, reverse: true });
+    const earlier = rows.map(({ value }) => StoredSlotIndex.decode(value).index);
+    return [...new Set([...entries, ...earlier])].sort((one, other) => one - other);
   }
 
   async #firstDraws(index: number, prefix: string, { period, scopeKey, counter }: NumberSlot) {
