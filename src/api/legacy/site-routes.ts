@@ -31,7 +31,7 @@ import {
   withScopeOfDraw,
   withSites,
 } from "./site-responses.js";
-import { type FoundSeries, findSeries, type SeriesSelector } from "./site-series.js";
+import { type FoundSeries, findEverySeries, findSeries, type SeriesSelector } from "./site-series.js";
 import { SiteCalls, SiteStatistics, siteFigures } from "./site-statistics.js";
 
 const GET_COUNT_MAX = 100;
@@ -201,7 +201,8 @@ class SiteRoutes {
         const message = "the counter was restarted; the audit trail is kept";
         return attempt(request, reply, {}, async () => {
           const selector = seriesSelector(request);
-          await this.#numbers.reset(selector.prefix, (await this.#findSeries(selector)).series, author);
+          const series = await findEverySeries(this.#backend, selector, this.#statisticsFor(selector.prefix));
+          await this.#numbers.reset(selector.prefix, series, author);
           return { success: true, message, timestamp: exactTime(Date.now()) };
         });
       },

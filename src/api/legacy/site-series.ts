@@ -3,9 +3,10 @@ import { normalForms, normalizedScope } from "../../sequence/state/normalize.js"
 import { scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/state/series-identity.js";
 import type { Backend } from "../backend.js";
 import { expectAnswer } from "../endpoint/results.js";
+import { invalidField } from "../schema/problem.js";
 import type { SiteStatistics } from "./site-statistics.js";
 
-/** If a sequence has more series than this, the caller must name one. */
+/** Reads cover at most this many series of a sequence. A reset of more is refused. */
 const SERIES_MAX = 1000;
 
 /** The series that a request names. */
@@ -42,4 +43,20 @@ export async function findSeries(
   await statistics.read();
   const series = [...statistics.scopeKeys].slice(0, SERIES_MAX).flatMap((key) => scopeValuesOf(scope, key) ?? []);
   return { series, scopeKey: undefined };
+}
+
+/** Like `findSeries`, but leaves none out. @throws Problem if there are too many */
+export async function findEverySeries(
+  backend: Backend,
+  selector: SeriesSelector,
+  statistics: SiteStatistics,
+): Promise<readonly ScopeValues[]> {
+  for (;;) {
+    const { series } = await findSeries(backend, selector, statistics);
+    if (series[0] === selector.place) return series;
+    if (statistics.scopeKeys.size > SERIES_MAX) {
+      throw invalidField("siteId, partitionId or invoiceType", `given for a sequence with over ${SERIES_MAX} counters`);
+    }
+    if (!statistics.isBehind) return series;
+  }
 }

@@ -31,6 +31,8 @@ export class SiteStatistics {
   readonly #recent = new Map<number, number>();
   /** The keys of all series that were ever drawn from. */
   readonly scopeKeys = new Set<string>();
+  /** Whether the last read stopped before the end of the journal. */
+  isBehind = false;
 
   constructor(backend: Backend, prefix: string) {
     this.#backend = backend;
@@ -50,6 +52,7 @@ export class SiteStatistics {
       const query = { kind: "events", prefix: this.#prefix, after: this.#after, limit: PAGE, filter: COUNTED } as const;
       const { records, next, isMore } = expectAnswer((await this.#backend.query(query, "local")).answer, "events", "");
       this.#after = next;
+      this.isBehind = isMore;
       for (const record of records) {
         if (record.kind === "reset") {
           if (record.force === true) this.#restart();

@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { DAY_MS, seed, World } from "../../sequence/world.js";
+import { DAY_MS, draw, NOWHERE, seed, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
@@ -179,6 +179,24 @@ t.test("a sequence may count by site, by partition or by type, and each call fin
     t.match((await post(`/reset?prefix=${prefix}`, undefined, ADMIN)).body, { success: true });
     t.match((await post("/next", { ...request, [field]: other })).body, { sequenceNumbers: [1] });
   }
+});
+
+t.test("a reset of all counters reaches each of them, or changes none", async (t) => {
+  const { world, post } = await startServer(t);
+  const at = (site: string) => ({ scope: { ...NOWHERE, site } });
+  for (const prefix of ["WIDE", "LONG"])
+    world.configured(prefix, { template: `${prefix}-{SITE}-{SEQ:1}`, scope: "site" });
+
+  for (let site = 0; site <= 1000; site++) world.number("WIDE", at(`S${site}`));
+  t.match(await post("/reset?prefix=WIDE", undefined, ADMIN), { status: 400, body: { error: /siteId.*1000/ } });
+  t.equal(world.number("WIDE", at("S0")), "WIDE-S0-2");
+  t.match(await post("/reset?prefix=WIDE&siteId=S1", undefined, ADMIN), { status: 200 });
+
+  // More records than one read of the statistics covers.
+  for (let entry = 0; entry < 51; entry++) world.entry(Array.from({ length: 1000 }, () => draw("LONG", at("EARLY"))));
+  world.number("LONG", at("LATE"));
+  t.match(await post("/reset?prefix=LONG", undefined, ADMIN), { status: 200 });
+  t.equal(world.number("LONG", at("LATE")), "LONG-LATE-1");
 });
 
 t.test("a field that was meant otherwise is refused with its name, any other passes and is logged once", async (t) => {
