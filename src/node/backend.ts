@@ -16,7 +16,7 @@ import type { CommandResult } from "../sequence/result.js";
 import { caughtUp, propose } from "./replica-calls.js";
 
 /** A node reads its journal for one caller at a time. Any more waiting than this would time out anyway. */
-const AUDITS_WAITING_MAX = 64;
+const LONG_READS_MAX = 64;
 /** Queries that read much of the journal, or many rows. */
 const LONG_READS: ReadonlySet<Query["kind"]> = new Set(["audit", "export", "gaps", "validation", "periodReport"]);
 const SEEDING = "The sequences that this cluster begins with are not defined yet.";
@@ -33,10 +33,10 @@ export class NodeBackend implements Backend {
   readonly #requestDeadlineMs: number;
   readonly #wall: () => number;
   #writer = new WireWriter();
-  #auditsWaiting = 0;
+  #longReads = 0;
   readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
   readonly #seedIsAwaited: boolean;
-  readonly #remembered: ClusterFacts;
+  readonly #clusterFacts: ClusterFacts;
   readonly #isDiskFull: (() => boolean) | undefined;
 
   /** The number of internal commands in flight. */
@@ -49,7 +49,7 @@ export class NodeBackend implements Backend {
     readonly queries: SequenceQueries;
     readonly requestDeadlineMs: number;
     /** Milliseconds since the epoch. */
-    readonly wall: () => number;
+    readonly wallClock: () => number;
     /**
      * The command that seeds the replicated settings from the environment. It precedes every command that reads them.
      */
@@ -59,17 +59,17 @@ export class NodeBackend implements Backend {
      * (bootstrap/seeder.ts).
      */
     readonly seedIsAwaited?: boolean;
-    readonly remembered?: ClusterFacts;
+    readonly clusterFacts?: ClusterFacts;
     readonly isDiskFull?: () => boolean;
   }) {
     this.#nodeId = options.nodeId;
     this.#replica = options.replica;
     this.#queries = options.queries;
     this.#requestDeadlineMs = options.requestDeadlineMs;
-    this.#wall = options.wall;
+    this.#wall = options.wallClock;
     this.#seed = options.seed;
     this.#seedIsAwaited = options.seedIsAwaited ?? false;
-    this.#remembered = options.remembered ?? { timeZone: "", lastBackup: undefined };
+    this.#clusterFacts = options.clusterFacts ?? { timeZone: "", lastBackup: undefined };
     this.#isDiskFull = options.isDiskFull;
   }
 
@@ -141,14 +141,14 @@ export class NodeBackend implements Backend {
   async query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult> {
     const isLong = LONG_READS.has(query.kind) || (query.kind === "number" && query.prefix === undefined);
     if (!isLong) return this.#read(query, consistency, options);
-    if (this.#auditsWaiting >= AUDITS_WAITING_MAX) {
-      throw new OperatingFailure("NOT_EXECUTED", "Too many audit reads are waiting at this node.", 1000);
+    if (this.#longReads >= LONG_READS_MAX) {
+      throw new OperatingFailure("NOT_EXECUTED", "Too many long reads are waiting at this node.", 1000);
     }
-    this.#auditsWaiting++;
+    this.#longReads++;
     try {
       return await this.#read(query, consistency, options);
     } finally {
-      this.#auditsWaiting--;
+      this.#longReads--;
     }
   }
 
@@ -203,8 +203,8 @@ export class NodeBackend implements Backend {
       reason: view.ready && this.#isSeeding ? SEEDING : view.reason,
       timeAheadMs: view.timeAheadMs,
       warning: view.warning,
-      timeZone: this.#remembered.timeZone,
-      lastBackup: this.#remembered.lastBackup,
+      timeZone: this.#clusterFacts.timeZone,
+      lastBackup: this.#clusterFacts.lastBackup,
     };
   }
 }

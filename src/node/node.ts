@@ -132,11 +132,11 @@ async function startOn(
     replica,
     queries: createQueries(state, sequence, replica),
     requestDeadlineMs: config.requestDeadlineMs,
-    wall: systemClock.wall,
+    wallClock: systemClock.wall,
     seed,
     // A joining node does not know whether the founders have a file.
     seedIsAwaited: isDefining || !isFounder || config.timeZone !== "",
-    remembered: sequence,
+    clusterFacts: sequence,
     isDiskFull: fullDiskCheck(config.dataDir),
   });
   const watches = [watchRanges(metrics.ranges, logger), watchTypos(inner, logger)];

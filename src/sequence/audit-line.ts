@@ -11,7 +11,7 @@ export interface AuditEntry {
   readonly kind: AuditKind;
   readonly prefix: string;
   readonly provenance: Provenance;
-  /** Keyed by the field names in the command's file. */
+  /** Keyed by the names in the command's `audit.fields`. */
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
@@ -33,12 +33,12 @@ export function canonicalAuditLine(
   { record, instant }: RecordPlace,
 ): string {
   let text = `{"record":${record},"message_id":"${messageId}","kind":"${kind}","prefix":"${prefix}","time":"${instant}"`;
-  for (const [name, begin] of PROVENANCE) {
-    if (provenance[name] !== "") text += begin + quoted(provenance[name]);
+  for (const [name, keyPrefix] of PROVENANCE) {
+    if (provenance[name] !== "") text += keyPrefix + quoted(provenance[name]);
   }
-  for (const { name, begin, write } of FIELDS.get(kind) ?? []) {
+  for (const { name, keyPrefix, write } of FIELDS.get(kind) ?? []) {
     const value = fields[name];
-    if (value !== undefined && value !== "") text += begin + write(value);
+    if (value !== undefined && value !== "") text += keyPrefix + write(value);
   }
   return `${text}}`;
 }
@@ -49,12 +49,12 @@ export function instantText(time: number): string {
 }
 
 const PROVENANCE = (["principal", "clientId", "generatedBy", "correlationId", "requestId"] as const).map(
-  (name) => [name, beginOf(name)] as const,
+  (name) => [name, keyPrefixOf(name)] as const,
 );
 
 interface HashedField {
   readonly name: string;
-  readonly begin: string;
+  readonly keyPrefix: string;
   write(value: unknown): string;
 }
 
@@ -70,21 +70,21 @@ const WRITERS: { readonly [Kind in keyof AuditValues]: (value: AuditValues[Kind]
 /** Derived fields that a later version may compute differently, so they aren't hashed. */
 const UNHASHED_FIELDS: ReadonlySet<string> = new Set(["remaining"]);
 
-/** The hashed fields of each kind of event. Sorted, so that their order in a command's file doesn't matter. */
+/** The hashed fields of each kind of event. Sorted, so that their order in a command's `audit.fields` doesn't matter. */
 const FIELDS = new Map(AUDIT_KINDS.map((kind) => [kind, fieldsOf(kind)]));
 
 function fieldsOf(kind: AuditKind): readonly HashedField[] {
   if (kind === COMMAND_FAILED) return [];
-  const proven = Object.entries(kindOfResult(kind).audit?.fields ?? {}).filter(([name]) => !UNHASHED_FIELDS.has(name));
-  const fields = proven.map(([name, type]) => ({
+  const hashed = Object.entries(kindOfResult(kind).audit?.fields ?? {}).filter(([name]) => !UNHASHED_FIELDS.has(name));
+  const fields = hashed.map(([name, type]) => ({
     name,
-    begin: beginOf(name),
+    keyPrefix: keyPrefixOf(name),
     write: WRITERS[type] as HashedField["write"],
   }));
-  return fields.sort((one, other) => (one.begin < other.begin ? -1 : 1));
+  return fields.sort((one, other) => (one.keyPrefix < other.keyPrefix ? -1 : 1));
 }
 
-function beginOf(name: string): string {
+function keyPrefixOf(name: string): string {
   return `,"${snakeCase(name)}":`;
 }
 
@@ -100,10 +100,12 @@ function rangeText({ first, last }: NumberRange): string {
 }
 
 /** The public name of each setting. */
-const CALLED: ReadonlyMap<string, string> = new Map(SETTING_NAMES.map((name) => [name, publicSettingName(name)]));
+const PUBLIC_NAMES: ReadonlyMap<string, string> = new Map(SETTING_NAMES.map((name) => [name, publicSettingName(name)]));
 
 function settingsText(settings: Readonly<Record<string, unknown>>): string {
-  const members = Object.entries(settings).map(([name, value]) => `"${CALLED.get(name)}":${JSON.stringify(value)}`);
+  const members = Object.entries(settings).map(
+    ([name, value]) => `"${PUBLIC_NAMES.get(name)}":${JSON.stringify(value)}`,
+  );
   return `{${members.sort().join(",")}}`;
 }
 

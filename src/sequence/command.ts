@@ -59,7 +59,7 @@ export const COMMANDS = {
   correctDate: CORRECT_DATE,
 } satisfies { readonly [Name in CommandMessage["$case"]]: KindNamed<Name> };
 
-export const LEVEL_NEEDED =
+export const UPGRADE_NEEDED_MESSAGE =
   "a member of the cluster runs a version that does not know this command: upgrade all of them";
 
 /** Checks that a command kind is listed under its own name. */
@@ -99,7 +99,7 @@ export function levelOf(command: Command): number {
  */
 export function applyCommand(state: SequenceState, command: Command, context: CommandContext): CommandResult {
   const kind = kindNamed(command.kind);
-  if (context.level < kind.level) return refused("NOT_EXECUTED", "", LEVEL_NEEDED);
+  if (context.level < kind.level) return refused("NOT_EXECUTED", "", UPGRADE_NEEDED_MESSAGE);
   const { keyId, principal } = command.provenance;
   // API keys can only be mandatory from level 3 on, so this needs no level check.
   const keyless = keylessProblem(state.keyRing(), principal);

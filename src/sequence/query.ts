@@ -25,9 +25,9 @@ export type Query =
   | DefinitionsQuery
   /** The next `count` numbers as they would be drawn now. */
   | { readonly kind: "preview"; readonly prefix: string; readonly scope: ScopeValues; readonly count: number }
-  | RehearsalQuery
+  | DryRunQuery
   | SharedNumbersQuery
-  | TakeOverRehearsalQuery
+  | ImportDryRunQuery
   /** The numbers that a document has. */
   | { readonly kind: "document"; readonly prefix: string; readonly documentRef: string }
   | NumberQuery
@@ -80,8 +80,8 @@ export interface CounterQuery {
 }
 
 /** A dry run of these commands, in order. */
-export interface RehearsalQuery {
-  readonly kind: "rehearsal";
+export interface DryRunQuery {
+  readonly kind: "dryRun";
   readonly commands: readonly Configure[];
   /** The cluster's level. */
   readonly level: number;
@@ -97,8 +97,8 @@ export interface SharedNumbersQuery {
 }
 
 /** A dry run of an import. */
-export interface TakeOverRehearsalQuery {
-  readonly kind: "takeOverRehearsal";
+export interface ImportDryRunQuery {
+  readonly kind: "importDryRun";
   /** The sequence that all the commands are for. */
   readonly prefix: string;
   readonly commands: readonly TakeOver[];
@@ -297,7 +297,7 @@ export interface EventsAnswer {
   readonly appliedIndex: number;
 }
 
-export interface RehearsedConfigure {
+export interface ConfigureDryRun {
   readonly prefix: string;
   /** undefined if the sequence doesn't exist yet. */
   readonly before: Definition | undefined;
@@ -306,10 +306,10 @@ export interface RehearsedConfigure {
   readonly nextNumbers: readonly string[];
 }
 
-export interface RehearsalAnswer {
-  readonly kind: "rehearsal";
+export interface DryRunAnswer {
+  readonly kind: "dryRun";
   /** In the order of the commands. */
-  readonly outcomes: readonly RehearsedConfigure[];
+  readonly outcomes: readonly ConfigureDryRun[];
 }
 
 export interface SharedNumbersAnswer {
@@ -318,8 +318,8 @@ export interface SharedNumbersAnswer {
   readonly shared: readonly (SharedNumber | undefined)[];
 }
 
-export interface TakeOverRehearsalAnswer {
-  readonly kind: "takeOverRehearsal";
+export interface ImportDryRunAnswer {
+  readonly kind: "importDryRun";
   /** In the order of the commands. */
   readonly results: readonly (TakenOver | Refused)[];
 }
@@ -340,9 +340,9 @@ export type QueryAnswer =
   | ClosingsAnswer
   | DefinitionsAnswer
   | PreviewAnswer
-  | RehearsalAnswer
+  | DryRunAnswer
   | SharedNumbersAnswer
-  | TakeOverRehearsalAnswer
+  | ImportDryRunAnswer
   | DocumentAnswer
   | NumberAnswer
   | PeriodAnswer

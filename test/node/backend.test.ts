@@ -26,7 +26,7 @@ function backendOf({ id, replica, time }: VirtualNode, isDiskFull = () => false)
     }),
     requestDeadlineMs: 10_000,
     isDiskFull,
-    wall: () => time.wall(),
+    wallClock: () => time.wall(),
     seed: {
       command: {
         kind: "seedSettings",

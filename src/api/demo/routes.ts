@@ -4,7 +4,7 @@ import { request as requestOverTls } from "node:https";
 import { type TProperties, Type } from "typebox";
 import type { MemberView } from "../backend.js";
 import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
-import { exactTime, SITES_SEQUENCE } from "../legacy/site-responses.js";
+import { SITES_SEQUENCE, utcMillis } from "../legacy/site-responses.js";
 import type { DemoOptions } from "../rest/types.js";
 import { provenance } from "../schema/caller.js";
 import { Problem } from "../schema/problem.js";
@@ -30,7 +30,7 @@ const example = {
   sequences: [1],
   success: true,
   summary: "all numbers are consecutive",
-  timestamp: exactTime(0),
+  timestamp: utcMillis(0),
 };
 const count = (maximum: number, initial: number) =>
   Type.Optional(Type.Integer({ minimum: 1, maximum, default: initial }));
@@ -110,7 +110,7 @@ async function run({ backend, caller }: RestContext, demo: (numbers: DemoNumbers
   const numbers = new DemoNumbers(backend, provenance({ clientId: "demo" }, caller));
   await numbers.open();
   const { steps, sequences, ...outcome } = await demo(numbers);
-  return { ...outcome, steps: [...steps], sequences: [...sequences], timestamp: exactTime(Date.now()) };
+  return { ...outcome, steps: [...steps], sequences: [...sequences], timestamp: utcMillis(Date.now()) };
 }
 
 /** Asks a node to kill itself, and resolves when the connection breaks. */

@@ -8,14 +8,14 @@ import type { IdleConnections } from "./idle-connections.js";
 const SILENT_MS_MAX = 120_000;
 
 interface ListenerOptions {
-  readonly take: (socket: Socket) => void;
+  readonly onConnection: (socket: Socket) => void;
   /** undefined: no connection limit. */
-  readonly cap: ConnectionLimit | undefined;
+  readonly limit: ConnectionLimit | undefined;
   /** Lets the limit evict idle connections for new ones. */
   readonly idle?: IdleConnections;
   /** Resolves host names; undefined: the system's resolver. */
   readonly lookup: Lookup | undefined;
-  /** How long a connection may send nothing at all. Default: two minutes. */
+  /** A connection that sends nothing is closed after one to two times this long. Default: two minutes. */
   readonly silentMsMax?: number;
 }
 
@@ -47,7 +47,7 @@ export class Listener {
   }
 
   /** Stops accepting connections. @returns when the existing ones have closed */
-  refuse(): Promise<unknown> {
+  stopAccepting(): Promise<unknown> {
     this.#closed ??= Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
     return this.#closed;
   }
@@ -63,14 +63,14 @@ export class Listener {
    * @returns when all connections have closed
    */
   async close(limitMs: number): Promise<void> {
-    const closed = this.refuse();
+    const closed = this.stopAccepting();
     clearInterval(this.#sweep);
     const timeout = setTimeout(() => {
       for (const socket of this.#sockets.keys()) socket.destroy();
     }, limitMs);
     await closed;
     clearTimeout(timeout);
-    this.#options.cap?.close();
+    this.#options.limit?.close();
   }
 
   /**
@@ -86,13 +86,13 @@ export class Listener {
 
   async #listenAt(address: ListenOptions): Promise<number> {
     const server = createServer((socket) => {
-      if (this.#options.cap?.admits(socket, this.#options.idle?.follow(socket)) === false) return;
+      if (this.#options.limit?.admits(socket, this.#options.idle?.follow(socket)) === false) return;
       // A new connection may stay silent until the second check from now.
       this.#sockets.set(socket, -1);
       socket.once("close", () => this.#sockets.delete(socket));
-      this.#options.take(socket);
+      this.#options.onConnection(socket);
     });
-    this.#options.cap?.watch(server);
+    this.#options.limit?.watch(server);
     server.listen(address);
     await once(server, "listening");
     this.#servers.push(server);

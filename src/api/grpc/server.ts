@@ -90,7 +90,12 @@ export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServ
   const serve = (socket: Socket) => injector.injectConnection(socket);
   const secure = options.tls && new TlsAcceptor({ ...options.tls, protocol: "h2", minVersion: "TLSv1.2" }, serve);
   const take = secure === undefined ? serve : (socket: Socket) => secure.take(socket);
-  const listener = new Listener({ take, cap, idle: new IdleConnections(server), lookup: options.lookup });
+  const listener = new Listener({
+    onConnection: take,
+    limit: cap,
+    idle: new IdleConnections(server),
+    lookup: options.lookup,
+  });
   /**
    * Closes each connection once its calls have ended, and destroys it after `limitMs`. A reflection stream lasts as
    * long as its client likes, and without channelz, forceShutdown in grpc-js 1.14.7 closes nothing.
@@ -114,7 +119,7 @@ export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServ
       await listener.listenOnUnixSocket(path);
     },
     disconnectClients: () => {
-      void listener.refuse();
+      void listener.stopAccepting();
       injector.drain(NEVER_MS);
       options.leaves?.();
     },

@@ -165,9 +165,9 @@ async function dryRunImport(
   commands: readonly TakeOver[],
 ): Promise<readonly Taken[]> {
   const { level } = backend.cluster();
-  const query = { kind: "takeOverRehearsal", prefix, commands: [...before, ...commands], level } as const;
+  const query = { kind: "importDryRun", prefix, commands: [...before, ...commands], level } as const;
   const { answer } = await backend.query(query, "linearizable");
-  const { results } = expectAnswer(answer, "takeOverRehearsal", prefix);
+  const { results } = expectAnswer(answer, "importDryRun", prefix);
   // Earlier calls have already checked their numbers. Without their dates and documents, those might be rejected here.
   return results
     .slice(before.length)

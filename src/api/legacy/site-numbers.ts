@@ -1,7 +1,7 @@
 import type { Provenance } from "../../sequence/command.js";
 import { defaultDefinition } from "../../sequence/definition/definition.js";
 import type { ScopeValues } from "../../sequence/definition/template/template.js";
-import { ONE_CALL_LEVEL } from "../../sequence/draws/idempotency-keys.js";
+import { KEY_PER_CALL_LEVEL } from "../../sequence/draws/idempotency-keys.js";
 import { HELD_KEYS_LEVEL } from "../../sequence/draws/idempotent-call.js";
 import type { StatusAnswer } from "../../sequence/query.js";
 import type { CommandResult } from "../../sequence/result.js";
@@ -83,7 +83,7 @@ export class SiteNumbers {
       });
     }
     // Below that level, reservations have no idempotency keys.
-    const key = this.#backend.cluster().level < ONE_CALL_LEVEL ? {} : { idempotencyKey };
+    const key = this.#backend.cluster().level < KEY_PER_CALL_LEVEL ? {} : { idempotencyKey };
     return this.#backend.propose({ kind: "reserve", ...request, limitMs: heldMs, late: false, ...key });
   }
 

@@ -1,6 +1,6 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { type Problem, toProblem } from "../schema/problem.js";
-import { exactTime, plainTime } from "./site-responses.js";
+import { utcMillis, utcSeconds } from "./site-responses.js";
 
 /** Reports a failure in the shape of the normal response. */
 export async function attempt(
@@ -19,7 +19,7 @@ export async function attempt(
     const { retryAfterSeconds } = problem;
     if (retryAfterSeconds !== undefined) reply.header("retry-after", retryAfterSeconds);
     const failure = { success: false, ...echo, error: problem.message, message: problem.message };
-    return send(reply.status(problem.status >= 500 ? 500 : 400), { ...failure, timestamp: plainTime(Date.now()) });
+    return send(reply.status(problem.status >= 500 ? 500 : 400), { ...failure, timestamp: utcSeconds(Date.now()) });
   }
 }
 
@@ -33,6 +33,6 @@ export function sendOlderError(problem: Problem, request: FastifyRequest, reply:
   request.problem = problem;
   const [path = ""] = request.url.split("?");
   const { message } = problem;
-  const body = { timestamp: `${exactTime(Date.now())}+00:00`, status: 400, error: "Bad Request", message, path };
+  const body = { timestamp: `${utcMillis(Date.now())}+00:00`, status: 400, error: "Bad Request", message, path };
   return reply.status(400).send(send(reply, body));
 }

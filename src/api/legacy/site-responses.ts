@@ -17,12 +17,12 @@ export interface ServingNode {
 }
 
 /** UTC, without fraction or zone. */
-export function plainTime(time: number): string {
+export function utcSeconds(time: number): string {
   return instantText(time).slice(0, "2026-11-20T08:30:00".length);
 }
 
 /** UTC with a fraction, without the zone. */
-export function exactTime(time: number): string {
+export function utcMillis(time: number): string {
   return instantText(time).slice(0, -1);
 }
 
@@ -51,7 +51,7 @@ function siteRecord(record: AuditRecord, node: ServingNode, counter: number): ob
   const { kind, time, messageId, site = "", partition = "", documentType = "", reason, reused = [] } = record;
   const isReleased = kind === "released";
   const isRecovered = reused.some(({ first, last }) => counter >= first && counter <= last);
-  const timestamp = plainTime(time);
+  const timestamp = utcSeconds(time);
   return {
     auditId: `AUDIT-${time}-${messageId}`,
     sequenceNumber: counter,

@@ -21,13 +21,13 @@ import { SiteNumbers } from "./site-numbers.js";
 import { releaseForSite } from "./site-release.js";
 import { attempt, send, sendOlderError } from "./site-replies.js";
 import {
-  exactTime,
-  plainTime,
   type ServingNode,
   SITE_AUDIT_KINDS,
   SITES_SEQUENCE,
   STRATEGY,
   toSiteRecords,
+  utcMillis,
+  utcSeconds,
   withScopeOfDraw,
   withSites,
 } from "./site-responses.js";
@@ -119,7 +119,7 @@ class SiteRoutes {
     read("/health", "Whether numbers can be drawn", ofSeries, (request) => this.#health(seriesSelector(request)));
     read("/gaps", "Released numbers that are waiting to be drawn again", ofSeries, async (request, readOptions) => {
       const gaps = await this.#gaps(seriesSelector(request), readOptions);
-      return { gaps, count: gaps.length, nextGap: gaps[0] ?? -1, timestamp: exactTime(Date.now()) };
+      return { gaps, count: gaps.length, nextGap: gaps[0] ?? -1, timestamp: utcMillis(Date.now()) };
     });
     read(
       "/validate",
@@ -203,7 +203,7 @@ class SiteRoutes {
           const selector = seriesSelector(request);
           const series = await findEverySeries(this.#backend, selector, this.#statisticsFor(selector.prefix));
           await this.#numbers.reset(selector.prefix, series, author);
-          return { success: true, message, timestamp: exactTime(Date.now()) };
+          return { success: true, message, timestamp: utcMillis(Date.now()) };
         });
       },
     );
@@ -235,7 +235,7 @@ class SiteRoutes {
         gapFilled: drawn.gapFilled,
         replayed: drawn.replayed,
         globalCounter: drawn.counter,
-        timestamp: plainTime(Date.now()),
+        timestamp: utcSeconds(Date.now()),
         ...echo,
         processingTimeMs,
       };
@@ -266,7 +266,7 @@ class SiteRoutes {
       const message = changed
         ? `number ${sequenceNumber} was released: ${reason}`
         : `number ${sequenceNumber} was released before, and nothing changed`;
-      return { success: true, sequenceNumber, message, replayed: !changed, timestamp: exactTime(Date.now()) };
+      return { success: true, sequenceNumber, message, replayed: !changed, timestamp: utcMillis(Date.now()) };
     });
   }
 
@@ -336,7 +336,7 @@ class SiteRoutes {
       availableGaps: answer.released,
       systemHealthy: ready,
       clusterHealthy,
-      timestamp: exactTime(Date.now()),
+      timestamp: utcMillis(Date.now()),
     };
   }
 
@@ -386,7 +386,7 @@ function seriesSelector(request: FastifyRequest): SeriesSelector {
     partitionId: partition = "",
     invoiceType: documentType = "",
   } = request.query as Partial<DrawFields>;
-  return { prefix: requestPrefix(request), place: { site, partition, documentType } };
+  return { prefix: requestPrefix(request), scopeValues: { site, partition, documentType } };
 }
 
 function described(url: string, method: string, summary: string) {

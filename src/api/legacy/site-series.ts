@@ -13,7 +13,7 @@ const SERIES_MAX = 1000;
 export interface SeriesSelector {
   readonly prefix: string;
   /** Selects a series, if the sequence has a counter for each site, partition or type. */
-  readonly place: ScopeValues;
+  readonly scopeValues: ScopeValues;
 }
 
 export interface FoundSeries {
@@ -26,18 +26,18 @@ export interface FoundSeries {
 /** Finds the series that a request names, or all series that were drawn from if it names none. */
 export async function findSeries(
   backend: Backend,
-  { prefix, place }: SeriesSelector,
+  { prefix, scopeValues }: SeriesSelector,
   statistics: SiteStatistics,
 ): Promise<FoundSeries> {
   const { answer } = await backend.query({ kind: "definition", prefix }, "local");
-  if (answer.kind === "absent") return { series: [place], scopeKey: undefined };
+  if (answer.kind === "absent") return { series: [scopeValues], scopeKey: undefined };
   const { scope } = expectAnswer(answer, "definition", prefix).definition;
-  if (scope === "global") return { series: [place], scopeKey: undefined };
-  if (seriesFields(scope).every((field) => place[field] !== "")) {
+  if (scope === "global") return { series: [scopeValues], scopeKey: undefined };
+  if (seriesFields(scope).every((field) => scopeValues[field] !== "")) {
     const { level } = backend.cluster();
     return {
-      series: [place],
-      scopeKey: scopeKeyOf(scope, normalizedScope({ scope: place, ...normalForms(place, "") }, level)),
+      series: [scopeValues],
+      scopeKey: scopeKeyOf(scope, normalizedScope({ scope: scopeValues, ...normalForms(scopeValues, "") }, level)),
     };
   }
   await statistics.read();
@@ -53,7 +53,7 @@ export async function findEverySeries(
 ): Promise<readonly ScopeValues[]> {
   for (;;) {
     const { series } = await findSeries(backend, selector, statistics);
-    if (series[0] === selector.place) return series;
+    if (series[0] === selector.scopeValues) return series;
     if (statistics.scopeKeys.size > SERIES_MAX) {
       throw invalidField("siteId, partitionId or invoiceType", `given for a sequence with over ${SERIES_MAX} counters`);
     }

@@ -1,7 +1,7 @@
 import type { AuditFilter, AuditRecord } from "../../sequence/query.js";
 import type { Backend, ClusterView } from "../backend.js";
 import { expectAnswer } from "../endpoint/results.js";
-import { plainTime, STRATEGY } from "./site-responses.js";
+import { STRATEGY, utcSeconds } from "./site-responses.js";
 
 const PAGE = 1000;
 /** Limits the work per call. The next call continues from there. */
@@ -187,8 +187,8 @@ export function siteFigures({ statistics, gaps, currentCounter, calls, view }: F
     systemHealthy: healthy,
     clusterHealthy: healthy,
     currentStrategy: STRATEGY,
-    ...(statistics.lastTime === undefined ? {} : { lastSequenceTime: plainTime(statistics.lastTime) }),
-    statisticsTime: plainTime(Date.now()),
+    ...(statistics.lastTime === undefined ? {} : { lastSequenceTime: utcSeconds(statistics.lastTime) }),
+    statisticsTime: utcSeconds(Date.now()),
     activeNodes: reachable,
     totalNodes: nodes.length,
     primaryNode: `node-${leaderId ?? 0}`,

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
 import type { Configure } from "../../sequence/command.js";
 import { type Definition, defaultDefinition, SETTING_NAMES } from "../../sequence/definition/definition.js";
-import type { RehearsedConfigure } from "../../sequence/query.js";
+import type { ConfigureDryRun } from "../../sequence/query.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { requestProvenance } from "../schema/caller.js";
@@ -87,10 +87,10 @@ export const PLAN_SEQUENCES = defineEndpoint({
       if (settings.time_zone !== undefined) await setImmediate();
     }
     const { answer } = await backend.query(
-      { kind: "rehearsal", commands, level: backend.cluster().level },
+      { kind: "dryRun", commands, level: backend.cluster().level },
       "linearizable",
     );
-    const { outcomes } = expectAnswer(answer, "rehearsal", "");
+    const { outcomes } = expectAnswer(answer, "dryRun", "");
     const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
     const conflicts = (await sharedNumbers(backend, definitions, caller)).values();
     const sequences = outcomes.map((outcome, index) => {
@@ -110,7 +110,7 @@ function sequencesIn({ body }: { readonly body: unknown }): readonly unknown[] {
   return Array.isArray(sequences) ? sequences.map((one) => Object(one).prefix) : [];
 }
 
-function refusal({ prefix, before }: RehearsedConfigure, code: string, detail: string): Static<typeof planned> {
+function refusal({ prefix, before }: ConfigureDryRun, code: string, detail: string): Static<typeof planned> {
   return {
     prefix,
     outcome: "refused",
@@ -122,7 +122,7 @@ function refusal({ prefix, before }: RehearsedConfigure, code: string, detail: s
   };
 }
 
-function describeOutcome(dryRun: RehearsedConfigure): Static<typeof planned> {
+function describeOutcome(dryRun: ConfigureDryRun): Static<typeof planned> {
   const { prefix, before, result, nextNumbers } = dryRun;
   if (result.kind === "refused") return refusal(dryRun, result.code, refusalProblem(result, restName).message);
   const version = before?.version ?? 0;

@@ -9,7 +9,7 @@ const VARIABLES = ["API_KEYS_FILE", "ADMIN_API_KEYS_FILE"] as const;
 
 interface Listener {
   /** Called when the keys have changed. */
-  readonly take: (keys: KeySettings) => void;
+  readonly onKeys: (keys: KeySettings) => void;
   readonly notice: (level: "info" | "warn", message: string) => void;
 }
 
@@ -33,14 +33,14 @@ export class KeyFiles {
   }
 
   reread(): void {
-    const { take, notice } = this.#listener;
+    const { onKeys, notice } = this.#listener;
     try {
       const keys = keysIn(this.#env);
       const text = JSON.stringify(keys);
       this.#fault = "";
       if (text === this.#known) return;
       this.#known = text;
-      take(keys);
+      onKeys(keys);
       notice("info", "the keys in API_KEYS_FILE and ADMIN_API_KEYS_FILE were reloaded");
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;

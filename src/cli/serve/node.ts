@@ -171,7 +171,7 @@ async function runNode(version: string): Promise<void> {
     if (node === undefined) return;
     systemd.watchStart(() => node.backend.cluster());
     const notice = (level: "info" | "warn", message: string) => logger[level](message);
-    new KeyFiles(nodeEnvironment(process.env), { take: (keys) => node.replaceKeys(keys), notice }).watch();
+    new KeyFiles(nodeEnvironment(process.env), { onKeys: (keys) => node.replaceKeys(keys), notice }).watch();
   } catch (error) {
     fatal(error instanceof Error ? error : new Error(String(error)));
   }

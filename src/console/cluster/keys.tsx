@@ -45,8 +45,12 @@ export function Keys() {
     reload();
   };
   const columns: readonly Column<Holder>[] = [
-    { title: "Name", cell: ({ name }) => name, by: ({ name }) => name },
-    { title: "May", cell: ({ role }) => ROLES.find(([word]) => word === role)?.[1] ?? role, by: ({ role }) => role },
+    { title: "Name", cell: ({ name }) => name, sortKey: ({ name }) => name },
+    {
+      title: "May",
+      cell: ({ role }) => ROLES.find(([word]) => word === role)?.[1] ?? role,
+      sortKey: ({ role }) => role,
+    },
     { title: "Sequences", cell: ({ prefixes }) => prefixes.join(", ") || "all" },
     { title: "Newest key", cell: ({ keys }) => instant(keys.at(-1)?.made_at ?? ""), class: "short" },
     {

@@ -5,7 +5,7 @@ export interface Column<Row> {
   readonly title: string;
   readonly cell: (row: Row) => ComponentChildren;
   /** The sort key. Without it, the column can't be sorted. */
-  readonly by?: (row: Row) => string | number;
+  readonly sortKey?: (row: Row) => string | number;
   /** A CSS class: "number", "full-number", "short" (never wraps) or "wide" (hidden on phones). */
   readonly class?: string;
 }
@@ -17,7 +17,7 @@ interface TableProps<Row> {
   readonly columns: readonly Column<Row>[];
   readonly keyOf: (row: Row) => string | number;
   /** The maximum number of rows to render. Hundreds of thousands would take a browser minutes. */
-  readonly most?: number;
+  readonly maxRows?: number;
 }
 
 interface Order {
@@ -26,7 +26,7 @@ interface Order {
 }
 
 /** A table that sorts when the user clicks a heading. On a phone each row becomes a block with its headings. */
-export function Table<Row>({ label, rows, columns, keyOf, most }: TableProps<Row>) {
+export function Table<Row>({ label, rows, columns, keyOf, maxRows }: TableProps<Row>) {
   const [order, setOrder] = useState<Order>();
   const sort = (title: string): void =>
     setOrder((before) => ({ title, isDescending: before?.title === title && !before.isDescending }));
@@ -34,9 +34,9 @@ export function Table<Row>({ label, rows, columns, keyOf, most }: TableProps<Row
     <table class="list stacked" aria-label={label}>
       <thead>
         <tr>
-          {columns.map(({ title, by, class: kind }) => (
+          {columns.map(({ title, sortKey, class: kind }) => (
             <th key={title} scope="col" class={kind} aria-sort={sortingOf(title, order)}>
-              {by === undefined ? (
+              {sortKey === undefined ? (
                 title
               ) : (
                 <button type="button" class="sort" onClick={() => sort(title)}>
@@ -49,7 +49,7 @@ export function Table<Row>({ label, rows, columns, keyOf, most }: TableProps<Row
       </thead>
       <tbody>
         {sorted(rows, columns, order)
-          .slice(0, most)
+          .slice(0, maxRows)
           .map((row) => (
             <tr key={keyOf(row)}>
               {columns.map((column) => (
@@ -87,10 +87,10 @@ function sortingOf(title: string, order: Order | undefined): "ascending" | "desc
 const collator = new Intl.Collator("en", { numeric: true });
 
 function sorted<Row>(rows: readonly Row[], columns: readonly Column<Row>[], order: Order | undefined): readonly Row[] {
-  const by = columns.find(({ title }) => title === order?.title)?.by;
-  if (by === undefined || order === undefined) return rows;
+  const sortKey = columns.find(({ title }) => title === order?.title)?.sortKey;
+  if (sortKey === undefined || order === undefined) return rows;
   const compare = (left: Row, right: Row): number => {
-    const [first, second] = [by(left), by(right)];
+    const [first, second] = [sortKey(left), sortKey(right)];
     if (typeof first === "number" && typeof second === "number") return first - second;
     return collator.compare(String(first), String(second));
   };

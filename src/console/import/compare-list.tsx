@@ -23,12 +23,12 @@ const COLUMNS: readonly Column<Found>[] = [
         )}
       </>
     ),
-    by: ({ firstFullNumber }) => firstFullNumber,
+    sortKey: ({ firstFullNumber }) => firstFullNumber,
   },
-  { title: "Found", cell: ({ what }) => capitalised(what), by: ({ what }) => what },
-  { title: "Lines", cell: ({ lineResponses }) => lineResponses },
+  { title: "Found", cell: ({ what }) => capitalised(what), sortKey: ({ what }) => what },
+  { title: "Lines", cell: ({ lineNumbers }) => lineNumbers },
   { title: "Document", cell: ({ documentRef }) => documentRef },
-  { title: "Issued", cell: ({ time }) => time && instant(time), by: ({ time }) => time },
+  { title: "Issued", cell: ({ time }) => time && instant(time), sortKey: ({ time }) => time },
 ];
 
 const SHOWN_MAX = 500;
@@ -64,7 +64,7 @@ export function CompareList({ prefix }: { readonly prefix: string }) {
               rows={result.findings}
               columns={COLUMNS}
               keyOf={({ kind, firstFullNumber }) => `${kind} ${firstFullNumber}`}
-              most={SHOWN_MAX}
+              maxRows={SHOWN_MAX}
             />
           )}
           {result !== undefined && result.findings.length > SHOWN_MAX && (

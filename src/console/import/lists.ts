@@ -109,7 +109,7 @@ export interface Comparison {
   readonly lines: readonly string[];
   readonly listed: number;
   readonly issued: number;
-  readonly findings: readonly (Finding & { readonly what: string; readonly lineResponses: string })[];
+  readonly findings: readonly (Finding & { readonly what: string; readonly lineNumbers: string })[];
 }
 
 /** Compares a list with the sequence's issued numbers. @throws Error as prepareImport does */
@@ -123,7 +123,7 @@ export async function compare(request: ListRequest): Promise<Comparison> {
   await addIssuedNumbers(reader, sequence, reconciliation);
   const findings = reconciliation.findings().map((finding) => {
     const what = [FINDING_TEXTS[finding.kind], describeDates(finding)].filter((text) => text !== "").join(": ");
-    return { ...finding, what, lineResponses: abridge(finding.lines) };
+    return { ...finding, what, lineNumbers: abridge(finding.lines) };
   });
   const { numbersListed: listed, numbersIssued: issued } = reconciliation;
   return { lines: sourceLines(list), listed, issued, findings };

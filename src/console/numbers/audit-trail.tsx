@@ -39,22 +39,22 @@ const COLUMNS: readonly Column<AuditEntry>[] = [
   {
     title: "When",
     cell: ({ time }) => <time dateTime={time}>{instant(time)}</time>,
-    by: ({ time }) => time,
+    sortKey: ({ time }) => time,
     class: "short",
   },
-  { title: "What", cell: (record) => capitalised(describeAction(record)), by: describeAction },
+  { title: "What", cell: (record) => capitalised(describeAction(record)), sortKey: describeAction },
   {
     title: "Number",
     cell: NumbersCell,
-    by: ({ prefix, ...record }) => `${prefix} ${describeNumbers({ prefix, ...record })}`,
+    sortKey: ({ prefix, ...record }) => `${prefix} ${describeNumbers({ prefix, ...record })}`,
   },
   {
     title: "For document",
     cell: ({ document_ref: name = "" }) => name !== "" && <DocumentLink name={name} />,
-    by: ({ document_ref: document = "" }) => document,
+    sortKey: ({ document_ref: document = "" }) => document,
   },
-  { title: "By", cell: callerName, by: callerName },
-  { title: "Why", cell: ({ reason = "" }) => reason, by: ({ reason = "" }) => reason },
+  { title: "By", cell: callerName, sortKey: callerName },
+  { title: "Why", cell: ({ reason = "" }) => reason, sortKey: ({ reason = "" }) => reason },
 ];
 
 function NumbersCell(record: AuditEntry) {

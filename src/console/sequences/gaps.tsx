@@ -24,12 +24,12 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
     `${prefix} ${round}`,
   );
   const columns: readonly Column<Gap>[] = [
-    { title: "Number", cell: (gap) => <GapNumbers gap={gap} />, by: ({ first_counter: first }) => first },
-    { title: "State", cell: ({ state }) => capitalised(state), by: ({ state }) => state, class: "short" },
+    { title: "Number", cell: (gap) => <GapNumbers gap={gap} />, sortKey: ({ first_counter: first }) => first },
+    { title: "State", cell: ({ state }) => capitalised(state), sortKey: ({ state }) => state, class: "short" },
     {
       title: "Since",
       cell: ({ since }) => (since === null ? "–" : instant(since)),
-      by: ({ since }) => since ?? "",
+      sortKey: ({ since }) => since ?? "",
       class: "short",
     },
     { title: "By", cell: (gap) => (gap.generated_by || gap.principal ? callerName(gap) : "") },

@@ -40,7 +40,7 @@ export function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
     return { counters: await Promise.all(shown), more: names.length - shown.length };
   }, `${prefix} ${scope} ${drawn}`);
   const columns: readonly Column<Counter>[] = [
-    { title: capitalised(fieldLabel(scope)), cell: ({ name }) => name, by: ({ name }) => name },
+    { title: capitalised(fieldLabel(scope)), cell: ({ name }) => name, sortKey: ({ name }) => name },
     { title: "Next number", cell: ({ next }) => next ?? "none left", class: "full-number" },
   ];
   if (value === undefined) return <Failure error={error} onRetry={reload} />;

@@ -110,17 +110,17 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
           <span class="aside">{description}</span>
         </>
       ),
-      by: ({ prefix }) => prefix,
+      sortKey: ({ prefix }) => prefix,
     },
     { title: "Next number", cell: nextNumberCell, class: "full-number" },
     { title: "Today", cell: ({ prefix }) => <Today activity={activity.get(prefix)} />, class: "wide" },
     {
       title: "Issued",
       cell: ({ status }) => (status === undefined ? "…" : count(status.total_generated)),
-      by: ({ status }) => status?.total_generated ?? 0,
+      sortKey: ({ status }) => status?.total_generated ?? 0,
       class: "number wide",
     },
-    { title: "Restarts", cell: ({ reset_rule: rule }) => rule, by: ({ reset_rule: rule }) => rule, class: "wide" },
+    { title: "Restarts", cell: ({ reset_rule: rule }) => rule, sortKey: ({ reset_rule: rule }) => rule, class: "wide" },
     { title: "Actions", cell: (one) => <DrawButton definition={one} onDrawn={onDrawn} />, class: "number" },
   ];
   return <Table label="Sequences" rows={sequences} columns={columns} keyOf={({ prefix }) => prefix} />;

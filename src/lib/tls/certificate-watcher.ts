@@ -55,7 +55,7 @@ export class CertificateWatcher implements CertificateSource {
       if (!(error instanceof CertificateError)) throw error;
       if (this.#fault === error.message) return;
       this.#fault = error.message;
-      notice("warn", `the certificates before stay in force: ${error.message}`);
+      notice("warn", `certificate reload failed; the current ones stay in force: ${error.message}`);
     }
   }
 
@@ -82,5 +82,5 @@ async function readFor({ folder, nodeId }: WatchOptions): Promise<Certificates> 
     nodeId === "auto"
       ? `with NODE_ID=auto it needs the DNS name ${JOINER_NAME}, as \`folio certs --joiners\` makes it`
       : `expected node ${nodeId}'s, with the DNS name ${nodeName(nodeId)}`;
-  throw new CertificateError(`the certificate is ${holderOf(certificates) ?? "no node's"}; ${expected}`);
+  throw new CertificateError(`the certificate is ${holderOf(certificates) ?? "not that of a node"}; ${expected}`);
 }

@@ -26,7 +26,7 @@ const TRACEPARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/;
 const FLUSH_MS_MAX = 2000;
 
 export interface OpenTelemetryOptions {
-  /** The collector's URL, such as http://collector:4318. */
+  /** The collector's URL, only to check at shutdown that it answers. The exporters read OTEL_EXPORTER_OTLP_* themselves. */
   readonly endpoint: string;
   readonly nodeId: number | "auto";
   readonly version: string;
@@ -34,7 +34,7 @@ export interface OpenTelemetryOptions {
   readonly warn: (sentence: string) => void;
 }
 
-/** Sends spans and the metrics of /metrics to a collector. Returns undefined if OTEL_SDK_DISABLED is set. */
+/** Sends spans and the metrics of /metrics to a collector. Returns undefined if OTEL_SDK_DISABLED is true. */
 export function startOpenTelemetry(options: OpenTelemetryOptions): Tracing | undefined {
   const { endpoint, nodeId, version, registry, warn } = options;
   if (process.env["OTEL_SDK_DISABLED"]?.trim().toLowerCase() === "true") return undefined;

@@ -104,7 +104,7 @@ function checkPeers({ log, options }: CoreState, { progress }: Leader): void {
   for (const { id } of log.configuration.members) {
     invariant(
       id === options.id ? !progress.has(id) : progress.get(id)?.departure === undefined && progress.has(id),
-      () => `a leader replicates to every other member, and ${id} is one or itself`,
+      () => `a leader tracks every other member and never itself (node ${id})`,
     );
   }
   for (const [peer, { departure, mode, inFlightCount, matchIndex, nextIndex }] of progress) {

@@ -282,7 +282,7 @@ export class ReplicatedState {
     const { sessions } = this.#header;
     if (sessions.admit(session, request).kind !== "execute") return parts.map(() => NOTHING);
     const applied = hasFailed ? [] : yield* this.#execute(parts, context);
-    sessions.acted(session, request, { index: context.index, ordinal: context.ordinal });
+    sessions.recordApplied(session, request, { index: context.index, ordinal: context.ordinal });
     if (session === own.session)
       this.#settled.push([request, hasFailed ? internalError(context) : resultOf(parts, applied)]);
     return parts.map((_part, place) => applied[place]?.record ?? NOTHING);

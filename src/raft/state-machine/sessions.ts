@@ -2,7 +2,7 @@ import type { Session as StoredSession } from "../../generated/folio/log/v1/log.
 import { invariant } from "../../lib/assert.js";
 import type { LogIndex, Member, NodeId } from "../core/types.js";
 
-/** A command's position in the journal. */
+/** A command's position in the journal (journal.ts), which is not the Raft log. */
 export interface JournalPlace {
   readonly index: LogIndex;
   readonly ordinal: number;
@@ -65,13 +65,13 @@ export class SessionTable {
     for (const session of this.#sessions.values()) {
       if (session.nodeId === nodeId && session.nonce === nonce) return session.id;
     }
-    this.closeOf(nodeId);
+    this.closeForNode(nodeId);
     this.#sessions.set(index, { id: index, nodeId, storeId, nonce, lowWater: 1, acted: new Map() });
     return index;
   }
 
   /** Closes a node's sessions, so that their commands no longer act. */
-  closeOf(nodeId: NodeId): void {
+  closeForNode(nodeId: NodeId): void {
     for (const session of this.#sessions.values()) {
       if (session.nodeId === nodeId) this.#sessions.delete(session.id);
     }
@@ -111,7 +111,7 @@ export class SessionTable {
   }
 
   /** Records that an admitted request acted at this place. */
-  acted(id: number, request: number, place: JournalPlace): void {
+  recordApplied(id: number, request: number, place: JournalPlace): void {
     const session = this.#sessions.get(id);
     invariant(session !== undefined && !session.acted.has(request), "only an admitted request acts, and once");
     session.acted.set(request, place);

@@ -10,7 +10,7 @@ import {
   type ScopeValues,
 } from "../definition/template/template.js";
 import { planAllocation, takeNumbers } from "../draws/allocate.js";
-import { fullKeysProblem } from "../draws/idempotency-keys.js";
+import { keyLimitRefusal } from "../draws/idempotency-keys.js";
 import { findLane } from "../draws/lanes.js";
 import { fewLeft } from "../draws/remaining.js";
 import { rememberDraw, replayIfRetry } from "../draws/replay.js";
@@ -203,7 +203,7 @@ function applyDraw(state: SequenceState, given: Draw, context: CommandContext): 
   if (draw.documentRef === "" && plan.sequence.definition.documentRequired) {
     return invalid("documentRef", `${draw.prefix} numbers documents that are named only: give the document's id`);
   }
-  const full = lane?.row === undefined ? fullKeysProblem(state, draw.idempotencyKey, context) : undefined;
+  const full = lane?.row === undefined ? keyLimitRefusal(state, draw.idempotencyKey, context) : undefined;
   if (full !== undefined) return full;
   const drawn = takeNumbers(state, plan, draw, context);
   rememberDraw(state, attempt, drawn, context);

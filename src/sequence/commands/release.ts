@@ -1,7 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
-import { fullKeysProblem, keyMismatch, ONE_CALL_LEVEL, rememberUnderKey } from "../draws/idempotency-keys.js";
+import { KEY_PER_CALL_LEVEL, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../draws/idempotency-keys.js";
 import { findCallByKey, type KeyedNumbers } from "../draws/idempotent-call.js";
 import type { Refused } from "../rejection.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
@@ -37,7 +37,7 @@ const AUDIT_FIELDS = { ...SETTLED_FIELDS, reservation: "text", reason: "text" } 
 export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
   result: "released",
   level: 3,
-  levelOf: ({ idempotencyKey = "" }) => (idempotencyKey === "" ? 3 : ONE_CALL_LEVEL),
+  levelOf: ({ idempotencyKey = "" }) => (idempotencyKey === "" ? 3 : KEY_PER_CALL_LEVEL),
   toMessage: ({ idempotencyKey = "", ...release }) => ({ ...release, counter: release.counter, idempotencyKey }),
   fromMessage: (message, provenance) => ({
     kind: "release",
@@ -69,7 +69,7 @@ function applyRelease(state: SequenceState, release: Release, context: CommandCo
   return "kind" in settlement ? settlement : { kind: "released", ...settlement };
 }
 
-/** The key identifies a retry, so a caller that has since drawn the number again keeps it. */
+/** A retry with the same key returns the first result, so it can't release a number that was drawn again meanwhile. */
 function releaseOnce(
   state: SequenceState,
   release: Release & { readonly idempotencyKey: string },
@@ -85,7 +85,7 @@ function releaseOnce(
     const settlement = { prefix, period, epoch, scopeKey, ranges, written: undefined, drawn: false, earlier: [] };
     return { kind: "released", ...settlement, repeated: true };
   }
-  const full = fullKeysProblem(state, release.idempotencyKey, context);
+  const full = keyLimitRefusal(state, release.idempotencyKey, context);
   if (full !== undefined) return full;
   const settlement = settleNumber(state, release, "released", context);
   if ("kind" in settlement) return settlement;

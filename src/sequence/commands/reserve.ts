@@ -12,7 +12,7 @@ import {
   takeNumbers,
 } from "../draws/allocate.js";
 import { type EarlierDraw, partlyEndedProblem, replay } from "../draws/earlier-draw.js";
-import { fullKeysProblem, keyMismatch, ONE_CALL_LEVEL, rememberUnderKey } from "../draws/idempotency-keys.js";
+import { KEY_PER_CALL_LEVEL, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../draws/idempotency-keys.js";
 import { findCallByKey, HELD_KEYS_LEVEL, type KeyedNumbers } from "../draws/idempotent-call.js";
 import { dateOf } from "../draws/select-series.js";
 import { invalid, type Refused, refused } from "../rejection.js";
@@ -69,7 +69,7 @@ const AUDIT_FIELDS = {
 export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
   result: "reserved",
   level: 3,
-  levelOf: ({ idempotencyKey = "" }) => (idempotencyKey === "" ? 3 : ONE_CALL_LEVEL),
+  levelOf: ({ idempotencyKey = "" }) => (idempotencyKey === "" ? 3 : KEY_PER_CALL_LEVEL),
   toMessage: ({ idempotencyKey = "", ...reserve }) => ({
     ...reserve,
     idempotencyKey,
@@ -171,7 +171,7 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const unfit = late ? undefined : profiledReserveProblem(allocation.sequence.definition);
   if (unfit !== undefined) return unfit;
   const full =
-    fullKeysProblem(state, idempotencyKey, context) ?? (late ? undefined : noRoom(state, allocation, count, context));
+    keyLimitRefusal(state, idempotencyKey, context) ?? (late ? undefined : noRoom(state, allocation, count, context));
   if (full !== undefined) return full;
   const freeAt = context.steadyTime + limitMs;
   const numbers = late

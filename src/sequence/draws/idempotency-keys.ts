@@ -12,7 +12,7 @@ import type { SequenceState } from "../state/state.js";
  * Below it, single draws and batches had separate keys. Keys stay per sequence, because programs number an order's
  * invoice and its delivery note under one key.
  */
-export const ONE_CALL_LEVEL = 4;
+export const KEY_PER_CALL_LEVEL = 4;
 
 /** From this level on draws with numbered keys share rows (lanes.ts). Before it, those are ordinary keys. */
 export const LANE_LEVEL = 6;
@@ -37,7 +37,7 @@ export function* findKeyRecords(
   { steadyTime, level }: CommandContext,
 ): Generator<IdempotencyRecord, void, undefined> {
   const own = call.operation === "batch" ? "batch" : "draw";
-  if (level < ONE_CALL_LEVEL) return yield* findOlderKeyRecords(state, call, own, { steadyTime, level });
+  if (level < KEY_PER_CALL_LEVEL) return yield* findOlderKeyRecords(state, call, own, { steadyTime, level });
   const memo = state.keyedDraw(scopeOfCall(call, level));
   if (isLive(memo, steadyTime)) yield memo;
   if (olderKeysEnd(state) <= steadyTime) return;
@@ -47,7 +47,7 @@ export function* findKeyRecords(
   }
 }
 
-/** The records stored below ONE_CALL_LEVEL. */
+/** The records stored below KEY_PER_CALL_LEVEL. */
 function* findOlderKeyRecords(
   state: SequenceState,
   { prefix, provenance: { principal }, idempotencyKey }: KeyedCall,
@@ -75,7 +75,7 @@ export function rememberUnderKey(
   if (!hasRoom(state, steadyTime)) return;
   const expiresAt = keyExpiry(state, steadyTime);
   addKey(state, expiresAt, context);
-  const called = level >= ONE_CALL_LEVEL ? { call: call.operation } : {};
+  const called = level >= KEY_PER_CALL_LEVEL ? { call: call.operation } : {};
   state.putKeyedDraw(scopeOfCall(call, level), { ...memo, expiresAt, ...called });
 }
 
@@ -87,7 +87,7 @@ export function keyExpiry(state: SequenceState, steadyTime: number): number {
 /** Counts a new key. The first one of a level notes when the keys from before that level end. */
 export function addKey(state: SequenceState, expiresAt: number, { level }: CommandContext): void {
   const usage = state.keyUsage();
-  if (level >= ONE_CALL_LEVEL) usage.olderKeysEnd = olderKeysEnd(state);
+  if (level >= KEY_PER_CALL_LEVEL) usage.olderKeysEnd = olderKeysEnd(state);
   if (level >= LANE_LEVEL) usage.lanelessKeysEnd = lanelessKeysEnd(state);
   countKey(usage, expiresAt);
   state.putKeyUsage(usage);
@@ -96,11 +96,11 @@ export function addKey(state: SequenceState, expiresAt: number, { level }: Comma
 function scopeOfCall({ operation, prefix, provenance, idempotencyKey }: KeyedCall, level: number): KeyScope {
   const { principal } = provenance;
   const key = rememberedKey(idempotencyKey, level);
-  if (level >= ONE_CALL_LEVEL) return { principal, operation: "call", prefix, key };
+  if (level >= KEY_PER_CALL_LEVEL) return { principal, operation: "call", prefix, key };
   return { principal, operation: operation === "batch" ? "batch" : "draw", prefix, key };
 }
 
-/** The time by which all keys from below ONE_CALL_LEVEL have expired. Until then they still count. */
+/** The time by which all keys from below KEY_PER_CALL_LEVEL have expired. Until then they still count. */
 function olderKeysEnd(state: SequenceState): number {
   const usage = state.keyUsage();
   return usage.olderKeysEnd ?? lastExpiry(usage);
@@ -120,7 +120,7 @@ function hasRoom(state: SequenceState, steadyTime: number): boolean {
 }
 
 /** Refuses a new key at the limit. */
-export function fullKeysProblem(
+export function keyLimitRefusal(
   state: SequenceState,
   idempotencyKey: string,
   { steadyTime, level }: CommandContext,
@@ -136,6 +136,6 @@ export function fullKeysProblem(
 
 export function keyMismatch(level: number): Refused {
   const detail = "this idempotency key was used with another request before";
-  const advice = level >= ONE_CALL_LEVEL ? ": take a new key for each request" : "";
+  const advice = level >= KEY_PER_CALL_LEVEL ? ": take a new key for each request" : "";
   return refused("IDEMPOTENCY_MISMATCH", "idempotencyKey", detail + advice);
 }

@@ -12,7 +12,7 @@ import { normalForms, normalizedDocument } from "../state/normalize.js";
 import type { SequenceState } from "../state/state.js";
 import { documentMismatch, findDocumentDraw } from "./document-draw.js";
 import { type DocumentAndScope, type EarlierDraw, partlyEndedProblem, replay } from "./earlier-draw.js";
-import { keyMismatch, ONE_CALL_LEVEL, rememberUnderKey } from "./idempotency-keys.js";
+import { KEY_PER_CALL_LEVEL, keyMismatch, rememberUnderKey } from "./idempotency-keys.js";
 import { findDrawByKey, isSameRequest, toKeyedCall } from "./idempotent-call.js";
 import { advanceLane, findDrawInLane, type LaneDraw, staleTurnProblem } from "./lanes.js";
 
@@ -65,7 +65,7 @@ function replayByKey(
 ): Drawn | Refused {
   const mismatch = isSameRequest(earlier.memo, draw, given) ? undefined : keyMismatch(level);
   // From this level on the key may stand for a release, which has no drawn numbers to check.
-  if (mismatch !== undefined && level >= ONE_CALL_LEVEL) return mismatch;
+  if (mismatch !== undefined && level >= KEY_PER_CALL_LEVEL) return mismatch;
   return partlyEndedProblem(state, draw.prefix, earlier, "idempotencyKey") ?? mismatch ?? replay(state, draw, earlier);
 }
 

@@ -1,9 +1,9 @@
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { CommandContext } from "../apply-context.js";
-import { LEVEL_NEEDED } from "../command.js";
+import { UPGRADE_NEEDED_MESSAGE } from "../command.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
 import { TAKE_OVER, type TakenOver, type TakeOver } from "../commands/import.js";
-import type { RehearsedConfigure } from "../query.js";
+import type { ConfigureDryRun } from "../query.js";
 import { type Refused, refused } from "../rejection.js";
 import type { Sequence } from "../state/ledger.js";
 import { SequenceTables } from "./tables/tables.js";
@@ -23,7 +23,7 @@ export function dryRun(
   commands: readonly Configure[],
   context: Moment,
   nextNumbers: (tables: SequenceTables, sequence: Sequence) => readonly string[] = () => [],
-): readonly RehearsedConfigure[] {
+): readonly ConfigureDryRun[] {
   const tables = new SequenceTables(scratchOver(state));
   const entry = entryOf(context);
   return commands.map((command, ordinal) => {
@@ -36,14 +36,14 @@ export function dryRun(
 }
 
 /** Dry-runs import commands. */
-export function dryRunTakeOver(
+export function dryRunImport(
   state: Pick<Rows, "get">,
   commands: readonly TakeOver[],
   context: Moment,
 ): readonly (TakenOver | Refused)[] {
   const tables = new SequenceTables(scratchOver(state));
   const entry = entryOf(context);
-  if (context.level < TAKE_OVER.level) return commands.map(() => refused("NOT_EXECUTED", "", LEVEL_NEEDED));
+  if (context.level < TAKE_OVER.level) return commands.map(() => refused("NOT_EXECUTED", "", UPGRADE_NEEDED_MESSAGE));
   return commands.map((command, ordinal) => TAKE_OVER.apply(tables, command, { ...entry, ordinal }));
 }
 

@@ -28,7 +28,7 @@ export function documentHolder(
     documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, prefix, scope: EMPTY_SCOPE }, level);
   return {
     documentRef,
-    has: ({ prefix, place, ranges }) => {
+    ownsNumbers: ({ prefix, place, ranges }) => {
       if (documentRef === "") return true;
       const drawn = found(prefix);
       const [first] = ranges;
@@ -37,14 +37,14 @@ export function documentHolder(
         drawn.ranges.some((range) => first !== undefined && range.first <= first.first && first.last <= range.last)
       );
     },
-    problem: (prefix) => {
+    refusalToConfirm: (prefix) => {
       if (documentRef === "") return missingDocument(state, prefix, level);
       const drawn = found(prefix);
       if (drawn === undefined) return undefined;
       const number = numberRenderer(drawn.definition, drawn.date, drawn.scope)(drawn.ranges[0]?.first ?? 0);
       return refused("CONFLICT", "documentRef", `the document ${documentRef} has ${number} already`);
     },
-    enter: ({ prefix, scope, documentDate, count, place, time, definitionVersion, epoch, ranges }) => {
+    recordNumbers: ({ prefix, scope, documentDate, count, place, time, definitionVersion, epoch, ranges }) => {
       if (documentRef === "") return;
       state.putDocumentDraw(prefix, documentRef, {
         fingerprint: documentFingerprint({ count, scope, documentDate }),

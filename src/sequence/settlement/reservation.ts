@@ -39,15 +39,20 @@ export interface Confirmation extends ReservedNumbers {
 export interface Holder {
   readonly documentRef: string;
   /** Whether it has these numbers already. */
-  has(numbers: Confirmation): boolean;
-  problem(prefix: string): Refused | undefined;
-  enter(numbers: Confirmation): void;
+  ownsNumbers(numbers: Confirmation): boolean;
+  refusalToConfirm(prefix: string): Refused | undefined;
+  recordNumbers(numbers: Confirmation): void;
 }
 
 /** Below this level, confirming a reservation again returned its numbers even if they were void by then. */
 const VOID_STAYS_VOID_LEVEL = 7;
 
-const NO_HOLDER: Holder = { documentRef: "", has: () => true, problem: () => undefined, enter: () => undefined };
+const NO_HOLDER: Holder = {
+  documentRef: "",
+  ownsNumbers: () => true,
+  refusalToConfirm: () => undefined,
+  recordNumbers: () => undefined,
+};
 
 /** Confirms or releases a reservation. A retry gets the same result. */
 export function settleReservation(
@@ -161,7 +166,7 @@ function confirmLate(
 ): Settlement | Refused {
   const { prefix, count, scope, decomposed, freeAt } = reservation;
   if (freeAt <= context.steadyTime) return expiredProblem(id, freeAt, context, "");
-  const problem = holder.problem(prefix);
+  const problem = holder.refusalToConfirm(prefix);
   if (problem !== undefined) return problem;
   const wanted = { prefix, count, contiguous: true, scope, documentDate: "" };
   const allocation = planAllocation(state, wanted, { scope, decomposed, provenance }, context);
@@ -169,7 +174,7 @@ function confirmLate(
   const taken = takeNumbers(state, allocation, wanted, context, { state: "confirmed", freeAt: 0 });
   const drawn = reservedNumbers(taken, context);
   const { ranges } = drawn;
-  holder.enter({ ...drawn, prefix, scope, documentDate: "", count });
+  holder.recordNumbers({ ...drawn, prefix, scope, documentDate: "", count });
   const settled = { outcome: "confirmed", ranges, documentRef: holder.documentRef } as const;
   state.putReservation(id, { ...reservation, drawn, settled });
   const { definition, date } = taken;
@@ -199,10 +204,10 @@ function settleWhole(
   if (ranges.length === 0) {
     return refused("CONFLICT", "reservation", `the numbers of the reservation ${id} were settled one by one before`);
   }
-  const problem = holder.problem(reservation.prefix);
+  const problem = holder.refusalToConfirm(reservation.prefix);
   if (problem !== undefined) return problem;
   const change = settleSlots(state, { sequence, series, stretches, day: held.day }, to, context);
-  if (to === "confirmed") holder.enter(confirmationOf(held, ranges));
+  if (to === "confirmed") holder.recordNumbers(confirmationOf(held, ranges));
   state.putReservation(id, { ...reservation, settled });
   indexInAudit(state, sequence, context.index);
   return { ...settlementOf(held, ranges), repeated: false, ...change };
@@ -230,7 +235,7 @@ function settleOne(
   const mark = stretches[0]?.mark;
   const isOwn = mark !== undefined && isSamePlace(mark.life, drawn.place);
   const standing = isOwn ? stateOf(mark, context.steadyTime) : "released";
-  if (standing === to && (to === "released" || holder.has(confirmationOf(held, ranges)))) {
+  if (standing === to && (to === "released" || holder.ownsNumbers(confirmationOf(held, ranges)))) {
     return settlementOf(held, ranges);
   }
   if (standing === to) {
@@ -248,10 +253,10 @@ function settleOne(
   const problem =
     standing === "released"
       ? refused("CONFLICT", "counter", `${render(counter)} was released before`)
-      : (settlingProblem(state, slots, to, context, render) ?? holder.problem(reservation.prefix));
+      : (settlingProblem(state, slots, to, context, render) ?? holder.refusalToConfirm(reservation.prefix));
   if (problem !== undefined) return problem;
   const change = settleSlots(state, slots, to, context);
-  if (to === "confirmed") holder.enter(confirmationOf(held, ranges));
+  if (to === "confirmed") holder.recordNumbers(confirmationOf(held, ranges));
   indexInAudit(state, sequence, context.index);
   return { ...settlementOf(held, ranges), repeated: false, ...change };
 }

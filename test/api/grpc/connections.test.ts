@@ -94,8 +94,8 @@ t.test("closing breaks every connection at once", { timeout: 20_000 }, async (t)
 t.test("a connection that says nothing for long gives its place up; one that speaks stays", async (t) => {
   const taken: Socket[] = [];
   const listener = new Listener({
-    take: (socket) => taken.push(socket.resume()),
-    cap: undefined,
+    onConnection: (socket) => taken.push(socket.resume()),
+    limit: undefined,
     lookup: undefined,
     silentMsMax: 200,
   });

@@ -19,7 +19,7 @@ t.test("keys that are replaced in their file are in force after the next look, w
   };
   const notices: string[] = [];
   const notice = (level: string, message: string) => notices.push(`${level}: ${message}`);
-  const files = new KeyFiles({ API_KEYS_FILE: file }, { take: (keys) => access.replace(keys), notice });
+  const files = new KeyFiles({ API_KEYS_FILE: file }, { onKeys: (keys) => access.replace(keys), notice });
   files.reread();
   t.same([await statuses(), notices], [[200, 401], []], "nothing has changed");
   write("erp: first-key\nerp: second-key\n");

@@ -20,7 +20,7 @@ t.test("a session's id is the index of its entry, and opening one closes the nod
 t.test("a repeated registration finds the session it opened", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
-  table.acted(5, 3, { index: 6, ordinal: 0 });
+  table.recordApplied(5, 3, { index: 6, ordinal: 0 });
   t.equal(table.register(registration(8, 1, "a")), 5);
   t.equal(table.admit(5, 3).kind, "repeated");
 });
@@ -45,7 +45,7 @@ t.test("a tag acts once, out of order too, and below the mark never", async (t) 
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
   t.equal(table.admit(5, 2).kind, "execute");
-  table.acted(5, 2, { index: 6, ordinal: 1 });
+  table.recordApplied(5, 2, { index: 6, ordinal: 1 });
   t.same(table.admit(5, 2), { kind: "repeated", place: { index: 6, ordinal: 1 } });
   t.equal(table.admit(5, 1).kind, "execute", "an earlier number may come later");
   table.raiseLowWater(5, 2);
@@ -60,11 +60,11 @@ t.test("a tag acts once, out of order too, and below the mark never", async (t) 
 t.test("a session that is closed, or never was, admits nothing", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
-  table.closeOf(1);
+  table.closeForNode(1);
   t.equal(table.admit(5, 1).kind, "closed");
   t.equal(table.admit(0, 1).kind, "closed");
   table.raiseLowWater(5, 9);
-  t.throws(() => table.acted(5, 1, { index: 6, ordinal: 0 }), { name: "InvariantViolation" });
+  t.throws(() => table.recordApplied(5, 1, { index: 6, ordinal: 0 }), { name: "InvariantViolation" });
 });
 
 t.test("what is below the mark is forgotten, so a session stays as small as what is under way", async (t) => {
@@ -72,7 +72,7 @@ t.test("what is below the mark is forgotten, so a session stays as small as what
   table.register(registration(5, 1, "a"));
   for (let request = 1; request <= 10_000; request++) {
     table.raiseLowWater(5, Math.max(1, request - 8));
-    table.acted(5, request, { index: 10 + request, ordinal: 0 });
+    table.recordApplied(5, request, { index: 10 + request, ordinal: 0 });
   }
   t.equal(table.stored()[0]?.requests.length, 9);
   table.raiseLowWater(5, 1_000_000_000);
@@ -84,8 +84,8 @@ t.test("a table that was stored and read again answers the same", async (t) => {
   table.register(registration(5, 1, "a"));
   table.register(registration(6, 2, "b"));
   table.raiseLowWater(5, 3);
-  table.acted(5, 3, { index: 7, ordinal: 2 });
-  table.acted(5, 9, { index: 8, ordinal: 0 });
+  table.recordApplied(5, 3, { index: 7, ordinal: 2 });
+  table.recordApplied(5, 9, { index: 8, ordinal: 0 });
   const again = new SessionTable(table.stored());
   for (const [session, request] of [
     [5, 2],

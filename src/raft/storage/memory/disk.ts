@@ -11,7 +11,7 @@ export type Defer = (callback: () => void) => void;
  * one store at a time.
  */
 export class MemoryDisk {
-  readonly place: string;
+  readonly location: string;
   readonly #rows = new Map<string, Buffer>();
   /** The rows' keys in order, so that a scan only reads its range. */
   readonly #keys: string[] = [];
@@ -26,7 +26,7 @@ export class MemoryDisk {
   #fateOfFailedWrites: "durable" | "lost" = "lost";
 
   constructor(place = "memory") {
-    this.place = place;
+    this.location = place;
   }
 
   get size(): number {
@@ -86,13 +86,13 @@ export class MemoryDisk {
     for (const operation of operations) {
       this.#keepOlder(operation.key);
       if (operation.type === "put") this.#put(operation.key, operation.value);
-      else if (this.#rows.delete(operation.key)) this.#keys.splice(placeOf(this.#keys, operation.key), 1);
+      else if (this.#rows.delete(operation.key)) this.#keys.splice(lowerBound(this.#keys, operation.key), 1);
     }
   }
 
   rows({ gte, lt }: Pick<DiskRange, "gte" | "lt">): DiskRow[] {
     const rows: DiskRow[] = [];
-    for (let place = placeOf(this.#keys, gte); place < this.#keys.length; place++) {
+    for (let place = lowerBound(this.#keys, gte); place < this.#keys.length; place++) {
       const key = this.#keys[place] as string;
       if (key >= lt) break;
       rows.push([key, this.#rows.get(key) as Buffer]);
@@ -109,7 +109,7 @@ export class MemoryDisk {
   #put(key: string, value: Buffer): void {
     const { size } = this.#rows;
     this.#rows.set(key, value);
-    if (this.#rows.size > size) this.#keys.splice(placeOf(this.#keys, key), 0, key);
+    if (this.#rows.size > size) this.#keys.splice(lowerBound(this.#keys, key), 0, key);
   }
 }
 
@@ -129,7 +129,7 @@ export class AttachedMemoryDisk implements Disk {
   constructor(disk: MemoryDisk, defer: Defer) {
     this.#disk = disk;
     this.#defer = defer;
-    this.place = disk.place;
+    this.place = disk.location;
   }
 
   get(key: string): Buffer | undefined {
@@ -253,7 +253,7 @@ class MemoryView implements DiskView {
 }
 
 /** The index at which a key is, or would be inserted, in a sorted list. */
-function placeOf(keys: readonly string[], key: string): number {
+function lowerBound(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

@@ -19,13 +19,13 @@ import type {
   CheckpointsQuery,
   CounterQuery,
   DefinitionsQuery,
+  DryRunQuery,
   EventsQuery,
   ExportQuery,
+  ImportDryRunQuery,
   Query,
   QueryAnswer,
-  RehearsalQuery,
   SharedNumbersQuery,
-  TakeOverRehearsalQuery,
 } from "../../query.js";
 import { lowestFree, poolCounts } from "../../slots/pool.js";
 import { type ReuseLimits, reuseLimits } from "../../slots/reuse-limits.js";
@@ -41,7 +41,7 @@ import { AuditExport } from "../audit/export.js";
 import { AuditReader, type Pause, type ReadingNode } from "../audit/reader.js";
 import { definitionRange } from "../codec/row-keys.js";
 import { decodeDefinition } from "../codec/rows.js";
-import { dryRun, dryRunTakeOver } from "../dry-run.js";
+import { dryRun, dryRunImport } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { KnownNumbers } from "../tables/overlap-cache.js";
 import type { SequenceTables } from "../tables/tables.js";
@@ -67,13 +67,13 @@ interface Standing {
 /** The queries that need an existing sequence. */
 type SequenceQuery = Exclude<
   Query,
-  | { readonly kind: "definitions" | "rehearsal" | "sharedNumbers" | "keyHolders" | "number" | "events" }
+  | { readonly kind: "definitions" | "dryRun" | "sharedNumbers" | "keyHolders" | "number" | "events" }
   | { readonly kind: "audit" | "export" | "checkpoints" | "counterSearch" }
 >;
 
 /** A placeholder scope, for showing what numbers would look like. */
 const SOME_SCOPE: ScopeValues = { site: "SITE", partition: "PARTITION", documentType: "TYPE" };
-const REHEARSED_NUMBERS = 3;
+const PREVIEWED_NUMBERS = 3;
 /** From this level on, a cursor identifies its journal. */
 const CURSOR_LEVEL = 4;
 
@@ -129,7 +129,7 @@ export class SequenceQueries {
     pause: Pause = this.#node.pause,
   ): Promise<QueryAnswer> {
     if (query.kind === "definitions") return this.#definitions(query);
-    if (query.kind === "rehearsal") return this.#rehearsal(query, now);
+    if (query.kind === "dryRun") return this.#dryRun(query, now);
     if (query.kind === "sharedNumbers") return this.#sharedNumbers(query);
     if (query.kind === "keyHolders") return { kind: "keyHolders", holders: this.#tables.keyRing().holders };
     if (query.kind === "number") {
@@ -162,8 +162,8 @@ export class SequenceQueries {
         return this.#status(this.#standing(sequence, query.scope, now, level), this.#steadyTime(now));
       case "preview":
         return this.#preview(this.#standing(sequence, query.scope, now, level), query.count, this.#steadyTime(now));
-      case "takeOverRehearsal":
-        return this.#takeOverRehearsal(query, now);
+      case "importDryRun":
+        return this.#importDryRun(query, now);
       case "document":
         return { kind: "document", drawn: numbersOfDocument(this.#tables, query, level) };
       case "definition":
@@ -282,14 +282,14 @@ export class SequenceQueries {
     };
   }
 
-  #rehearsal({ commands, level }: RehearsalQuery, time: number): QueryAnswer {
+  #dryRun({ commands, level }: DryRunQuery, time: number): QueryAnswer {
     // Frequently changed state only becomes rows when it is flushed.
     this.#tables.flush();
     const steadyTime = this.#steadyTime(time);
     const outcomes = dryRun(this.#state, commands, { time, steadyTime, level }, (tables, sequence) =>
-      this.#write(this.#standing(sequence, SOME_SCOPE, time, level, tables), REHEARSED_NUMBERS, steadyTime, tables),
+      this.#write(this.#standing(sequence, SOME_SCOPE, time, level, tables), PREVIEWED_NUMBERS, steadyTime, tables),
     );
-    return { kind: "rehearsal", outcomes };
+    return { kind: "dryRun", outcomes };
   }
 
   async #sharedNumbers({ definitions }: SharedNumbersQuery): Promise<QueryAnswer> {
@@ -304,11 +304,11 @@ export class SequenceQueries {
     return { kind: "sharedNumbers", shared };
   }
 
-  #takeOverRehearsal({ commands, level }: TakeOverRehearsalQuery, time: number): QueryAnswer {
+  #importDryRun({ commands, level }: ImportDryRunQuery, time: number): QueryAnswer {
     this.#tables.flush();
     return {
-      kind: "takeOverRehearsal",
-      results: dryRunTakeOver(this.#state, commands, { time, steadyTime: this.#steadyTime(time), level }),
+      kind: "importDryRun",
+      results: dryRunImport(this.#state, commands, { time, steadyTime: this.#steadyTime(time), level }),
     };
   }
 

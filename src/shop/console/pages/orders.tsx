@@ -88,30 +88,30 @@ function OrderTable({ orders, isFiltered }: { readonly orders: readonly Order[];
           <span class="aside">{piecesOf(order)}</span>
         </>
       ),
-      by: ({ id }) => id,
+      sortKey: ({ id }) => id,
     },
     {
       title: "Invoice",
       cell: ({ invoice_number: number, status }) => <span class={status === "cancelled" ? "void" : ""}>{number}</span>,
-      by: ({ invoice_number: number }) => number,
+      sortKey: ({ invoice_number: number }) => number,
       class: "full-number",
     },
     {
       title: "Customer",
       cell: ({ user_id: id }) => names.get(id) ?? "…",
-      by: ({ user_id: id }) => names.get(id) ?? "",
+      sortKey: ({ user_id: id }) => names.get(id) ?? "",
     },
     {
       title: "Total",
       cell: ({ total_price: total }) => money(total),
-      by: ({ total_price: total }) => total,
+      sortKey: ({ total_price: total }) => total,
       class: "number",
     },
-    { title: "Status", cell: ({ status }) => <Status status={status} />, by: ({ status }) => status },
+    { title: "Status", cell: ({ status }) => <Status status={status} />, sortKey: ({ status }) => status },
     {
       title: "Ordered",
       cell: ({ created_at: time }) => instant(time),
-      by: ({ created_at: time }) => time,
+      sortKey: ({ created_at: time }) => time,
       class: "short wide",
     },
   ];

@@ -74,15 +74,15 @@ function ProductTable({ products, onTask, onChange }: TableProps) {
           <span class="aside">{product.product_id}</span>
         </>
       ),
-      by: ({ name }) => name,
+      sortKey: ({ name }) => name,
     },
     {
       title: "Available",
       cell: ({ available }) => count(available),
-      by: ({ available }) => available,
+      sortKey: ({ available }) => available,
       class: "number",
     },
-    { title: "Location", cell: ({ location }) => location, by: ({ location }) => location },
+    { title: "Location", cell: ({ location }) => location, sortKey: ({ location }) => location },
     {
       title: "Actions",
       cell: (product) => (

@@ -103,13 +103,13 @@ function UserTable({ users, isFiltered, onChanged }: TableProps) {
           <span class="aside">{user.email}</span>
         </>
       ),
-      by: ({ name }) => name,
+      sortKey: ({ name }) => name,
     },
-    { title: "Age", cell: ({ age }) => age, by: ({ age }) => age, class: "number wide" },
+    { title: "Age", cell: ({ age }) => age, sortKey: ({ age }) => age, class: "number wide" },
     {
       title: "Since",
       cell: ({ created_at: time }) => instant(time),
-      by: ({ created_at: time }) => time,
+      sortKey: ({ created_at: time }) => time,
       class: "wide",
     },
     {
