@@ -43,8 +43,8 @@ x-node: &node
     start_period: 120s
     retries: 3
 
+# HOST and the ports are fixed, because .env may also be used for a node outside of a container.
 x-settings: &settings
-  # Fixed, because .env may also be used for a node outside of a container.
   HOST: 0.0.0.0
   PORT: "8080"
   GRPC_PORT: "9090"
