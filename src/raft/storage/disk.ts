@@ -31,7 +31,7 @@ export interface DiskView {
 /** Keys are printable ASCII. Neither side may modify a value after passing it to the other. */
 export interface Disk {
   /** The disk's location, for error messages. */
-  readonly place: string;
+  readonly location: string;
   /** @throws StorageFailure DAMAGED if the medium finds it damaged, READ_FAILED if it cannot read it for another reason. */
   get(key: string): Buffer | undefined;
   /**

@@ -56,11 +56,11 @@ export function readStoreId(disk: ReadableDisk, expected: ExpectedIdentity): str
   if (row === undefined) return undefined;
   const match = hasValidChecksum(IDENTITY_KEY, row) ? IDENTITY_TEXT.exec(rowValue(row).toString("latin1")) : null;
   const [, kind, format, nodeId, storeId] = match ?? [];
-  if (storeId === undefined) throw damaged(disk.place, "The identity record of the store is damaged");
+  if (storeId === undefined) throw damaged(disk.location, "The identity record of the store is damaged");
   if (Number(format) > LEVELLED_FORMAT) {
     throw new StorageFailure(
       "OPEN_FAILED",
-      `${disk.place} was written in format ${format} by a newer version; this one reads up to format ${LEVELLED_FORMAT}.`,
+      `${disk.location} was written in format ${format} by a newer version; this one reads up to format ${LEVELLED_FORMAT}.`,
     );
   }
   if (kind !== expected.kind) throw foreign(disk, `holds a ${kind} store where the ${expected.kind} store should be`);
@@ -84,12 +84,12 @@ export function nodeOf(disk: ReadableDisk): NodeId | undefined {
 /** Refuses a disk that has rows but no identity. */
 export function refuseUnclaimed(disk: ReadableDisk, isEmpty: boolean): void {
   if (!isEmpty)
-    throw damaged(disk.place, "The identity record of the store is missing, though there are other records");
+    throw damaged(disk.location, "The identity record of the store is missing, though there are other records");
 }
 
 function foreign(disk: ReadableDisk, finding: string): StorageFailure {
   return new StorageFailure(
     "FOREIGN",
-    `${disk.place} ${finding}. Check NODE_ID and DATA_DIR; a directory is never shared, copied or taken over.`,
+    `${disk.location} ${finding}. Check NODE_ID and DATA_DIR; a directory is never shared, copied or taken over.`,
   );
 }

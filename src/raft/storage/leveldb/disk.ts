@@ -30,7 +30,7 @@ type Database = Level<string, Buffer>;
 
 /** Rows in a LevelDB of their own. Every write is synced. */
 export class LevelDisk implements Disk {
-  readonly place: string;
+  readonly location: string;
   readonly #level: Database;
   readonly #claim: ProcessClaim;
   readonly #pending = new Set<Promise<unknown>>();
@@ -41,7 +41,7 @@ export class LevelDisk implements Disk {
   private constructor(level: Database, claim: ProcessClaim) {
     this.#level = level;
     this.#claim = claim;
-    this.place = level.location;
+    this.location = level.location;
   }
 
   /** @throws StorageFailure OPEN_FAILED or DAMAGED */
@@ -67,7 +67,7 @@ export class LevelDisk implements Disk {
     try {
       return this.#level.getSync(key);
     } catch (error) {
-      throw unreadable(this.place, `The record ${key} cannot be read`, asError(error));
+      throw unreadable(this.location, `The record ${key} cannot be read`, asError(error));
     }
   }
 

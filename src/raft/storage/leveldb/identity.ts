@@ -26,7 +26,7 @@ export function writeWhileOpening(disk: LevelDisk, operations: readonly DiskOper
   return new Promise((resolve, reject) => {
     disk.write(operations, (cause) => {
       if (cause === undefined) resolve();
-      else reject(new StorageFailure("OPEN_FAILED", `${disk.place} cannot be written: ${cause.message}`, { cause }));
+      else reject(new StorageFailure("OPEN_FAILED", `${disk.location} cannot be written: ${cause.message}`, { cause }));
     });
   });
 }

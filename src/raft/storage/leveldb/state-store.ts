@@ -66,7 +66,7 @@ async function openChecked(options: LevelStateStoreOptions): Promise<CheckedStat
     assertBuilt(disk, generation);
     const markers: DiskRow[] = [];
     for await (const rows of disk.chunks(MARKER_RANGE)) for (const row of rows) markers.push(row);
-    return { generations, disk, trail: CheckpointMarkers.resume(markers, disk.place) };
+    return { generations, disk, trail: CheckpointMarkers.resume(markers, disk.location) };
   } catch (error) {
     await disk.close();
     throw error;
@@ -84,7 +84,7 @@ async function repairStaleRows(
     for await (const rows of disk.chunks(range)) {
       const batch = repair.add(rows);
       if (batch === undefined) continue;
-      if (!isReported) notice(`${disk.place} is of an earlier version: part of it is written again before the start`);
+      if (!isReported) notice(`${disk.location} is of an earlier version: part of it is written again before the start`);
       isReported = true;
       await writeWhileOpening(disk, batch);
     }

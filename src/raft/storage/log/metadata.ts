@@ -90,13 +90,13 @@ export function readBase(disk: Disk): LogBase {
   const body = readSealed(disk, BASE_KEY, "The base of the log");
   if (body === undefined) return NO_BASE;
   const fixedBytes = body.readUInt8(0) === 1 ? POSITION_BYTES : BASE_BYTES;
-  if (body.length < fixedBytes) throw damaged(disk.place, "The base of the log has an unknown form");
+  if (body.length < fixedBytes) throw damaged(disk.location, "The base of the log has an unknown form");
   const stateGeneration = fixedBytes === BASE_BYTES ? body.readUIntBE(POSITION_BYTES, WORD_BYTES) : 0;
   try {
     const configuration = decodeConfiguration(body.subarray(fixedBytes));
     return { ...readPosition(body), configuration, stateGeneration, checksum: crc32(body) };
   } catch (error) {
-    throw damaged(disk.place, "The base of the log holds no configuration that can be read", error);
+    throw damaged(disk.location, "The base of the log holds no configuration that can be read", error);
   }
 }
 
@@ -115,7 +115,7 @@ export function readHead(disk: Disk): LogHead | undefined {
   const body = readSealed(disk, HEAD_KEY, what);
   if (body === undefined) return undefined;
   const isFirstVersion = body.readUInt8(0) === 1;
-  if (body.length !== HEAD_BYTES + (isFirstVersion ? 0 : 4)) throw damaged(disk.place, `${what} has an unknown form`);
+  if (body.length !== HEAD_BYTES + (isFirstVersion ? 0 : 4)) throw damaged(disk.location, `${what} has an unknown form`);
   const term = body.readUIntBE(POSITION_BYTES, WORD_BYTES);
   const vote = body.readUIntBE(POSITION_BYTES + WORD_BYTES, WORD_BYTES);
   return {
@@ -128,12 +128,12 @@ export function readHead(disk: Disk): LogHead | undefined {
 function readSealed(disk: Disk, key: string, what: string): Buffer | undefined {
   const row = disk.get(key);
   if (row === undefined) return undefined;
-  if (!hasValidChecksum(key, row)) throw damaged(disk.place, `${what} fails its checksum`);
+  if (!hasValidChecksum(key, row)) throw damaged(disk.location, `${what} fails its checksum`);
   const body = rowValue(row);
-  if (body.length < POSITION_BYTES) throw damaged(disk.place, `${what} has an unknown form`);
+  if (body.length < POSITION_BYTES) throw damaged(disk.location, `${what} has an unknown form`);
   const version = body.readUInt8(0);
-  if (version > VERSION) throw writtenByNewerVersion(disk.place, `${what} is of version ${version}`, VERSION);
-  if (version === 0) throw damaged(disk.place, `${what} has an unknown form`);
+  if (version > VERSION) throw writtenByNewerVersion(disk.location, `${what} is of version ${version}`, VERSION);
+  if (version === 0) throw damaged(disk.location, `${what} has an unknown form`);
   return body;
 }
 

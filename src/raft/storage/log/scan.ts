@@ -35,7 +35,7 @@ export class LogScan {
     this.#tail = this.#base;
     const expected = this.#head?.baseChecksum;
     if (expected !== undefined && expected !== this.#base.checksum) {
-      throw damaged(disk.place, "The base of the log is missing, or another one than the log's last write knew");
+      throw damaged(disk.location, "The base of the log is missing, or another one than the log's last write knew");
     }
   }
 
@@ -45,7 +45,7 @@ export class LogScan {
   }
 
   #takeRecord(key: string, value: Buffer): void {
-    const { place } = this.#disk;
+    const { location: place } = this.#disk;
     const index = this.#tail.index + 1;
     if (key !== recordKey(index)) throw damaged(place, `Log entry ${index} is missing, though the row ${key} is there`);
     const record = checkRecord(value, index, place);
@@ -81,7 +81,7 @@ export class LogScan {
   }
 
   #checkEnd(): void {
-    const { place } = this.#disk;
+    const { location: place } = this.#disk;
     const tail = this.#tail;
     if (this.#head === undefined) {
       if (tail.index === 0 && tail.link === 0 && this.#base.checksum === 0) return;

@@ -88,9 +88,9 @@ export class DiskLogStore implements LogStore {
     for (let index = first; index <= last; index++) {
       const record = this.#readRecord(index);
       if (before !== undefined && record.link !== before.checksum) {
-        throw damaged(this.#disk.place, `Log entry ${index} does not continue the entry ${index - 1} before it`);
+        throw damaged(this.#disk.location, `Log entry ${index} does not continue the entry ${index - 1} before it`);
       }
-      entries.push(entryOf(record, this.#disk.place));
+      entries.push(entryOf(record, this.#disk.location));
       before = record;
     }
     return entries;
@@ -133,7 +133,7 @@ export class DiskLogStore implements LogStore {
         this.#durable = outcome;
         this.#readable = { after: outcome.base.index, last: outcome.tail.index };
       } else {
-        const message = `The log in ${this.#disk.place} could not be written: ${error.message}`;
+        const message = `The log in ${this.#disk.location} could not be written: ${error.message}`;
         this.#failure = new StorageFailure("WRITE_FAILED", message, { cause: error });
       }
       done(this.#failure);
@@ -196,8 +196,8 @@ export class DiskLogStore implements LogStore {
 
   #readRecord(index: LogIndex): CheckedRecord {
     const record = this.#disk.get(recordKey(index));
-    if (record === undefined) throw damaged(this.#disk.place, `Log entry ${index} is missing`);
-    return checkRecord(record, index, this.#disk.place);
+    if (record === undefined) throw damaged(this.#disk.location, `Log entry ${index} is missing`);
+    return checkRecord(record, index, this.#disk.location);
   }
 }
 

@@ -11,7 +11,7 @@ export type Defer = (callback: () => void) => void;
  * one store at a time.
  */
 export class MemoryDisk {
-  readonly location: string;
+  readonly place: string;
   readonly #rows = new Map<string, Buffer>();
   /** The rows' keys in order, so that a scan only reads its range. */
   readonly #keys: string[] = [];
@@ -26,7 +26,7 @@ export class MemoryDisk {
   #fateOfFailedWrites: "durable" | "lost" = "lost";
 
   constructor(place = "memory") {
-    this.location = place;
+    this.place = place;
   }
 
   get size(): number {
@@ -115,7 +115,7 @@ export class MemoryDisk {
 
 /** One store's open handle on a MemoryDisk. */
 export class AttachedMemoryDisk implements Disk {
-  readonly place: string;
+  readonly location: string;
   readonly #disk: MemoryDisk;
   readonly #defer: Defer;
   #abandoned = false;
@@ -129,7 +129,7 @@ export class AttachedMemoryDisk implements Disk {
   constructor(disk: MemoryDisk, defer: Defer) {
     this.#disk = disk;
     this.#defer = defer;
-    this.place = disk.location;
+    this.location = disk.place;
   }
 
   get(key: string): Buffer | undefined {

@@ -33,7 +33,7 @@ export class DiskStateBuilder implements StateBuilder {
   constructor(disk: Disk, { generation, abandoned }: { generation: number; abandoned: (done: () => void) => void }) {
     this.disk = disk;
     this.generation = generation;
-    this.trail = CheckpointMarkers.resume([], disk.place);
+    this.trail = CheckpointMarkers.resume([], disk.location);
     this.#abandoned = abandoned;
   }
 
@@ -105,7 +105,7 @@ export class DiskStateBuilder implements StateBuilder {
       return;
     }
     if (this.#phase === "filling") this.#phase = "failed";
-    const message = `The state that is being built in ${this.disk.place} could not be written: ${error.message}`;
+    const message = `The state that is being built in ${this.disk.location} could not be written: ${error.message}`;
     done(new StorageFailure("WRITE_FAILED", message, { cause: error }));
   }
 }

@@ -45,13 +45,13 @@ export class CheckpointView implements StateView {
   end(): void {
     this.#failure ??= new StorageFailure(
       "OPEN_FAILED",
-      `The state in ${this.#disk.place} was closed while it was read.`,
+      `The state in ${this.#disk.location} was closed while it was read.`,
     );
     this.#rows.close();
   }
 
   #failureOf(error: Error | undefined, rows: readonly DiskRow[]): StorageFailure | undefined {
-    const { place } = this.#disk;
+    const { location: place } = this.#disk;
     if (error !== undefined) return unreadable(place, "The state cannot be read from end to end", error);
     const broken = rows.find(([key, row]) => !hasValidChecksum(key, row));
     return broken === undefined ? undefined : damaged(place, `The state's record ${broken[0]} fails its checksum`);

@@ -36,12 +36,12 @@ export function assertBuilt(disk: Pick<Disk, "place" | "get">, generation: numbe
   const row = disk.get(BUILT_KEY);
   if (row === undefined) {
     if (generation === 0) return;
-    throw damaged(disk.place, `The state of generation ${generation}, which the log goes by, was never finished`);
+    throw damaged(disk.location, `The state of generation ${generation}, which the log goes by, was never finished`);
   }
   const match = hasValidChecksum(BUILT_KEY, row) ? BUILT_TEXT.exec(rowValue(row).toString("latin1")) : null;
-  if (match === null) throw damaged(disk.place, "The record that the state was built whole is damaged");
+  if (match === null) throw damaged(disk.location, "The record that the state was built whole is damaged");
   if (Number(match[1]) !== generation) {
-    throw damaged(disk.place, `The state is of generation ${match[1]}, though the log goes by ${generation}`);
+    throw damaged(disk.location, `The state is of generation ${match[1]}, though the log goes by ${generation}`);
   }
 }
 

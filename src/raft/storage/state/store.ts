@@ -132,7 +132,7 @@ export class OverlayStateStore implements StateStore {
     for (const change of changes.values()) if (change === "deleted") deletions += 1;
     this.#disk.scan({ ...bounds, limit: range.limit + deletions, reverse }, (error, rows) => {
       if (error !== undefined) {
-        done(unreadable(this.#disk.place, `The state between ${gte} and ${range.lt} cannot be read`, error), []);
+        done(unreadable(this.#disk.location, `The state between ${gte} and ${range.lt} cannot be read`, error), []);
         return;
       }
       this.#deliver(rows, changes, { limit: range.limit, reverse }, done);
@@ -259,11 +259,11 @@ export class OverlayStateStore implements StateStore {
   }
 
   #checksumFailure(key: string): StorageFailure {
-    return damaged(this.#disk.place, `The state's record ${key} fails its checksum`);
+    return damaged(this.#disk.location, `The state's record ${key} fails its checksum`);
   }
 
   #writeFailure(error: Error | undefined): StorageFailure {
-    const message = `The state in ${this.#disk.place} could not be written: ${error?.message}`;
+    const message = `The state in ${this.#disk.location} could not be written: ${error?.message}`;
     return new StorageFailure("WRITE_FAILED", message, { cause: error });
   }
 }
