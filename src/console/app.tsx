@@ -5,7 +5,6 @@ import { CallFailure, type Connection } from "./api/connection.js";
 import { ClusterPage } from "./cluster/cluster-page.js";
 import { DemosPage } from "./cluster/demos-page.js";
 import { KeyDialog } from "./components/key-dialog.js";
-import { SignedIn } from "./components/signed-in.js";
 import { LivePage } from "./numbers/live-page.js";
 import { NumbersPage } from "./numbers/numbers-page.js";
 import type { Page } from "./page.js";
@@ -13,7 +12,7 @@ import { type Address, linkTo, useAddress } from "./router.js";
 import { ReportPage } from "./sequences/report-page.js";
 import { SequencePage } from "./sequences/sequence-page.js";
 import { SequencesPage } from "./sequences/sequences-page.js";
-import { type Shared, SharedContext, useLoaded } from "./state.js";
+import { type Shared, SharedContext, useLoaded, useShared } from "./state.js";
 
 const CLUSTER_EVERY_MS = 1000;
 const TOAST_MS = 6000;
@@ -178,4 +177,30 @@ function Dot({ kind, text }: { readonly kind: "good" | "fair" | "bad"; readonly 
       {text}
     </>
   );
+}
+
+/** Shows who is signed in, according to the cluster. */
+function SignedIn() {
+  const { connection, cluster } = useShared();
+  if (!connection.hasKey) return null;
+  const signOut = (): void => {
+    connection.setKey("");
+    // Reload, so that nothing that was read with the key stays on the page.
+    location.reload();
+  };
+  return (
+    <p class="signed-in">
+      <span>{callerText(cluster?.caller)}</span>
+      <button type="button" class="quiet" onClick={signOut}>
+        Sign out
+      </button>
+    </p>
+  );
+}
+
+function callerText(caller: Cluster["caller"] | undefined): string {
+  if (caller === undefined) return "";
+  if (caller.principal === "anonymous") return "Unknown key";
+  if (!caller.principal.startsWith("key:")) return `Signed in as ${caller.principal}`;
+  return caller.is_administrator ? "Signed in as administrator" : "Signed in with an unnamed key";
 }

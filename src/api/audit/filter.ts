@@ -1,8 +1,7 @@
 import { type Static, Type } from "typebox";
 import { kindsChosen } from "../../sequence/audit-trail.js";
 import type { AuditFilter } from "../../sequence/query.js";
-import { isDay } from "../schema/calendar-day.js";
-import { auditKindField, INSTANT_EXPECTED, instantField, textField } from "../schema/fields.js";
+import { auditKindField, INSTANT_EXPECTED, instantField, isDay, textField } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 
 /** The query parameters that filter the audit trail. */

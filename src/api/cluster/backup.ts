@@ -2,12 +2,14 @@ import { Readable } from "node:stream";
 import type { Logger } from "pino";
 import { Type } from "typebox";
 import type { Administration, Consistency } from "../backend.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
+import { instantText } from "../endpoint/number-formatter.js";
 import { primeStream } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";
 import { consistencyField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
-import { noExtraProperties } from "../schema/requests.js";
-import { problemResponses } from "../schema/responses.js";
+import { authorProperties, noExtraProperties } from "../schema/requests.js";
+import { instant, problemResponses } from "../schema/responses.js";
 
 const MEDIA_TYPE = "application/octet-stream";
 const consistency = Type.Unsafe<Consistency>({
@@ -47,3 +49,24 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
     },
   );
 }
+
+const whole = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
+
+export const RECORD_BACKUP = defineEndpoint({
+  name: "noteBackup",
+  route: "POST /cluster/backups",
+  access: "administrator",
+  tag: "administration",
+  summary: "Record a verified backup, so that nodes can report the age of the last one",
+  request: {
+    index: Type.Integer({ ...whole, description: "The last log entry in the backup, from its header" }),
+    bytes: Type.Integer({ ...whole, description: "The backup's size" }),
+    ...authorProperties,
+  },
+  response: Type.Object({ time: instant }),
+  example: { request: { index: 1, bytes: 29_350 }, response: { time: "2026-11-20T08:01:30.000Z" } },
+  handler: async ({ index, bytes }, { propose }) => {
+    const { time } = await propose({ kind: "noteBackup", index, bytes }, "backupNoted");
+    return { time: instantText(time) };
+  },
+});

@@ -2,11 +2,11 @@ import { Type } from "typebox";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer } from "../endpoint/results.js";
-import { isDay } from "../schema/calendar-day.js";
 import {
   DAY_EXPECTED,
   documentDateField,
   fullNumberField,
+  isDay,
   prefixField,
   reasonField,
   textField,

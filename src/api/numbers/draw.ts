@@ -18,12 +18,23 @@ import { expectResult } from "../endpoint/results.js";
 import type { RpcNamed } from "../endpoint/rpc.js";
 import { KEY_HEADER, readDeadline, readIdempotencyKey, requestCaller } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
-import { isDay } from "../schema/calendar-day.js";
 import { type Caller, requestProvenance, requestScope } from "../schema/caller.js";
-import { DAY_EXPECTED, FULL_NUMBERS_MAX, flagField, idempotencyKeyField, prefixField } from "../schema/fields.js";
-import { optionalPrefix, prefixParams, requireSamePrefix } from "../schema/path-prefix.js";
+import {
+  DAY_EXPECTED,
+  FULL_NUMBERS_MAX,
+  flagField,
+  idempotencyKeyField,
+  isDay,
+  prefixField,
+} from "../schema/fields.js";
 import { invalidField, snakeCase } from "../schema/problem.js";
-import { idempotencyHeaders, noExtraProperties } from "../schema/requests.js";
+import {
+  idempotencyHeaders,
+  noExtraProperties,
+  optionalPrefix,
+  prefixParams,
+  requireSamePrefix,
+} from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { restName } from "../schema/setting-names.js";
 import { batchBody, batchProperties, batchResponse, drawProperties, drawResponse } from "./draw-schemas.js";

@@ -9,6 +9,7 @@ import { foundNumberExample } from "../schema/examples.js";
 import { counterField, FULL_NUMBERS_MAX, fullNumberField, prefixField, textField } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
 import { instant } from "../schema/responses.js";
+import { batchMessage } from "./draw.js";
 import { batchBody, batchResponse } from "./draw-schemas.js";
 
 const foundNumber = Type.Object({
@@ -115,3 +116,15 @@ function foundOf({ fullNumber, counter, period, state, draw, changes }: FoundNum
     changes: changes.map(recordOf),
   };
 }
+
+/** The clients' `find`. Unlike GET /numbers, it doesn't treat a document without numbers as an error. */
+export const FIND_DOCUMENT_RPC = defineEndpoint({
+  rpc: "findDocument",
+  access: "reader",
+  request: { prefix: prefixField, document_ref: Type.String({ ...textField, minLength: 1 }) },
+  handler: async ({ prefix, document_ref: documentRef }, { backend, formatter }) => {
+    const { answer } = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
+    const drawn = answer.kind === "absent" ? undefined : expectAnswer(answer, "document", prefix).drawn;
+    return { found: drawn !== undefined, numbers: drawn && batchMessage(drawn, formatter) };
+  },
+});

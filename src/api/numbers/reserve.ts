@@ -1,12 +1,12 @@
 import { Type } from "typebox";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { createdField, instantText } from "../endpoint/number-formatter.js";
-import { isDay } from "../schema/calendar-day.js";
 import { requestScope } from "../schema/caller.js";
 import {
   bindingField,
   DAY_EXPECTED,
   documentDateField,
+  isDay,
   prefixField,
   reservedCountField,
   ttlField,

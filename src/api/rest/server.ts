@@ -1,4 +1,5 @@
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
+import writerOf from "fast-json-stringify";
 import { type FastifyRequest, fastify } from "fastify";
 import { ConnectionLimit } from "../../lib/net/connection-limit.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
@@ -10,7 +11,6 @@ import { PARAMETER_LENGTH_MAX } from "./hooks/not-found.js";
 import { acceptJsonOnly } from "./json-body.js";
 import { enableTls, listenEverywhere } from "./listen.js";
 import { clientAddress } from "./request-context.js";
-import { responseSerializer } from "./serializer.js";
 import { endConnectionsOnClose } from "./shutdown.js";
 import type { RestApp, RestOptions } from "./types.js";
 import { requestValidator } from "./validator.js";
@@ -144,3 +144,17 @@ function logResponses(app: RestApp, options: ServerOptions): void {
     done();
   });
 }
+
+type Serializer = (response: unknown) => string;
+
+/**
+ * Serializes responses by their schemas. Each is compiled on first use, because compiling all of them took a fifth of
+ * the start-up time.
+ */
+export const responseSerializer = ({ schema }: { readonly schema: unknown }): Serializer => {
+  let serialize: Serializer | undefined;
+  return (response) => {
+    serialize ??= writerOf(schema as Parameters<typeof writerOf>[0]);
+    return serialize(response);
+  };
+};

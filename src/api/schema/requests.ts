@@ -1,5 +1,5 @@
-import { type TSchema, Type } from "typebox";
-import { idempotencyKeyField, textField } from "./fields.js";
+import { type Static, type TSchema, Type } from "typebox";
+import { idempotencyKeyField, prefixField, textField } from "./fields.js";
 import { invalidField } from "./problem.js";
 
 /** Parts of requests that several routes share. Every object is closed: an unknown field is an error. */
@@ -43,4 +43,21 @@ export function readAliased<Name extends string, Value>(
     throw invalidField(olderName, `absent if ${name} is given: they are two names for the same value`);
   }
   return value ?? olderValue;
+}
+
+export const prefixParams = Type.Object({ prefix: prefixField }, noExtraProperties);
+
+/**
+ * A request whose path has the prefix may repeat it in the body or query, for clients that send the same body to every
+ * route.
+ */
+export const optionalPrefix = { prefix: Type.Optional(prefixField) };
+
+/** @throws Problem VALIDATION_ERROR if the path and the fields name different prefixes */
+export function requireSamePrefix(params: Static<typeof prefixParams>, fields: { readonly prefix?: string }): string {
+  const { prefix } = params;
+  if (fields.prefix !== undefined && fields.prefix !== prefix) {
+    throw invalidField("prefix", `${prefix} as in the path, or absent`);
+  }
+  return prefix;
 }

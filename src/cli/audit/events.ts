@@ -5,8 +5,7 @@ import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
 import type { QueryValue } from "../../client/rest/client.js";
 import { AUDIT_CHOICES } from "../../sequence/audit-trail.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
-import { writeCsv } from "../output/csv.js";
-import { writeLine } from "../output/output.js";
+import { writeCsv, writeLine } from "../output/output.js";
 import { writeCells } from "../output/tables.js";
 
 interface EventsOptions extends ConnectionOptions {

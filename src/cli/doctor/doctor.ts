@@ -1,13 +1,13 @@
 import { Command } from "commander";
+import { get } from "../../admin/audit-reader.js";
 import { diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
 import { safetyLines, safetyText } from "../../admin/doctor/security-report.js";
 import { readTypos } from "../../admin/doctor/typos.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { typoRemedy } from "../../sequence/prefix-typos.js";
-import { addServerOptions, connect } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { diagnoseFolder } from "./diagnose-data-dir.js";
-import { numbersIssuedTwice } from "./duplicates.js";
 import { addMonitoringKeyOption, type ProbeOptions, probeNodes } from "./probe-nodes.js";
 
 interface DoctorOptions extends ProbeOptions {
@@ -66,4 +66,27 @@ async function mistypedPrefixes(options: ProbeOptions): Promise<readonly Finding
 function writeFindings(answered: readonly string[], findings: readonly Finding[]): void {
   for (const finding of findings) writeLine(formatFinding(finding));
   if (findings.length === 0) writeLine(`everything is fine, according to ${answered.join(", ")}`);
+}
+
+/** Reports the sequences in which two documents have the same number. */
+async function numbersIssuedTwice(options: ConnectionOptions): Promise<readonly Finding[]> {
+  const query = { issued_twice: true, limit: 100 };
+  try {
+    const page = await get<"validateNumbers">(connect(options), "/validate", query);
+    return page.series.map((series) => ({
+      about: `sequence ${series.prefix}`,
+      problem: series.problems.join("; "),
+      remedy: "folio find NUMBER names both documents: give one of them another number, and inform its recipient",
+    }));
+  } catch (error) {
+    if (isUnknownCall(error)) return [];
+    const problem = `couldn't check for numbers issued twice: ${(error as Error).message}`;
+    return [
+      {
+        about: "the cluster",
+        problem,
+        remedy: "run folio validate --issued-twice with a key that reads all sequences",
+      },
+    ];
+  }
 }

@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
 import { list, property } from "../../admin/json.js";
+import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { writeCsv } from "./csv.js";
 import { type Column, writeProperties, writeRows } from "./tables.js";
 
 export type OutputFormat = "table" | "json" | "csv";
@@ -111,4 +111,14 @@ export async function writePages(
     if (output !== "json") (output === "csv" ? process.stderr : process.stdout).write(`more: --after ${next}\n`);
     return;
   }
+}
+
+/**
+ * Writes rows as CSV under a header of the property names.
+ * @param goesOn an earlier page has already written the header
+ */
+export function writeCsv(rows: readonly unknown[], names: readonly string[], goesOn = false): void {
+  const lines = rows.map((row) => csvLine(names.map((name) => property(row, name))));
+  if (!goesOn) lines.unshift((process.stdout.isTTY ? "" : BYTE_ORDER_MARK) + csvLine(names));
+  process.stdout.write(lines.join(""));
 }

@@ -7,8 +7,7 @@ import type { FolioRestClient } from "../../client/rest/client.js";
 import { type FileSequence, readSequencesFile } from "../../node/bootstrap/sequences-file.js";
 import { SequencesFileError } from "../../node/bootstrap/sequences-file-error.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
-import { writeCsv } from "../output/csv.js";
-import { writeJson, writeLine } from "../output/output.js";
+import { writeCsv, writeJson, writeLine } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
 
 interface ApplyOptions extends ConnectionOptions {

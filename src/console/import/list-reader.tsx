@@ -1,7 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
-import { ListFile } from "./list-file.js";
 import type { Answer, ChosenList, Question } from "./lists.js";
 
 /** The command line's options as fields. `isList`: it takes several values. */
@@ -155,4 +154,37 @@ function withLabels(message: string): string {
     const label = LABELS.find((one) => one.toLowerCase() === name.replaceAll("-", " "));
     return label === undefined ? option : `“${label}”`;
   });
+}
+
+interface ListFileProps {
+  readonly onFiles: (files: readonly File[]) => void;
+}
+
+/** A file input that also accepts dropped files. */
+function ListFile({ onFiles }: ListFileProps) {
+  const [isOver, setOver] = useState(false);
+  const take = (files: FileList | null | undefined): void => {
+    if (files && files.length > 0) onFiles([...files]);
+  };
+  const drop = (event: DragEvent): void => {
+    event.preventDefault();
+    setOver(false);
+    take(event.dataTransfer?.files);
+  };
+  const over = (event: DragEvent): void => {
+    // Otherwise the browser opens the file.
+    event.preventDefault();
+    setOver(true);
+  };
+  return (
+    <label class={`drop ${isOver ? "over" : ""}`} onDragOver={over} onDragLeave={() => setOver(false)} onDrop={drop}>
+      Drop a list here, or choose its files (CSV, Excel)
+      <input
+        type="file"
+        multiple
+        accept=".csv,.txt,.tsv,.xlsx,.ndjson,.json"
+        onChange={(event) => take(event.currentTarget.files)}
+      />
+    </label>
+  );
 }

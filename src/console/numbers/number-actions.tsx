@@ -1,6 +1,6 @@
 import type { Body } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
-import { ReasonField } from "../components/field.js";
+import { Field, ReasonField } from "../components/field.js";
 import { useShared } from "../state.js";
 
 const ACTIONS = {
@@ -40,6 +40,63 @@ export function NumberAction({ kind, prefix, fullNumber, messageId, onDone }: Nu
     <DialogButton label={action} title={`${action}: ${fullNumber}`} action={action} isDangerous save={settle}>
       <p>{about}</p>
       <ReasonField example="the order was cancelled" />
+    </DialogButton>
+  );
+}
+
+interface ExplainProps {
+  readonly prefix: string;
+  /** "" explains the sequence as a whole. */
+  readonly documentRef: string;
+  readonly onDone: () => void;
+}
+
+/** Adds a note for auditors to the audit trail. */
+export function Explain({ prefix, documentRef, onDone }: ExplainProps) {
+  const { connection, showToast: tell } = useShared();
+  const about = documentRef || prefix;
+  const explain = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
+    const body = { reason, ...(documentRef === "" ? {} : { document_ref: documentRef }) };
+    await connection.post(`api/v1/audit/${encodeURIComponent(prefix)}`, { body });
+    tell(`Your explanation of ${about} is recorded`);
+    onDone();
+  };
+  return (
+    <DialogButton label="Explain" title={`Explain ${about}`} action="Record it" save={explain}>
+      <p>It appears in the records. It changes nothing else.</p>
+      <ReasonField example="printed twice; the customer has the first copy" />
+    </DialogButton>
+  );
+}
+
+interface CorrectDateProps {
+  readonly prefix: string;
+  readonly fullNumber: string;
+  readonly onDone: () => void;
+}
+
+/** A button and dialog that correct the date of a number's document. */
+export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
+  const { connection, showToast: tell } = useShared();
+  const correct = async (fields: Readonly<Record<string, string>>): Promise<void> => {
+    const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
+    await connection.post(`api/v1/dates/${encodeURIComponent(prefix)}`, {
+      body: { full_number: fullNumber, ...given },
+    });
+    tell(`${fullNumber} is now dated ${fields["document_date"]}`);
+    onDone();
+  };
+  return (
+    <DialogButton
+      label="Correct the date"
+      title={`Correct the date of ${fullNumber}`}
+      action="Correct it"
+      save={correct}
+    >
+      <p>The number stays the same, and counts for the month of the new date. The audit trail keeps the old date.</p>
+      <Field label="Correct date" name="document_date" type="date" required />
+      <ReasonField example="the invoice is dated 30 November" />
+      <Field label="Your name" name="generated_by" maxLength={200} placeholder="optional" />
     </DialogButton>
   );
 }

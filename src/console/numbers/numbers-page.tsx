@@ -7,9 +7,7 @@ import { callerName, capitalised, instant, pluralize } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { Trail } from "./audit-trail.js";
-import { CorrectDate } from "./correct-date.js";
-import { Explain } from "./explain.js";
-import { NumberAction } from "./number-actions.js";
+import { CorrectDate, Explain, NumberAction } from "./number-actions.js";
 
 type Found = FoundNumbers["numbers"][number];
 

@@ -1,6 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Connection } from "../api/connection.js";
-import { type DrawnSoFar, drawnSince, drawnSoFar } from "../api/metrics.js";
 
 const EVERY_MS = 1000;
 const POINTS = 120;
@@ -68,4 +67,36 @@ function toPoint(changes: readonly (DrawnSoFar | undefined)[], time: number, sec
   const latencyMs = sum.calls === 0 ? null : (sum.seconds / sum.calls) * 1000;
   const isMeasured = changes.some((change) => change !== undefined);
   return { time, numbersPerSecond: isMeasured ? sum.numbers / seconds : null, latencyMs };
+}
+
+/** How much a node has drawn since it started, read from its metrics. */
+interface DrawnSoFar {
+  readonly numbers: number;
+  /** The number of draw calls; `seconds` is their total duration. */
+  readonly calls: number;
+  readonly seconds: number;
+}
+
+const LINE = /^(\w+)\{([^}]*)\} (\S+)/;
+
+/** Parses just enough of the Prometheus text format to add up the draws of all sequences. */
+function drawnSoFar(text: string): DrawnSoFar {
+  const sums = { numbers: 0, calls: 0, seconds: 0 };
+  for (const line of text.split("\n")) {
+    const [, name, labels = "", value] = LINE.exec(line) ?? [];
+    if (name === "sequential_ids_generated_total" && labels.includes('status="success"')) sums.numbers += Number(value);
+    if (name === "sequential_id_generation_duration_seconds_count") sums.calls += Number(value);
+    if (name === "sequential_id_generation_duration_seconds_sum") sums.seconds += Number(value);
+  }
+  return sums;
+}
+
+/** The difference between two samples of one node. After a restart its counters begin at zero. */
+function drawnSince(before: DrawnSoFar, now: DrawnSoFar): DrawnSoFar {
+  if (now.calls < before.calls || now.numbers < before.numbers) return now;
+  return {
+    numbers: now.numbers - before.numbers,
+    calls: now.calls - before.calls,
+    seconds: now.seconds - before.seconds,
+  };
 }

@@ -1,15 +1,17 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Definition, Status } from "../../admin/responses.js";
+import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
+import { ChoiceField, Field } from "../components/field.js";
 import { count, fieldLabel, instant } from "../format.js";
 import { CompareList } from "../import/compare-list.js";
 import { ImportList } from "../import/import-list.js";
 import { linkTo } from "../router.js";
+import { saveAs } from "../save-as.js";
 import { useLoaded, useShared } from "../state.js";
 import { Closings } from "./closings.js";
 import { Draw } from "./draw.js";
-import { Export } from "./export.js";
 import { Gaps } from "./gaps.js";
 import { NextNumber } from "./next-number.js";
 import { NextNumbers } from "./next-numbers.js";
@@ -94,5 +96,28 @@ function StatusFigures({ status, scope }: { readonly status: Status; readonly sc
         </div>
       ))}
     </dl>
+  );
+}
+
+const FORMATS = [
+  ["csv", "a spreadsheet (CSV)"],
+  ["xlsx", "Excel (xlsx)"],
+  ["ndjson", "an auditor, who checks it with folio verify"],
+] as const;
+
+/** Saves the records of a sequence, as a table or as `folio verify` checks them. */
+function Export({ prefix }: { readonly prefix: string }) {
+  const { connection } = useShared();
+  const save = async ({ format = "csv", period = "" }: Readonly<Record<string, string>>): Promise<void> => {
+    saveAs(
+      await connection.file(`api/v1/export/${encodeURIComponent(prefix)}`, { format, period }),
+      `${prefix}.${format}`,
+    );
+  };
+  return (
+    <DialogButton label="Export" title={`Export ${prefix}`} action="Save the file" save={save}>
+      <Field label="Period" name="period" placeholder="all, or 2026, 2026-Q4, 2026-11" />
+      <ChoiceField label="For" name="format" choices={FORMATS} />
+    </DialogButton>
   );
 }

@@ -3,7 +3,6 @@ import { useState } from "preact/hooks";
 import type { Body } from "../../admin/responses.js";
 import { Dialog } from "../components/dialog.js";
 import { Empty, Failure } from "../components/feedback.js";
-import { Spark } from "../components/sparkline.js";
 import { type Column, Table } from "../components/table.js";
 import { count, fieldLabel } from "../format.js";
 import { linkTo } from "../router.js";
@@ -166,5 +165,37 @@ function DrawButton({ definition, onDrawn }: DrawButtonProps) {
         </Dialog>
       )}
     </>
+  );
+}
+
+interface SparkProps {
+  readonly values: readonly number[];
+  /** The text alternative for screen readers. */
+  readonly label: string;
+}
+
+const HEIGHT = 24;
+const BAR = 4;
+
+/** A small row of bars. */
+function Spark({ values, label }: SparkProps) {
+  const most = Math.max(1, ...values);
+  return (
+    <svg class="spark" viewBox={`0 0 ${values.length * BAR} ${HEIGHT}`} role="img" aria-label={label}>
+      {values.map((value, index) => {
+        const height = value === 0 ? 1 : Math.max(2, (value / most) * HEIGHT);
+        const isNone = value === 0;
+        return (
+          <rect
+            key={index}
+            class={isNone ? "none" : ""}
+            x={index * BAR}
+            y={HEIGHT - height}
+            width={BAR - 1}
+            height={height}
+          />
+        );
+      })}
+    </svg>
   );
 }

@@ -20,7 +20,6 @@ import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, refused } from "../domain/inventory/outcome.js";
 import type { Product } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
-import { Semaphore } from "./semaphore.js";
 
 /** This many items are applied in less time than a heartbeat allows. */
 const ITEMS_PER_ENTRY = 100;
@@ -253,4 +252,26 @@ function drawFor({ author, body }: StockCommand, prefix: string, keyId: string |
     documentRef: "",
     idempotencyKey: "",
   };
+}
+
+/** Limits how many tasks run at a time. The others wait in order. */
+class Semaphore {
+  #free: number;
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(width: number) {
+    this.#free = width;
+  }
+
+  async run<Result>(work: () => Promise<Result>): Promise<Result> {
+    if (this.#free > 0) this.#free--;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    try {
+      return await work();
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#free++;
+      else next();
+    }
+  }
 }

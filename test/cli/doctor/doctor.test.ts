@@ -2,9 +2,8 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFi
 import { join } from "node:path";
 import { strFromU8, unzipSync } from "fflate";
 import t from "tap";
-import { diagnose } from "../../../src/admin/doctor/diagnose.js";
+import { diagnose, parseSamples } from "../../../src/admin/doctor/diagnose.js";
 import type { NodeReport } from "../../../src/admin/doctor/node-report.js";
-import { parseSamples } from "../../../src/admin/doctor/parse-metrics.js";
 import { safetyLines, safetyText } from "../../../src/admin/doctor/security-report.js";
 import type { ClusterView, MemberView } from "../../../src/api/backend.js";
 import { redactor } from "../../../src/cli/doctor/redaction.js";

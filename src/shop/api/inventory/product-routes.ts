@@ -1,7 +1,6 @@
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { END_OF_EVENTS, offsetProblem, type StockPort } from "./backend.js";
-import { boundedNumber, wholeNumber } from "./query-numbers.js";
 import { eventResponse, productResponse, sendJson } from "./replies.js";
 import { eventQuery, pageQuery } from "./requests.js";
 import { RESPONSES } from "./responses.js";
@@ -73,4 +72,20 @@ export function productRoutes(app: RestApp, stock: StockPort, closing: AbortSign
       });
     },
   );
+}
+
+const WHOLE = /^[+-]?\d{1,15}$/;
+
+/** Parses a query value; undefined if it is absent or not a whole number. */
+function wholeNumber(text: string | undefined): number | undefined {
+  return text !== undefined && WHOLE.test(text) ? Number(text) : undefined;
+}
+
+/** Parses a query value. One that is out of bounds counts as absent. */
+function boundedNumber(
+  text: string | undefined,
+  { least, most, preset }: { readonly least: number; readonly most: number; readonly preset: number },
+): number {
+  const value = wholeNumber(text);
+  return value === undefined || value < least || value > most ? preset : value;
 }

@@ -1,3 +1,5 @@
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import type { FastifyReply } from "fastify";
 import { describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import { configuredOriginCheck, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
@@ -10,7 +12,6 @@ import { sendJson, shownProblem } from "../inventory/replies.js";
 import { handleErrors, type Reporting } from "../wire/errors.js";
 import { timeText } from "../wire/field-schemas.js";
 import type { StorePort } from "./backend.js";
-import { storePage } from "./page.js";
 import { storeRoutes } from "./routes.js";
 
 export interface StoreServerOptions extends ListenerOptions, Reporting, KnownCallers {
@@ -79,4 +80,32 @@ function admit(api: RestApp, options: StoreServerOptions, otherwise: string | un
 function sendError(reply: FastifyReply, problem: Problem): FastifyReply {
   const { status, error } = shownProblem(problem, "invalid_request");
   return sendJson(reply, status, { error: status === 401 ? error.message : error });
+}
+
+/** The files that src/shop/console/store is built into. */
+const FILES = [
+  { path: "/", file: "store.html", type: "text/html; charset=utf-8" },
+  { path: "/store.js", file: "store.js", type: "text/javascript; charset=utf-8" },
+  { path: "/store.css", file: "store.css", type: "text/css; charset=utf-8" },
+] as const;
+
+const POLICY =
+  "default-src 'none'; base-uri 'none'; connect-src 'self'; form-action 'none'; frame-ancestors 'none'; img-src data:; " +
+  "script-src 'self'; style-src 'self'";
+
+/** The store's page, which calls nothing but the store that it came from. */
+function storePage(app: RestApp): void {
+  for (const { path, file, type } of FILES) {
+    const content = readFileSync(fileURLToPath(import.meta.resolve(`#console/${file}`)));
+    app.get(path, { schema: { hide: true } }, async (_request, reply) => {
+      reply.headers({
+        "content-type": type,
+        "cache-control": "no-cache",
+        "content-security-policy": POLICY,
+        "referrer-policy": "no-referrer",
+        "x-content-type-options": "nosniff",
+      });
+      return content;
+    });
+  }
 }
