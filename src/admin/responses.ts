@@ -8,7 +8,7 @@ import type { SnakeCase } from "../sequence/definition/definition.js";
 // The command line and the console get the API's response types here, and import nothing else of the server.
 // These are the types of this version: an older node may lack a newer field.
 
-interface CounterRange {
+export interface CounterRange {
   readonly first_counter: number;
   readonly last_counter: number;
 }

@@ -14,6 +14,7 @@ import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import type { ExportedRow } from "../number-lists/folio-export.js";
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
 import { explainDamage } from "../number-lists/number-text.js";
+import type { CounterRange } from "../responses.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
 
@@ -114,11 +115,6 @@ function exportedNumbers(
     }
   }
   return numbers;
-}
-
-interface CounterRange {
-  readonly first_counter: number;
-  readonly last_counter: number;
 }
 
 function rangesIn(text: string): readonly CounterRange[] {

@@ -1,10 +1,7 @@
+import type { NumberRange } from "../../sequence/state/series.js";
+
 /** A record as an export has it. */
 export type ExportedRecord = Readonly<Record<string, unknown>>;
-
-interface Range {
-  readonly first: number;
-  readonly last: number;
-}
 
 export interface Account {
   readonly period: string;
@@ -13,7 +10,7 @@ export interface Account {
   readonly first: number;
   readonly last: number;
   /** Numbers that no record tells of. */
-  readonly missing: readonly Range[];
+  readonly missing: readonly NumberRange[];
 }
 
 interface Series {
@@ -23,7 +20,7 @@ interface Series {
   first: number | undefined;
   /** Where the counter stands. */
   reached: number | undefined;
-  readonly missing: Range[];
+  readonly missing: NumberRange[];
   /** How often the definition had been changed when the counter moved last. */
   changes: number;
 }
@@ -90,7 +87,7 @@ export class NumberAccounts {
     series.changes = this.#changes;
   }
 
-  #draw(series: Series, { first, last }: Range, step: number): void {
+  #draw(series: Series, { first, last }: NumberRange, step: number): void {
     const { reached } = series;
     // Numbers that were released are drawn together with new ones.
     if (reached !== undefined && last <= reached) return;
@@ -103,7 +100,7 @@ export class NumberAccounts {
   }
 }
 
-function rangesOf(value: unknown): readonly Range[] {
+function rangesOf(value: unknown): readonly NumberRange[] {
   const listed: readonly unknown[] = Array.isArray(value) ? value : [];
   return listed.flatMap((range) => {
     const { first_counter: first, last_counter: last } = Object(range);

@@ -1,10 +1,11 @@
 import { performance } from "node:perf_hooks";
-import { type DemoNumbers, PLACES, type Place } from "./drawer.js";
+import type { ScopeValues } from "../../sequence/definition/template/template.js";
+import { type DemoNumbers, PLACES } from "./drawer.js";
 import { checkNumbers, type DemoReport, pluralize, verdictText } from "./report.js";
 
 /** The names and order of the steps match what the older service's pages show. */
 
-const ABANDONED: Place = { site: "site-2", partition: "partition-b", documentType: "suppressed" };
+const ABANDONED: ScopeValues = { site: "site-2", partition: "partition-b", documentType: "suppressed" };
 const [FIRST, SECOND] = PLACES;
 
 /** One caller draws numbers for six documents at two sites. */
@@ -56,7 +57,7 @@ export async function concurrentDemo(numbers: DemoNumbers, { callers, calls }: M
 export async function gapsDemo(numbers: DemoNumbers): Promise<DemoReport> {
   const steps = ["1. Five invoices are written."];
   const drawn: number[] = [];
-  const draw = async (place: Place): Promise<number> => {
+  const draw = async (place: ScopeValues): Promise<number> => {
     const number = await numbers.next(place);
     drawn.push(number);
     steps.push(`${place.site}: ${number}`);

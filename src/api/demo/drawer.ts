@@ -1,24 +1,19 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Command, Draw, Provenance } from "../../sequence/command.js";
+import type { ScopeValues } from "../../sequence/definition/template/template.js";
 import type { CommandResult } from "../../sequence/result.js";
 import type { Backend } from "../backend.js";
 import { SITES_SEQUENCE } from "../legacy/site-responses.js";
 
 const RETRY_MS = 50;
 
-export interface Place {
-  readonly site: string;
-  readonly partition: string;
-  readonly documentType: string;
-}
-
 export const PLACES = [
   { site: "site-1", partition: "partition-a", documentType: "on-cycle" },
   { site: "site-1", partition: "partition-b", documentType: "off-cycle" },
   { site: "site-2", partition: "partition-a", documentType: "simulated" },
   { site: "site-2", partition: "partition-b", documentType: "on-cycle" },
-] as const satisfies readonly Place[];
+] as const satisfies readonly ScopeValues[];
 
 /** Draws as a caller would, one number at a time. */
 export class DemoNumbers {
@@ -42,12 +37,12 @@ export class DemoNumbers {
   }
 
   /** @throws OperatingFailure, Error for a refusal */
-  async next(place: Place): Promise<number> {
+  async next(place: ScopeValues): Promise<number> {
     return firstCounter(await this.#propose(this.#draw(place, "")));
   }
 
   /** Retries until there is a result. The document reference guarantees that only one number is drawn. */
-  async nextFor(documentRef: string, place: Place, signal: AbortSignal): Promise<number> {
+  async nextFor(documentRef: string, place: ScopeValues, signal: AbortSignal): Promise<number> {
     for (;;) {
       try {
         return firstCounter(await this.#propose(this.#draw(place, documentRef)));
@@ -70,7 +65,7 @@ export class DemoNumbers {
     return result;
   }
 
-  #draw(scope: Place, documentRef: string): Draw {
+  #draw(scope: ScopeValues, documentRef: string): Draw {
     return {
       kind: "draw",
       provenance: this.#provenance,

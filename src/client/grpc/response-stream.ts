@@ -13,8 +13,8 @@ interface OpeningOptions {
 /** Nodes send a heartbeat at least every 10 s. */
 const SILENCE_MS = 30_000;
 
-/** The part of ts-proto's output that describes a server-streaming RPC. */
-interface StreamingRpc<Request, Response> {
+/** The part of ts-proto's output that describes an RPC. */
+export interface Rpc<Request, Response> {
   readonly path: string;
   readonly requestSerialize: (request: Request) => Buffer;
   readonly responseDeserialize: (bytes: Buffer) => Response;
@@ -51,7 +51,7 @@ export class ResponseStream<Response extends object> {
    */
   static async open<Request, Response extends object>(
     { address, channel }: { readonly address: string; readonly channel: Client },
-    { path, requestSerialize, responseDeserialize }: StreamingRpc<Request, Response>,
+    { path, requestSerialize, responseDeserialize }: Rpc<Request, Response>,
     request: Request,
     { metadata, timeoutMs, requestId, signal }: OpeningOptions,
   ): Promise<ResponseStream<Response>> {

@@ -14,7 +14,7 @@ import { Lanes } from "../idempotency-lanes.js";
 import type { Call, CallOptions, RequestOf, ResponseOf, Responses, RpcName, Transport } from "../transport.js";
 import { NodeConnection } from "./connection.js";
 import { explainUnreached, folioErrorOf } from "./errors.js";
-import { ResponseStream } from "./response-stream.js";
+import { ResponseStream, type Rpc } from "./response-stream.js";
 import { credentialsOf, type TlsOptions } from "./tls.js";
 
 export interface FolioClientOptions {
@@ -28,13 +28,6 @@ export interface FolioClientOptions {
   readonly tls?: boolean | TlsOptions;
   /** Credentials that `tls` can't express. They override it. */
   readonly channelCredentials?: ChannelCredentials;
-}
-
-/** The part of ts-proto's output that describes a unary RPC. */
-interface Rpc<Request, Response> {
-  readonly path: string;
-  readonly requestSerialize: (request: Request) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Response;
 }
 
 type Attempt<Request, Response> = (

@@ -6,7 +6,7 @@ import type { Draw } from "../../sequence/command.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
-import { type EventPage, type ProductPage, type Share, type StockPort, undecided } from "../api/inventory/backend.js";
+import { type StockPort, undecided } from "../api/inventory/backend.js";
 import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
 import { type HistoryFilter, type HistoryPage, SHELF_LEVEL } from "../domain/inventory/history.js";
@@ -18,6 +18,7 @@ import {
 } from "../domain/inventory/machine/inventory-machine.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, refused } from "../domain/inventory/outcome.js";
+import type { EventPage, ProductPage, Share } from "../domain/inventory/pages.js";
 import type { Product } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
 

@@ -1,7 +1,6 @@
 import type { Logger } from "pino";
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Clock } from "../../raft/replica/ports.js";
-import type { ProductPage } from "../api/inventory/backend.js";
 import type { SaleAuthor, StorePort, StoreStatus, StoreUpdate } from "../api/store/backend.js";
 import { STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
 import {
@@ -13,6 +12,7 @@ import {
 } from "../domain/inventory/keyed-request.js";
 import type { Outcome } from "../domain/inventory/outcome.js";
 import { refused } from "../domain/inventory/outcome.js";
+import type { ProductPage } from "../domain/inventory/pages.js";
 import { isTaken } from "../domain/inventory/settlement.js";
 import { productAtStore, type StoreView, sellFromShare } from "../domain/inventory/share-sale.js";
 import type { Product } from "../domain/inventory/state.js";

@@ -1,3 +1,4 @@
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import type { CallContext, RpcsOf } from "../../../api/endpoint/rpc.js";
 import { guardedService } from "../../../api/grpc/service-definitions.js";
 import type { PluginService } from "../../../api/grpc-server.js";
@@ -9,7 +10,6 @@ import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
 import { KEY_RETENTION_MS, offsetProblem, type StockPort } from "../inventory/backend.js";
 import { accepted } from "../wire/errors.js";
-import { timeText } from "../wire/field-schemas.js";
 import {
   allotmentsRequest,
   batchRequest,
@@ -81,7 +81,7 @@ function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockS
         return {
           available: BigInt(quantity),
           version: BigInt(version),
-          lastUpdated: timeText(lastUpdated),
+          lastUpdated: instantText(lastUpdated),
           documentNumber,
         };
       },
@@ -207,11 +207,11 @@ function productOf(product: Product): WireProduct {
     available: BigInt(available),
     price,
     version: BigInt(version),
-    lastUpdated: timeText(lastUpdated),
+    lastUpdated: instantText(lastUpdated),
     setAside: BigInt(setAside),
   };
 }
 
 function eventOf({ kind, product, time, documentNumber }: StockEvent, offset: number) {
-  return { offset: BigInt(offset), kind, product: productOf(product), time: timeText(time), documentNumber };
+  return { offset: BigInt(offset), kind, product: productOf(product), time: instantText(time), documentNumber };
 }

@@ -1,9 +1,9 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
-import { timeText } from "../wire/field-schemas.js";
 import { stockAuthorOf } from "../wire/route-options.js";
 import type { StockPort } from "./backend.js";
 import type { CallLimit } from "./rate-limit.js";
@@ -179,7 +179,7 @@ export function limitRoutes(app: RestApp, limit: CallLimit | undefined): void {
   );
   app.post(`${LIMIT_ROUTES}/reset`, route("Count all calls anew"), async (_request, reply) => {
     present(limit).reset();
-    return sendJson(reply, 200, { message: "all counts begin anew", timestamp: timeText(Date.now()) });
+    return sendJson(reply, 200, { message: "all counts begin anew", timestamp: instantText(Date.now()) });
   });
 }
 

@@ -2,23 +2,11 @@ import { OperatingFailure } from "../../../lib/errors.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Held, HistoryFilter, HistoryPage } from "../../domain/inventory/history.js";
 import { type Outcome, refused } from "../../domain/inventory/outcome.js";
-import type { Product, StockEvent } from "../../domain/inventory/state.js";
+import type { EventPage, ProductPage, ProductWindow, Share } from "../../domain/inventory/pages.js";
+import type { Product } from "../../domain/inventory/state.js";
 
 /** How long the older inventory system remembered the key of an update. */
 export const KEY_RETENTION_MS = 120_000;
-
-export interface ProductPage {
-  readonly products: readonly Product[];
-  /** The number of all products. */
-  readonly total: number;
-}
-
-export interface EventPage {
-  /** Offsets are consecutive, from the one that was asked for. */
-  readonly events: readonly StockEvent[];
-  /** The offset that the next event will get. */
-  readonly end: number;
-}
 
 /** The offset that asks for the next event's offset. A client that copies all products follows events from there. */
 export const END_OF_EVENTS = 999_999_999_999_999;
@@ -32,12 +20,6 @@ export function offsetProblem(offset: number, end: number): string | undefined {
   );
 }
 
-export interface Share {
-  readonly storeId: string;
-  readonly productId: string;
-  readonly quantity: number;
-}
-
 /** The API's interface to stock. Every method rejects with OperatingFailure only (src/lib/errors.ts). */
 export interface StockPort {
   /**
@@ -49,12 +31,8 @@ export interface StockPort {
   /** A change that counts the shelf, where some pieces may belong to orders. @param withSold see `OrderList.unshipped` */
   count(productId: string, commandWith: (held?: Held) => StockCommand, withSold?: boolean): Promise<readonly Outcome[]>;
   product(productId: string): Promise<Product | undefined>;
-  /** A page of products, by id. @param page `behind`: start after this id */
-  products(page: {
-    readonly offset: number;
-    readonly limit: number;
-    readonly behind?: string | undefined;
-  }): Promise<ProductPage>;
+  /** A page of products, by id. */
+  products(page: ProductWindow): Promise<ProductPage>;
   /** A page of stock changes, newest first. */
   history(filter: HistoryFilter): Promise<HistoryPage>;
   /** The shares of a store, or of all stores if `storeId` is "", up to the limit of one response. */

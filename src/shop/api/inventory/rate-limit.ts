@@ -1,6 +1,6 @@
 import type { FastifyReply } from "fastify";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { Problem } from "../../../api/schema/problem.js";
-import { timeText } from "../wire/field-schemas.js";
 
 export interface CallLimitOptions {
   /** Whether calls are counted per address, in total, or both. */
@@ -107,7 +107,7 @@ export class CallLimit {
       active_ip_limits: places.size,
       ...(type === "ip"
         ? {}
-        : { global_count: overall?.count ?? 0, global_reset_time: timeText(overall?.end ?? now()) }),
+        : { global_count: overall?.count ?? 0, global_reset_time: instantText(overall?.end ?? now()) }),
     };
   }
 

@@ -1,11 +1,11 @@
 import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { yieldToEventLoop } from "../../../api/rest/scheduler.js";
 import { Problem } from "../../../api/schema/problem.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
 import { isUnavailable } from "../wire/errors.js";
-import { timeText } from "../wire/field-schemas.js";
 
 export const JSON_TYPE = "application/json";
 
@@ -77,14 +77,14 @@ export function noteRefusal(request: FastifyRequest, [first]: readonly Outcome[]
 
 export function productResponse(product: Product): object {
   const { productId, name, available, version, lastUpdated, price, setAside } = product;
-  const shown = { productId, name, available, version, lastUpdated: timeText(lastUpdated), price };
+  const shown = { productId, name, available, version, lastUpdated: instantText(lastUpdated), price };
   return setAside === 0 ? shown : { ...shown, setAside };
 }
 
 export function eventResponse({ kind, product, time, documentNumber }: StockEvent, offset: number): object {
   return {
     offset,
-    timestamp: timeText(time),
+    timestamp: instantText(time),
     eventType: kind,
     productId: product.productId,
     data: productResponse(product),
@@ -111,7 +111,7 @@ function outcomeFields(productId: string, outcome: Outcome): ShownOutcome {
     newQuantity: quantity,
     newVersion: version,
     applied: refusal === "",
-    lastUpdated: lastUpdated === 0 ? "" : timeText(lastUpdated),
+    lastUpdated: lastUpdated === 0 ? "" : instantText(lastUpdated),
     documentNumber,
     errorType: refusal,
     errorMessage: detail,
@@ -132,5 +132,5 @@ export function batchItemResponse(productId: string, outcome: Outcome): object {
 
 export function administrationResponse(productId: string, { refusal, detail, version, lastUpdated }: Outcome): object {
   if (refusal !== "") return { productId, success: false, errorType: refusal, errorMessage: detail };
-  return { productId, success: true, newVersion: version, lastUpdated: timeText(lastUpdated) };
+  return { productId, success: true, newVersion: version, lastUpdated: instantText(lastUpdated) };
 }

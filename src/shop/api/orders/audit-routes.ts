@@ -1,9 +1,10 @@
 import { Type } from "typebox";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
 import type { AuditEntry } from "../../domain/orders/audit.js";
 import { sendData } from "../wire/envelope.js";
-import { described, idParams, timeText } from "../wire/field-schemas.js";
+import { described, idParams } from "../wire/field-schemas.js";
 import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
 import { routesOf } from "../wire/route-options.js";
 import type { OrdersPort } from "./backend.js";
@@ -53,7 +54,7 @@ export function auditRoutes(app: RestApp, orders: OrdersPort): void {
 
 function shownEntry(entry: AuditEntry): object {
   const { id, actor, action, resource, resourceId, description, time, messageId, requestId } = entry;
-  const at = timeText(time);
+  const at = instantText(time);
   return {
     ...{ id, actor, action, resource_type: resource, resource_id: String(resourceId), description },
     metadata: JSON.stringify({ message_id: messageId, request_id: requestId }),

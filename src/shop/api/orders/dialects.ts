@@ -1,9 +1,10 @@
 import { type TProperties, Type } from "typebox";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { uncreditedLines } from "../../domain/orders/credits.js";
 import { ORDER_STATUSES, type OrderStatus } from "../../domain/orders/orders.js";
 import type { Order, User } from "../../domain/orders/state.js";
 import type { UserSummary } from "../users/directory.js";
-import { described, timeText } from "../wire/field-schemas.js";
+import { described } from "../wire/field-schemas.js";
 import { lineResponses } from "./invoice.js";
 import type { DialectResponses } from "./responses.js";
 
@@ -111,7 +112,7 @@ function whatWasOrdered({ id, userId, productId, quantity, totalPrice }: Order) 
 }
 
 function timesOf({ createdAt, updatedAt }: { readonly createdAt: number; readonly updatedAt: number }) {
-  return { created_at: timeText(createdAt), updated_at: timeText(updatedAt) };
+  return { created_at: instantText(createdAt), updated_at: instantText(updatedAt) };
 }
 
 function authorsOf({ createdBy, updatedBy }: { readonly createdBy: string; readonly updatedBy: string }) {
@@ -126,7 +127,7 @@ function invoiceOf(order: Order) {
     invoice_number: order.invoiceNumber,
     ...(cart && { currency: cart.currency, taxes_included: cart.taxesIncluded }),
     ...(cart && { billing_address: cart.billingAddress, lines: lineResponses(cart) }),
-    ...(hold && { held_until: timeText(hold.until) }),
+    ...(hold && { held_until: instantText(hold.until) }),
     ...(notes.length > 0 && { credit_notes: notes, fully_credited: uncreditedLines(order).length === 0 }),
     ...(cancellation && { cancellation: { reason: cancellation.reason, number_gone: cancellation.numberGone } }),
   };

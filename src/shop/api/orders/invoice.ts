@@ -1,3 +1,4 @@
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import {
   creditedPieces,
   creditTotals,
@@ -9,7 +10,6 @@ import {
 } from "../../domain/orders/money.js";
 import { CANCELLED } from "../../domain/orders/orders.js";
 import type { Cart, CreditedLine, CreditNote, Order } from "../../domain/orders/state.js";
-import { timeText } from "../wire/field-schemas.js";
 import type { DocumentResponse, LineResponse } from "./responses.js";
 
 type Pieces = readonly CreditedLine[];
@@ -47,7 +47,7 @@ export function invoiceDocument(order: Order, customer: DocumentResponse["custom
   const only = { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };
   const whole = { taxes: [], total_price: totalPrice, lines: [only] };
   return {
-    ...{ number: invoiceNumber, issued_at: timeText(invoicedAt), ...partiesOf(order, customer) },
+    ...{ number: invoiceNumber, issued_at: instantText(invoicedAt), ...partiesOf(order, customer) },
     ...(cart === undefined ? whole : { lines: lineResponses(cart), ...shownTotals(totalsOf(cart), cart) }),
     void: order.status === CANCELLED,
     credit_notes: order.creditNotes.map((note, place) => {
@@ -59,7 +59,7 @@ export function invoiceDocument(order: Order, customer: DocumentResponse["custom
 export function creditDocument(order: Order, note: CreditNote, customer: DocumentResponse["customer"]) {
   const { cart } = order;
   return {
-    ...{ number: note.number, issued_at: timeText(note.createdAt), ...partiesOf(order, customer) },
+    ...{ number: note.number, issued_at: instantText(note.createdAt), ...partiesOf(order, customer) },
     ...{ lines: cart === undefined ? [] : lineResponses(cart, note.lines, creditedBefore(order, note)) },
     ...totalOfNote(order, note),
     ...{ invoice_number: order.invoiceNumber, reason: note.reason },

@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { timeOf } from "../../../api/audit/filter.js";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { untilClosed } from "../../../api/rest/disconnect.js";
 import { readIdempotencyKey } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
@@ -21,7 +22,7 @@ import { offsetProblem, type StockPort } from "../inventory/backend.js";
 import { RESPONSES } from "../orders/responses.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted, badRequest } from "../wire/errors.js";
-import { described, integerParameter, keyFields, timeText } from "../wire/field-schemas.js";
+import { described, integerParameter, keyFields } from "../wire/field-schemas.js";
 import { pageQuery, windowOf } from "../wire/paging.js";
 import { routesOf, stockAuthorOf } from "../wire/route-options.js";
 import { productFields } from "./product-routes.js";
@@ -119,7 +120,7 @@ export function changeRoutes(app: RestApp, stock: StockPort): void {
     const outcome = await changeStock(stock, request);
     const { quantity: available, version, difference, held, lastUpdated } = outcome;
     const counted = difference === undefined ? {} : { pieces: difference, held };
-    const product = { product_id: request.body.product_id, available, version, updated_at: timeText(lastUpdated) };
+    const product = { product_id: request.body.product_id, available, version, updated_at: instantText(lastUpdated) };
     return sendData(reply, 200, { ...product, ...counted });
   });
 }
@@ -182,7 +183,7 @@ function changeResponse({ offset, kind, time, product, documentNumber, movement 
   const { principal = "", generatedBy = "", storeId: store = "", reference = "", reason = "", moved } = movement ?? {};
   return {
     id: offset,
-    time: timeText(time),
+    time: instantText(time),
     product_id: product.productId,
     kind: movement?.kind ?? Reflect.get(EARLIER_KINDS, kind) ?? "changed",
     pieces: movement?.available ?? null,

@@ -1,4 +1,5 @@
 import { type TOptional, type TSchema, type TString, type TUnsafe, Type } from "typebox";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
@@ -15,7 +16,7 @@ import type { StockPort } from "../inventory/backend.js";
 import { RESPONSES } from "../orders/responses.js";
 import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
-import { described, noQuery, timeText } from "../wire/field-schemas.js";
+import { described, noQuery } from "../wire/field-schemas.js";
 import { pageQuery, sendPage, windowOf } from "../wire/paging.js";
 import { routesOf, stockAuthorOf } from "../wire/route-options.js";
 
@@ -98,5 +99,5 @@ export function asNew(sent: Parameters<typeof changeOf>[0]) {
 
 export function productResponse({ details, lastUpdated, setAside, ...product }: Product): object {
   const fields = byName((field) => valueIn(field.isDetail ? (details ?? {}) : product, field));
-  return { ...fields, updated_at: timeText(lastUpdated), version: product.version, set_aside: setAside };
+  return { ...fields, updated_at: instantText(lastUpdated), version: product.version, set_aside: setAside };
 }

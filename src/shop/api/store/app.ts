@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { FastifyReply } from "fastify";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import { configuredOriginCheck, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
 import { collectMethods } from "../../../api/rest/hooks/not-found.js";
@@ -10,7 +11,6 @@ import { authenticate, type KnownCallers, PRESET_KEY } from "../inventory/access
 import { plainApp, refuseOtherMethods } from "../inventory/base-app.js";
 import { sendJson, shownProblem } from "../inventory/replies.js";
 import { handleErrors, type Reporting } from "../wire/errors.js";
-import { timeText } from "../wire/field-schemas.js";
 import type { StorePort } from "./backend.js";
 import { storeRoutes } from "./routes.js";
 
@@ -42,7 +42,7 @@ export async function buildStoreApp(options: StoreServerOptions): Promise<RestAp
     const { storeId, isConnected } = store.standing();
     const status = isConnected ? "healthy" : "unhealthy";
     const service = `store-${storeId}-api`;
-    return sendJson(reply, isConnected ? 200 : 503, { status, service, version, timestamp: timeText(Date.now()) });
+    return sendJson(reply, isConnected ? 200 : 503, { status, service, version, timestamp: instantText(Date.now()) });
   });
   const calls = collectMethods(app);
   for (const prefix of hasPage ? ["/v1/store", PAGE_CALLS] : ["/v1/store"]) {

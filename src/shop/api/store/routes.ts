@@ -1,5 +1,6 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { Type } from "typebox";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { OperatingFailure } from "../../../lib/errors.js";
@@ -10,7 +11,6 @@ import { productResponse, sendJson, sendResults } from "../inventory/replies.js"
 import { type ChangeBody, pageQuery, updateBody } from "../inventory/requests.js";
 import { RESPONSES } from "../inventory/responses.js";
 import { changeOf } from "../inventory/update-routes.js";
-import { timeText } from "../wire/field-schemas.js";
 import type { StorePort, StoreStatus } from "./backend.js";
 
 /** Statuses by errorType; all others are 500. */
@@ -140,7 +140,7 @@ function shownRefusal({ productId = "" }: ChangeBody, outcome: Outcome): object 
     ...{ productId, errorType, errorMessage },
     ...(version === 0 ? {} : { newVersion: version }),
     newQuantity,
-    ...(lastUpdated === 0 ? {} : { lastUpdated: timeText(lastUpdated) }),
+    ...(lastUpdated === 0 ? {} : { lastUpdated: instantText(lastUpdated) }),
   };
 }
 
@@ -165,11 +165,11 @@ function standingRoutes(app: RestApp, store: StorePort): void {
     const { heapUsed, external } = process.memoryUsage();
     return sendJson(reply, 200, {
       productCount,
-      lastSyncTime: timeText(asOf),
+      lastSyncTime: instantText(asOf),
       storageSize: await store.storedBytes(),
       memoryUsage: heapUsed + external,
-      initializedAt: timeText(startedAt),
-      lastUpdateTime: timeText(asOf),
+      initializedAt: instantText(startedAt),
+      lastUpdateTime: instantText(asOf),
     });
   });
 }
@@ -181,7 +181,7 @@ function shownStanding(known: StoreStatus): object {
   return {
     storeId,
     inProgress: false,
-    lastSyncTime: timeText(asOf),
+    lastSyncTime: instantText(asOf),
     lastSyncSuccess: isConnected,
     productCount: products,
     syncDuration: 0,

@@ -1,11 +1,12 @@
 import { Type } from "typebox";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { RESPONSES } from "../orders/responses.js";
 import { sendData } from "../wire/envelope.js";
-import { described, timeText } from "../wire/field-schemas.js";
+import { described } from "../wire/field-schemas.js";
 import type { LoginTokens } from "./token-issuer.js";
 
 /** The token roles that may call each route. */
@@ -60,7 +61,7 @@ export function loginRoute(app: RestApp, tokens: LoginTokens): void {
       const outcome = await tokens.login(id, secret, roles);
       if ("token" in outcome) {
         const { token, expiresAt, roles: granted } = outcome;
-        const data = { access_token: token, token_type: "Bearer", expires_at: timeText(expiresAt), roles: granted };
+        const data = { access_token: token, token_type: "Bearer", expires_at: instantText(expiresAt), roles: granted };
         return sendData(reply.header("cache-control", "no-store"), 200, data);
       }
       if (outcome.refusal === "role")

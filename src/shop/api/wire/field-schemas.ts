@@ -28,11 +28,6 @@ export function dialectFields(fields: TProperties): object {
 
 export const timeField = () => Type.String({ format: "date-time" });
 
-/** RFC 3339 in UTC. */
-export function timeText(time: number): string {
-  return new Date(time).toISOString();
-}
-
 const KINDS = Symbol("kinds of a body");
 
 /**

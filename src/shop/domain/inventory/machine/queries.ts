@@ -3,6 +3,7 @@ import { invariant } from "../../../../lib/assert.js";
 import { eachRow, scanRows } from "../../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
 import type { HistoryFilter, HistoryPage, PastChange } from "../history.js";
+import type { EventPage, ProductPage, ProductWindow, Share } from "../pages.js";
 import { ProductSpellings } from "../product-spellings.js";
 import type { EventKind, Product, StockEvent } from "../state.js";
 import type { InventoryMachine } from "./inventory-machine.js";
@@ -24,33 +25,6 @@ import { productOf } from "./stock-tables.js";
 const ROWS_PER_SCAN = 1000;
 const HISTORY_ROWS_PER_SCAN = 200;
 const SHARES_MAX = 10_000;
-
-/** The pieces of a product that are set aside for a store. */
-export interface Share {
-  readonly storeId: string;
-  readonly productId: string;
-  readonly quantity: number;
-}
-
-export interface ProductWindow {
-  readonly offset: number;
-  readonly limit: number;
-  /** The page starts after this product id; undefined to start at the first. */
-  readonly behind?: string | undefined;
-}
-
-export interface ProductPage {
-  readonly products: readonly Product[];
-  /** The number of all products. */
-  readonly total: number;
-}
-
-export interface EventPage {
-  /** Offsets are consecutive, from the one that was asked for. */
-  readonly events: readonly StockEvent[];
-  /** The offset that the next event will get. */
-  readonly end: number;
-}
 
 /** The result of a lookup that ignores case, spaces and hyphens in a product id. */
 export type ProductMatch =
