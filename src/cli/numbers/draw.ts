@@ -5,16 +5,19 @@ import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day } from "../base/dates.js";
 import { count } from "../base/option-values.js";
-import { addScopeOptions, type ScopeOptions } from "../base/scope-options.js";
+import {
+  type AuthorOptions,
+  addScopeOptions,
+  authorFields,
+  type ScopeOptions,
+  scopeFields,
+} from "../base/scope-options.js";
 import { type OutputFormat, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
 import { writeProperties, writeRows } from "../output/tables.js";
 import { confirmNewPrefix } from "./confirm-new-prefix.js";
 
-interface DrawOptions extends ConnectionOptions, ScopeOptions {
+interface DrawOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
   readonly plain?: true;
-  readonly clientId?: string;
-  readonly generatedBy?: string;
-  readonly correlationId?: string;
   readonly documentDate?: string;
   readonly documentRef?: string;
   readonly idempotencyKey?: string;
@@ -35,12 +38,8 @@ function addDrawOptions(command: Command): Command {
 function drawBody(prefix: string, options: DrawOptions): Record<string, unknown> {
   return {
     prefix,
-    client_id: options.clientId,
-    generated_by: options.generatedBy,
-    correlation_id: options.correlationId,
-    site: options.site,
-    partition: options.partition,
-    document_type: options.documentType,
+    ...authorFields(options),
+    ...scopeFields(options),
     document_date: options.documentDate,
     document_ref: options.documentRef,
   };
@@ -156,12 +155,7 @@ export function statusCommand(): Command {
       const body = await connect(options).call({
         method: "GET",
         path: `/status/${segment(prefix)}`,
-        query: {
-          consistency: options.consistency,
-          site: options.site,
-          partition: options.partition,
-          document_type: options.documentType,
-        },
+        query: { consistency: options.consistency, ...scopeFields(options) },
         repeatability: "read",
       });
       writeRecord(options.output, body, options.output === "table" && process.stdout.isTTY ? LEGACY_FIELDS : []);

@@ -5,15 +5,15 @@ import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day, period } from "../base/dates.js";
 import { count, counter, seconds } from "../base/option-values.js";
-import { addScopeOptions, type ScopeOptions } from "../base/scope-options.js";
+import {
+  type AuthorOptions,
+  addScopeOptions,
+  authorFields,
+  type ScopeOptions,
+  scopeFields,
+} from "../base/scope-options.js";
 import { writeLine, writeNumbers, writeRecord } from "../output/output.js";
 import { confirmNewPrefix } from "./confirm-new-prefix.js";
-
-interface AuthorOptions {
-  readonly clientId?: string;
-  readonly generatedBy?: string;
-  readonly correlationId?: string;
-}
 
 interface ReserveOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
   readonly ttl: number;
@@ -36,14 +36,6 @@ function addAuditOptions(command: Command): Command {
     .option("--client-id <text>", "the calling client, for the audit trail")
     .option("--generated-by <text>", "the person it is for, for the audit trail")
     .option("--correlation-id <text>", "your transaction's id, for the audit trail");
-}
-
-function author({ clientId, generatedBy, correlationId }: AuthorOptions) {
-  return { client_id: clientId, generated_by: generatedBy, correlation_id: correlationId };
-}
-
-function place({ site, partition, documentType }: ScopeOptions) {
-  return { site, partition, document_type: documentType };
 }
 
 /** `folio reserve PREFIX --ttl SECONDS` */
@@ -71,8 +63,8 @@ export function reserveCommand(): Command {
         count: options.count,
         binding: options.late ? "late" : undefined,
         document_date: options.documentDate,
-        ...place(options),
-        ...author(options),
+        ...scopeFields(options),
+        ...authorFields(options),
       },
       repeatability: "once",
     })) as Body<"reserve">;
@@ -121,7 +113,7 @@ function settleCommand(
   ).action(async (subject: string, number: string | undefined, options: SettleOptions) => {
     const { reason, documentRef, counter, period, messageId } = options;
     const named = { counter, full_number: number };
-    const own = { reason, document_ref: documentRef, ...author(options) };
+    const own = { reason, document_ref: documentRef, ...authorFields(options) };
     const isReservation = acceptsReservations && subject.includes("~");
     if (!isReservation && (counter === undefined) === (number === undefined)) {
       throw new FolioError("VALIDATION_ERROR", "name the number, or its --counter", { field: "number" });
@@ -131,7 +123,7 @@ function settleCommand(
       path: isReservation ? `/reservations/${segment(subject)}/${verb}` : `/${verb}`,
       body: isReservation
         ? { ...named, ...own }
-        : { prefix: subject, ...named, period, message_id: messageId, ...place(options), ...own },
+        : { prefix: subject, ...named, period, message_id: messageId, ...scopeFields(options), ...own },
       repeatability: isReservation || messageId !== undefined ? "read" : "once",
     });
     writeRecord(options.output, body, ["full_numbers"]);

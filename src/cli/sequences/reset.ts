@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period } from "../base/dates.js";
 import { counter, version } from "../base/option-values.js";
-import { addScopeOptions, type ScopeOptions } from "../base/scope-options.js";
+import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
 import { writeRecord } from "../output/output.js";
 
 interface ResetOptions extends ConnectionOptions, ScopeOptions {
@@ -38,9 +38,7 @@ export function resetCommand(): Command {
         force: options.force,
         expected_version: options.expectedVersion,
         period: options.period,
-        site: options.site,
-        partition: options.partition,
-        document_type: options.documentType,
+        ...scopeFields(options),
         client_id: options.clientId,
       },
       repeatability: "once",
