@@ -82,18 +82,18 @@ function signInReason(failure: CallFailure, connection: Connection): string {
 function useToast() {
   const [toast, setToast] = useState<{ readonly text: string; readonly kind: string }>();
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
-  const tell = useCallback((text: string, kind: "good" | "bad" = "good") => {
+  const showToast = useCallback((text: string, kind: "good" | "bad" = "good") => {
     clearTimeout(timer.current);
     setToast({ text, kind });
     timer.current = setTimeout(() => setToast(undefined), TOAST_MS);
   }, []);
-  return { toast, tell };
+  return { toast, showToast };
 }
 
 export function App({ connection }: { readonly connection: Connection }) {
   const address = useAddress();
   const { question, withKey } = useKeys(connection);
-  const { toast, tell } = useToast();
+  const { toast, showToast } = useToast();
   const {
     value: cluster,
     error,
@@ -109,8 +109,8 @@ export function App({ connection }: { readonly connection: Connection }) {
   );
   useEffect(() => connection.onKey(reload), [connection, reload]);
   const shared = useMemo<Shared>(
-    () => ({ connection, cluster, withKey, showToast: tell }),
-    [connection, cluster, withKey, tell],
+    () => ({ connection, cluster, withKey, showToast }),
+    [connection, cluster, withKey, showToast],
   );
   const [current = "sequences", item] = address.path;
   useEffect(() => {

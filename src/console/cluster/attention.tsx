@@ -65,15 +65,13 @@ function Note({ note: { about, problem, remedy, isUrgent, steps } }: { readonly 
   );
 }
 
-interface MarkedProps {
-  /** Markdown with `code`, **strong** and [links](elsewhere.md). */
-  readonly text: string;
-}
-
 const MARKS = /`([^`]+)`|\*\*([^*]+)\*\*|\[([^\]]+)\]\(([^)]+)\)/g;
 
-/** Renders one line of the manual. Nodes don't serve the linked files, so a link becomes the file's name. */
-function Marked({ text }: MarkedProps) {
+/**
+ * Renders one line of the manual, with its `code`, **strong** and [links](elsewhere.md).
+ * Nodes don't serve the linked files, so a link becomes the file's name.
+ */
+function Marked({ text }: { readonly text: string }) {
   const parts: ComponentChildren[] = [];
   let end = 0;
   for (const { 0: mark, 1: code, 2: strong, 3: title, 4: target = "", index } of text.matchAll(MARKS)) {

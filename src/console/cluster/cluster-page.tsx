@@ -24,15 +24,15 @@ interface Action {
 
 /** Shows the nodes' current state, with the operator's actions. */
 export function ClusterPage() {
-  const { cluster, withKey, showToast: tell } = useShared();
+  const { cluster, withKey, showToast } = useShared();
   const [action, setAction] = useState<Action>();
   const events = useEvents(cluster);
   if (cluster === undefined) return <Empty>No node has answered yet.</Empty>;
   const perform = async ({ run }: Action): Promise<void> => {
     try {
-      tell((await withKey(run)).message);
+      showToast((await withKey(run)).message);
     } catch (error) {
-      tell((error as Error).message, "bad");
+      showToast((error as Error).message, "bad");
     }
   };
   return (
@@ -173,10 +173,10 @@ function describeRemoval({ id, kind }: Member, voters: number, isLeader: boolean
 
 /** Adds a node that is already running. The cluster only admits it. */
 function AddNode() {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const add = async ({ id, address }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { id: Number(id), address, voter: true };
-    tell((await connection.post<Body<"addMember">>("api/v1/cluster/members", { body })).message);
+    showToast((await connection.post<Body<"addMember">>("api/v1/cluster/members", { body })).message);
   };
   return (
     <DialogButton label="Add a node" title="Add a node" action="Add it" save={add}>

@@ -22,7 +22,7 @@ const DAY_SECONDS = 86_400;
 
 /** Lists and manages the API keys that the cluster stores. */
 export function Keys() {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const [made, setMade] = useState<Made>();
   const { value, error, reload } = useLoaded<Body<"listKeys">>(
     (signal) => connection.get("api/v1/keys", { query: { with_keyless: true }, signal }),
@@ -41,7 +41,7 @@ export function Keys() {
   };
   const revoke = async ({ name }: Holder): Promise<void> => {
     await connection.delete(`api/v1/keys/${encodeURIComponent(name)}`);
-    tell(`The keys of ${name} are revoked`);
+    showToast(`The keys of ${name} are revoked`);
     reload();
   };
   const columns: readonly Column<Holder>[] = [

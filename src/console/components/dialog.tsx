@@ -42,7 +42,7 @@ interface ConfirmProps {
   readonly onClose: () => void;
 }
 
-export function Confirm({ title, children, action, isDangerous = false, onConfirm, onClose }: ConfirmProps) {
+export function Confirm({ title, children, action, isDangerous, onConfirm, onClose }: ConfirmProps) {
   const confirm = (event: Event): void => {
     event.preventDefault();
     onClose();
@@ -52,15 +52,32 @@ export function Confirm({ title, children, action, isDangerous = false, onConfir
     <Dialog title={title} onClose={onClose}>
       <form onSubmit={confirm}>
         {children}
-        <div class="actions">
-          <button type="button" onClick={onClose}>
-            Cancel
-          </button>
-          <button type="submit" class={isDangerous ? "danger" : "primary"}>
-            {action}
-          </button>
-        </div>
+        <DialogActions action={action} isDangerous={isDangerous} onClose={onClose} />
       </form>
     </Dialog>
+  );
+}
+
+export interface DialogActionsProps {
+  /** The label of the submit button. */
+  readonly action: string;
+  /** The label of the dismiss button. Defaults to "Cancel". */
+  readonly dismissal?: string | undefined;
+  readonly isDangerous?: boolean | undefined;
+  readonly isBusy?: boolean;
+  readonly onClose: () => void;
+}
+
+/** The two buttons at the end of a dialog's form. */
+export function DialogActions({ action, dismissal = "Cancel", isDangerous, isBusy, onClose }: DialogActionsProps) {
+  return (
+    <div class="actions">
+      <button type="button" onClick={onClose}>
+        {dismissal}
+      </button>
+      <button type="submit" class={isDangerous ? "danger" : "primary"} disabled={isBusy}>
+        {action}
+      </button>
+    </div>
   );
 }

@@ -1,32 +1,19 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useShared } from "../state.js";
-import { Dialog } from "./dialog.js";
+import { Dialog, DialogActions, type DialogActionsProps } from "./dialog.js";
 import { Failure } from "./feedback.js";
 
-export interface FormDialogProps {
+export interface FormDialogProps extends Omit<DialogActionsProps, "isBusy"> {
   readonly title: string;
-  readonly action: string;
-  readonly isDangerous?: boolean;
-  /** The label of the dismiss button. Defaults to "Cancel". */
-  readonly dismissal?: string;
   /** Submits the fields. If it rejects, the dialog stays open and shows the error. */
   readonly save: (fields: Readonly<Record<string, string>>) => Promise<void>;
-  readonly onClose: () => void;
   /** The form's inputs, which `save` receives by name. */
   readonly children: ComponentChildren;
 }
 
 /** A dialog with a form that closes once it is saved. */
-export function FormDialog({
-  title,
-  action,
-  isDangerous = false,
-  dismissal = "Cancel",
-  save,
-  onClose,
-  children,
-}: FormDialogProps) {
+export function FormDialog({ title, action, isDangerous, dismissal, save, onClose, children }: FormDialogProps) {
   const { withKey } = useShared();
   const [error, setError] = useState<Error>();
   const [isBusy, setBusy] = useState(false);
@@ -48,14 +35,13 @@ export function FormDialog({
       <form onSubmit={(event) => void submit(event)}>
         {children}
         <Failure error={error} />
-        <div class="actions">
-          <button type="button" onClick={onClose}>
-            {dismissal}
-          </button>
-          <button type="submit" class={isDangerous ? "danger" : "primary"} disabled={isBusy}>
-            {action}
-          </button>
-        </div>
+        <DialogActions
+          action={action}
+          dismissal={dismissal}
+          isDangerous={isDangerous}
+          isBusy={isBusy}
+          onClose={onClose}
+        />
       </form>
     </Dialog>
   );

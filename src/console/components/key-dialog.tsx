@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { isLocal } from "../api/connection.js";
-import { Dialog } from "./dialog.js";
+import { Dialog, DialogActions } from "./dialog.js";
 
 interface KeyDialogProps {
   readonly reason: string;
@@ -41,14 +41,7 @@ export function KeyDialog({ reason, onKey, onClose }: KeyDialogProps) {
           )}{" "}
           You stay signed in until you close this tab.
         </p>
-        <div class="actions">
-          <button type="button" onClick={onClose}>
-            Cancel
-          </button>
-          <button type="submit" class="primary">
-            Use this key
-          </button>
-        </div>
+        <DialogActions action="Use this key" onClose={onClose} />
       </form>
     </Dialog>
   );

@@ -14,7 +14,7 @@ interface ImportListProps {
 
 /** Previews a list of an old system's numbers, then imports it. */
 export function ImportList({ prefix, onDone }: ImportListProps) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const [prepared, setPrepared] = useState<PreparedImport>();
   const read = async (chosen: ChosenList) => (await loadLists()).prepareImport({ connection, prefix, ...chosen });
   const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
@@ -25,7 +25,7 @@ export function ImportList({ prefix, onDone }: ImportListProps) {
       repeated > 0 && `${repeated} were there already`,
       corrected > 0 && `${pluralize(corrected, "date")} corrected`,
     ];
-    tell(parts.filter(Boolean).join(", "));
+    showToast(parts.filter(Boolean).join(", "));
     onDone();
   };
   return (

@@ -156,12 +156,8 @@ function withLabels(message: string): string {
   });
 }
 
-interface ListFileProps {
-  readonly onFiles: (files: readonly File[]) => void;
-}
-
 /** A file input that also accepts dropped files. */
-function ListFile({ onFiles }: ListFileProps) {
+function ListFile({ onFiles }: { readonly onFiles: (files: readonly File[]) => void }) {
   const [isOver, setOver] = useState(false);
   const take = (files: FileList | null | undefined): void => {
     if (files && files.length > 0) onFiles([...files]);

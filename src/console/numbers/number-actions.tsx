@@ -28,12 +28,12 @@ interface NumberActionProps {
 
 /** A button that releases or voids a number. */
 export function NumberAction({ kind, prefix, fullNumber, messageId, onDone }: NumberActionProps) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const { action, about, done } = ACTIONS[kind];
   const settle = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { prefix, full_number: fullNumber, message_id: messageId, reason };
     const { note } = await connection.post<Body<"release" | "void">>(`api/v1/${kind}`, { body });
-    tell(`${fullNumber} ${done}${note === undefined ? "" : `: ${note}`}`);
+    showToast(`${fullNumber} ${done}${note === undefined ? "" : `: ${note}`}`);
     onDone();
   };
   return (
@@ -53,12 +53,12 @@ interface ExplainProps {
 
 /** Adds a note for auditors to the audit trail. */
 export function Explain({ prefix, documentRef, onDone }: ExplainProps) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const about = documentRef || prefix;
   const explain = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { reason, ...(documentRef === "" ? {} : { document_ref: documentRef }) };
     await connection.post(`api/v1/audit/${encodeURIComponent(prefix)}`, { body });
-    tell(`Your explanation of ${about} is recorded`);
+    showToast(`Your explanation of ${about} is recorded`);
     onDone();
   };
   return (
@@ -77,13 +77,13 @@ interface CorrectDateProps {
 
 /** A button and dialog that correct the date of a number's document. */
 export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const correct = async (fields: Readonly<Record<string, string>>): Promise<void> => {
     const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
     await connection.post(`api/v1/dates/${encodeURIComponent(prefix)}`, {
       body: { full_number: fullNumber, ...given },
     });
-    tell(`${fullNumber} is now dated ${fields["document_date"]}`);
+    showToast(`${fullNumber} is now dated ${fields["document_date"]}`);
     onDone();
   };
   return (

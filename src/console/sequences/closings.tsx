@@ -15,7 +15,7 @@ const MONTHS_SHOWN = 12;
 
 /** Lists a sequence's closed days, with forms to review, close and reopen a period. */
 export function Closings({ prefix }: { readonly prefix: string }) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const path = `api/v1/periods/${encodeURIComponent(prefix)}`;
   const { value, error, reload } = useLoaded<Body<"listClosings">>(
     (signal) => connection.get(path, { signal }),
@@ -23,7 +23,7 @@ export function Closings({ prefix }: { readonly prefix: string }) {
   );
   const close = async (body: Readonly<Record<string, string>>): Promise<void> => {
     const { message } = await connection.post<Body<"closePeriod">>(`${path}/close`, { body });
-    tell(message);
+    showToast(message);
     reload();
   };
   const periods = periodsBefore(new Date());

@@ -84,12 +84,12 @@ function GapNumbers({ gap }: { readonly gap: Gap }) {
 
 /** A reserved number, which expires unless it is confirmed in time. */
 function Reserved({ prefix, gap, onSettled }: { readonly prefix: string } & { gap: Gap; onSettled: () => void }) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const numbers = gap.first_full_number ?? pluralize(gap.count, "number");
   const settle = (action: "confirm" | "release", done: string) => async (body: Readonly<Record<string, string>>) => {
     const id = encodeURIComponent(`${prefix}~${gap.message_id}`);
     await connection.post(`api/v1/reservations/${id}/${action}`, { body });
-    tell(`${numbers} ${done}`);
+    showToast(`${numbers} ${done}`);
     onSettled();
   };
   return (

@@ -14,14 +14,14 @@ interface NextNumberProps {
 
 /** Resets a counter so that it continues with the given number. */
 export function NextNumber({ definition, onDone }: NextNumberProps) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const { prefix, scope, step } = definition;
   const [next, setNext] = useState("");
   const [place, setPlace] = useState("");
   const set = async ({ next: wanted, repeat, ...fields }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { ...fields, prefix, new_value: Number(wanted) - step, force: repeat === "on" };
     await connection.post("api/v1/reset", { body });
-    tell(`The next number of ${[prefix, fields[scope]].filter(Boolean).join(" ")} is no. ${wanted}`);
+    showToast(`The next number of ${[prefix, fields[scope]].filter(Boolean).join(" ")} is no. ${wanted}`);
     onDone();
   };
   return (

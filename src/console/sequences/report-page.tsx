@@ -14,7 +14,7 @@ const MODES = [
 
 /** The report of a month or another period: to review, close and print. */
 export function ReportPage({ prefix, period }: { readonly prefix: string; readonly period: string }) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const load = (signal: AbortSignal) => loadReport(connection, prefix, period, signal);
   // Unlike a reload, this hides the old report, so it can't be printed as the final one.
   const [closes, setCloses] = useState(0);
@@ -36,7 +36,7 @@ export function ReportPage({ prefix, period }: { readonly prefix: string; readon
   const save = () =>
     loadAuditorFile(connection, report).then(
       (file) => saveAs(file, report.fileName),
-      (failure: Error) => tell(failure.message, "bad"),
+      (failure: Error) => showToast(failure.message, "bad"),
     );
   return (
     <>
@@ -69,14 +69,14 @@ function Close({
   readonly report: Report;
   readonly onClosed: () => void;
 }) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const { prefix, period } = figures;
   const isOpen = figures.mode === "open";
   const [mode, setMode] = useState(isOpen ? "soft" : "hard");
   const close = async (fields: Readonly<Record<string, string>>): Promise<void> => {
     const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
     await connection.post(`api/v1/periods/${encodeURIComponent(prefix)}/close`, { body: { period, ...given } });
-    tell(`${periodName} is closed. Print the report, and save it for the auditor.`);
+    showToast(`${periodName} is closed. Print the report, and save it for the auditor.`);
     onClosed();
   };
   return (

@@ -15,12 +15,12 @@ interface ReserveProps {
 /** Holds numbers until it is certain that a document needs them. */
 export function Reserve({ definition, onDone }: ReserveProps) {
   const { prefix } = definition;
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const reserve = async ({ count, ttl_seconds: ttl, ...place }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...place };
     const { full_numbers: numbers } = await connection.post<Body<"reserve">>("api/v1/reservations", { body });
     const held = numbers.length === 1 ? `${numbers[0]} is` : `${numbers[0]} to ${numbers.at(-1)} are`;
-    tell(`${held} reserved for ${span(Number(ttl))}`);
+    showToast(`${held} reserved for ${span(Number(ttl))}`);
     onDone();
   };
   return (

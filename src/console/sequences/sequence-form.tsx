@@ -1,7 +1,7 @@
 import { useRef, useState } from "preact/hooks";
 import type { Body, Definition, Planned } from "../../admin/responses.js";
 import { CallFailure } from "../api/connection.js";
-import { Dialog } from "../components/dialog.js";
+import { Dialog, DialogActions } from "../components/dialog.js";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
@@ -100,7 +100,7 @@ function useSave(definition: Definition | undefined) {
 
 /** Creates or changes a sequence, with a live preview of its next numbers. */
 export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
-  const { withKey, showToast: tell } = useShared();
+  const { withKey, showToast } = useShared();
   const send = useSave(definition);
   const [isOnce, setOnce] = useState(true);
   const [fields, setFields] = useState(() => initialFields(definition));
@@ -114,7 +114,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
     const { prefix } = fields;
     try {
       await withKey(() => send(fields, definition === undefined && isOnce && canStartOnce(fields)));
-      tell(definition === undefined ? `${prefix} is ready` : `${prefix} was changed`);
+      showToast(definition === undefined ? `${prefix} is ready` : `${prefix} was changed`);
       onSaved();
       onClose();
     } catch (failure) {
@@ -185,14 +185,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
           Numbers can be drawn
         </label>
         <Failure error={error} />
-        <div class="actions">
-          <button type="button" onClick={onClose}>
-            Cancel
-          </button>
-          <button type="submit" class="primary">
-            {definition === undefined ? "Create the sequence" : "Save"}
-          </button>
-        </div>
+        <DialogActions action={definition === undefined ? "Create the sequence" : "Save"} onClose={onClose} />
       </form>
     </Dialog>
   );

@@ -4,17 +4,17 @@ import { useShared } from "../state.js";
 
 /** The draw call, for a developer to copy. */
 export function Snippets({ prefix, scope }: { readonly prefix: string; readonly scope: string }) {
-  const { showToast: tell } = useShared();
+  const { showToast } = useShared();
   const [language, setLanguage] = useState("curl");
   const snippets = snippetsOf({ bases: [new URL("..", location.href).href], prefix, scope });
   const text = snippets.find((one) => one.language === language)?.text ?? "";
   const copy = async (): Promise<void> => {
     try {
       await navigator.clipboard.writeText(text);
-      tell("Copied");
+      showToast("Copied");
     } catch {
       // Browsers allow it to pages that came over HTTPS or from this machine.
-      tell("Your browser doesn't let this page copy. Select the text instead.", "bad");
+      showToast("Your browser doesn't let this page copy. Select the text instead.", "bad");
     }
   };
   return (

@@ -14,12 +14,12 @@ export function useTypos() {
 
 /** Lists the sequences that a draw created with nearly the same prefix as another. */
 export function Typos({ value: typos = [], reload }: ReturnType<typeof useTypos>) {
-  const { connection, withKey, showToast: tell } = useShared();
+  const { connection, withKey, showToast } = useShared();
   const act = (call: () => Promise<unknown>, done: string): void => {
     void withKey(call)
       .then(
-        () => tell(done),
-        (failure: Error) => tell(failure.message, "bad"),
+        () => showToast(done),
+        (failure: Error) => showToast(failure.message, "bad"),
       )
       .then(reload);
   };

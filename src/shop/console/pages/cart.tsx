@@ -114,7 +114,7 @@ interface CartCardProps {
 }
 
 function CartCard({ cart, user, onQuantity, onCart }: CartCardProps) {
-  const { connection, withKey, showToast: tell } = useShared();
+  const { connection, withKey, showToast } = useShared();
   const [isOrdering, setOrdering] = useState(false);
   const [refusal, setRefusal] = useState<string>();
   const lines = [...cart.lines.values()];
@@ -130,7 +130,7 @@ function CartCard({ cart, user, onQuantity, onCart }: CartCardProps) {
     setOrdering(true);
     try {
       const { data } = await withKey(() => connection.post<One<Order>>("api/v1/orders", { body, key: cart.key }));
-      tell(`Ordered: ${data.invoice_number}`);
+      showToast(`Ordered: ${data.invoice_number}`);
       location.hash = linkTo(["orders", String(data.id)]);
     } catch (failure) {
       setRefusal((failure as Error).message);

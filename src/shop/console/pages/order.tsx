@@ -17,7 +17,7 @@ const CHANGES_MAX = 50;
 
 /** The page of one order, with its number's history and the remaining stock. */
 export function OrderPage({ id }: { readonly id: string }) {
-  const { connection, withKey, showToast: tell } = useShared();
+  const { connection, withKey, showToast } = useShared();
   const [isEnding, setEnding] = useState(false);
   const path = `api/v1/orders/${encodeURIComponent(id)}`;
   const { value, error, reload } = useLoaded(
@@ -32,22 +32,24 @@ export function OrderPage({ id }: { readonly id: string }) {
   const goOn = async (status: OrderStatus): Promise<void> => {
     try {
       const { data } = await withKey(() => connection.put<One<Order>>(path, { status }, etag));
-      tell(`Order ${id} is ${data.status}`);
+      showToast(`Order ${id} is ${data.status}`);
     } catch (failure) {
-      tell((failure as Error).message, "bad");
+      showToast((failure as Error).message, "bad");
     }
     reload();
   };
   const cancel = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const { data } = await connection.put<One<Order>>(path, { status: "cancelled", reason }, etag);
     const fate = data.cancellation?.number_gone ? "gone from its sequence" : "void";
-    tell(`Order ${id} is cancelled${order.invoice_number === "" ? "" : `, and ${order.invoice_number} is ${fate}`}`);
+    showToast(
+      `Order ${id} is cancelled${order.invoice_number === "" ? "" : `, and ${order.invoice_number} is ${fate}`}`,
+    );
     reload();
   };
   const credit = async ({ reason, restock }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { reason, restock: restock === "yes" };
     const { data } = await connection.post<One<{ readonly number: string }>>(`${path}/credit-notes`, { body });
-    tell(`${data.number} credits ${order.invoice_number}`);
+    showToast(`${data.number} credits ${order.invoice_number}`);
     reload();
   };
   const save = async (document: string, number: string): Promise<void> => {
@@ -55,7 +57,7 @@ export function OrderPage({ id }: { readonly id: string }) {
       const page = await withKey(() => connection.file(`${path}/${document}`, {}, "text/html"));
       saveAs(page, `${number}.html`);
     } catch (failure) {
-      tell((failure as Error).message, "bad");
+      showToast((failure as Error).message, "bad");
     }
   };
   // Once the customer has the invoice, the order is credited instead of cancelled.

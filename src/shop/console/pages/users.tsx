@@ -74,15 +74,15 @@ interface TableProps {
 }
 
 function UserTable({ users, isFiltered, onChanged }: TableProps) {
-  const { connection, withKey, showToast: tell } = useShared();
+  const { connection, withKey, showToast } = useShared();
   const [changing, setChanging] = useState<User>();
   const [deleting, setDeleting] = useState<User>();
   const remove = async ({ id, name }: User): Promise<void> => {
     try {
       await withKey(() => connection.delete(`api/v1/users/${id}`));
-      tell(`${name} is deleted`);
+      showToast(`${name} is deleted`);
     } catch (error) {
-      tell((error as Error).message, "bad");
+      showToast((error as Error).message, "bad");
     }
     onChanged();
   };

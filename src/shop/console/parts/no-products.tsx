@@ -11,13 +11,13 @@ const SAMPLES = [
 
 /** The empty state of the stock page, with a button that adds samples. */
 export function NoProducts({ onAdded }: { readonly onAdded: () => void }) {
-  const { connection, withKey, showToast: tell } = useShared();
+  const { connection, withKey, showToast } = useShared();
   const add = async (): Promise<void> => {
     try {
       for (const body of SAMPLES) await withKey(() => connection.post("api/v1/products", { body }));
-      tell(`${SAMPLES.length} products are in stock`);
+      showToast(`${SAMPLES.length} products are in stock`);
     } catch (error) {
-      tell((error as Error).message, "bad");
+      showToast((error as Error).message, "bad");
     }
     onAdded();
   };

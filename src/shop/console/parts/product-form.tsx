@@ -21,7 +21,7 @@ const PRESETS: Partial<Product> = { available: 10 };
 
 /** The form that creates or edits a product. */
 export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const isNew = product === undefined;
   // Pieces are topped up or counted instead, so that the history says why.
   const editable = PRODUCT_FIELDS.filter(({ name }) => isNew || (name !== "product_id" && name !== "available"));
@@ -36,7 +36,7 @@ export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
     const { data } = await connection.put<One<readonly [Saved]>>("api/v1/products", list);
     const [{ result, message = "there is such a product already" }] = data;
     if ((isNew && result === "kept") || result === "refused") throw new Error(message);
-    tell(isNew ? `${fields["name"]} is in stock` : `${fields["name"]} is changed`);
+    showToast(isNew ? `${fields["name"]} is in stock` : `${fields["name"]} is changed`);
     onSaved();
   };
   return (

@@ -21,7 +21,7 @@ interface StockFormProps {
 
 /** The form that tops up or counts a product. */
 export function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const isCount = kind === "Count";
   // All attempts share one idempotency key, so a lost response doesn't repeat the change.
   const key = useRef(newIdempotencyKey()).current;
@@ -32,7 +32,7 @@ export function StockForm({ task: { kind, product }, onClose, onSaved }: StockFo
     const body = { product_id, ...changed, ...Object.fromEntries(given) };
     const { data } = await connection.post<One<Changed>>("api/v1/stock/changes", { body, key });
     const held = data.held ? `, and ${count(data.held)} are held for orders` : "";
-    tell(`${product.name}: ${count(data.available)} are available${held}`);
+    showToast(`${product.name}: ${count(data.available)} are available${held}`);
     onSaved();
   };
   return (

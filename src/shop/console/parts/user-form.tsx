@@ -16,7 +16,7 @@ const STATES = [
 ] as const;
 
 export function UserForm({ user, onClose, onSaved }: UserFormProps) {
-  const { connection, showToast: tell } = useShared();
+  const { connection, showToast } = useShared();
   const save = async ({ email, name, age, state }: Readonly<Record<string, string>>): Promise<void> => {
     const { data } =
       user === undefined
@@ -25,7 +25,7 @@ export function UserForm({ user, onClose, onSaved }: UserFormProps) {
             `api/v1/users/${user.id}`,
             changesOf(user, { name, age: Number(age), active: state === "active" }),
           );
-    tell(user === undefined ? `${data.name} is here` : `${data.name} is changed`);
+    showToast(user === undefined ? `${data.name} is here` : `${data.name} is changed`);
     onSaved(data);
   };
   const title = user === undefined ? "New customer" : `Change ${user.name}`;
