@@ -10,7 +10,6 @@ export interface Shared {
   readonly cluster: Cluster | undefined;
   /** Runs an action. If it is rejected for lack of a key, prompts for one and retries. */
   readonly withKey: <Value>(action: () => Promise<Value>) => Promise<Value>;
-  /** Shows a toast. */
   readonly showToast: (text: string, kind?: "good" | "bad") => void;
 }
 

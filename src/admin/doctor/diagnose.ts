@@ -254,7 +254,6 @@ function checkMetrics(report: FullReport): readonly Finding[] {
   return findings;
 }
 
-/** Formats a finding as one line. */
 export function formatFinding({ about, problem, remedy }: Finding): string {
   return `${about}: ${problem.replace(/\s+/g, " ").replace(/\.$/, "")}. To do: ${remedy}.`;
 }

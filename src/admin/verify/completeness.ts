@@ -1,6 +1,6 @@
 import type { NumberRange } from "../../sequence/state/series.js";
 
-/** A record as an export has it. */
+/** One parsed line of an export. */
 export type ExportedRecord = Readonly<Record<string, unknown>>;
 
 export interface Account {
@@ -9,7 +9,7 @@ export interface Account {
   readonly epoch: number;
   readonly first: number;
   readonly last: number;
-  /** Numbers that no record tells of. */
+  /** Numbers that no record accounts for. */
   readonly missing: readonly NumberRange[];
 }
 
@@ -18,25 +18,25 @@ interface Series {
   readonly scopeKey: string;
   readonly epoch: number;
   first: number | undefined;
-  /** Where the counter stands. */
+  /** The counter's current value. */
   reached: number | undefined;
   readonly missing: NumberRange[];
-  /** How often the definition had been changed when the counter moved last. */
+  /** The number of definition changes when the counter last moved. */
   changes: number;
 }
 
-/** Follows the counters of a sequence from record to record. */
+/** Tracks a sequence's counters through an export to find missing numbers. */
 export class NumberAccounts {
   readonly #series = new Map<string, Series>();
   #changes = 0;
 
   read(record: ExportedRecord): void {
     const { kind } = record;
-    // Another definition may count on further up, so that no number is written twice.
+    // A changed definition may skip ahead to avoid issuing a number twice.
     if (kind === "configured") this.#changes++;
     if (kind === "reset") this.#passOver(this.#seriesOf(record), record, Number(record["new_value"]));
     if (kind === "takenOver" && record["skipped"] !== undefined && record["filled"] !== true) {
-      // The other system had no such numbers.
+      // The import skipped numbers that the old system never issued.
       const last = rangesOf([record["skipped"]])[0]?.last;
       if (last !== undefined) this.#passOver(this.#seriesOf(record), record, last);
     }
@@ -89,7 +89,7 @@ export class NumberAccounts {
 
   #draw(series: Series, { first, last }: NumberRange, step: number): void {
     const { reached } = series;
-    // Numbers that were released are drawn together with new ones.
+    // A draw can include released numbers, which were already counted.
     if (reached !== undefined && last <= reached) return;
     if (reached !== undefined && first > reached + step && series.changes === this.#changes) {
       series.missing.push({ first: reached + step, last: first - step });

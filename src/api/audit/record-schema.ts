@@ -8,7 +8,7 @@ import { snakeCase } from "../schema/problem.js";
 import { instant } from "../schema/responses.js";
 import { changeJson } from "../schema/setting-names.js";
 
-/** A record of the journal as the audit trail and the events show it. */
+/** The JSON schema and serializer of journal records, shared by the audit trail and the events. */
 
 interface AuditValue {
   readonly schema: TSchema;
@@ -60,7 +60,7 @@ export const numberedRecordSchema = Type.Unsafe<AuditedEvent>(
   }),
 );
 
-/** Every field that a command's file names for the audit trail is described and written here: none can be left out. */
+/** Converts a record to JSON. Like the schema, it is driven by AUDIT_FIELDS, so no command's field can be left out. */
 export function recordOf(record: AuditRecord): AuditedEvent {
   const { messageId, kind, prefix, time, principal, clientId, generatedBy, correlationId, requestId } = record;
   const details = AUDITED.flatMap(([name, value]) => {

@@ -6,7 +6,6 @@ import type { Backend, Consistency } from "../backend.js";
 import { Problem } from "../schema/problem.js";
 import { expectAnswer } from "./results.js";
 
-/** A caller and its restrictions. */
 interface RestrictedCaller {
   readonly principal: string;
   /** The sequences that its key is restricted to; undefined: no restriction. */

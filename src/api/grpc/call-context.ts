@@ -59,7 +59,6 @@ export function requireAdmitted(authorisation: Authorisation): Authorisation & {
   throw authProblem(authorisation);
 }
 
-/** An RPC's access rules. */
 type AccessRules<Request> = Pick<Rpc<Request, unknown>, "access" | "allowsRestrictedKeys" | "sequencesIn">;
 
 /**

@@ -7,7 +7,6 @@ import { requestReader, toMessage } from "../endpoint/messages.js";
 import type { Rpc, RpcName } from "../endpoint/rpc.js";
 import { snakeCase } from "../schema/problem.js";
 
-/** Builds an endpoint's RPC. */
 export function endpointRpc(
   name: RpcName,
   endpoint: Endpoint,

@@ -52,7 +52,6 @@ export class Listener {
     return this.#closed;
   }
 
-  /** Listens on a Unix socket. */
   async listenOnUnixSocket(path: string): Promise<void> {
     await this.#listenAt({ path });
   }

@@ -64,7 +64,6 @@ export interface GrpcServer {
    * @throws Error whose message names the address and why it cannot be listened on
    */
   listen(host: string, port: number): Promise<number>;
-  /** Listens on a Unix socket. */
   listenOnUnixSocket(path: string): Promise<void>;
   /** Sends clients to other nodes: accepts no more connections or calls. Calls in flight continue. */
   disconnectClients(): void;

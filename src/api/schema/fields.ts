@@ -135,7 +135,6 @@ export const gapStateField = Type.Unsafe<"reserved" | "released" | "void" | "ski
 export const LATER_PAGE_EXPECTED = "the `next` of an earlier page";
 export const laterPageField = Type.String({ maxLength: 500, description: LATER_PAGE_EXPECTED });
 
-/** The kinds of audit records. */
 export const auditKindField = Type.Unsafe<AuditChoice>({ ...word(AUDIT_CHOICES) });
 
 export const messageIdField = Type.String({

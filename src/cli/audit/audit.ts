@@ -77,7 +77,6 @@ function nodeOf(record: unknown): string {
   return id === undefined ? "" : `node ${String(id)}`;
 }
 
-/** `folio audit [PREFIX]` */
 export function auditCommand(): Command {
   const command = new Command("audit")
     .description("show the audit trail of one or all sequences, oldest first")

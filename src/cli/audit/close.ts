@@ -43,7 +43,6 @@ function aboutPeriod(name: string, description: string): Command {
     .argument("<period>", "a month such as 2026-11, or a year, quarter, week or day", periodValue);
 }
 
-/** `folio report PREFIX PERIOD` */
 export function reportCommand(): Command {
   const command = aboutPeriod("report", "show a month's numbers, its gaps, and what changed since it was closed");
   return addServerOptions(command, ["folio report INV 2026-11", "folio report INV 2026-11 -o csv > gaps.csv"]).action(
@@ -53,7 +52,6 @@ export function reportCommand(): Command {
   );
 }
 
-/** `folio close PREFIX PERIOD` */
 export function closeCommand(): Command {
   const command = aboutPeriod(
     "close",

@@ -9,7 +9,6 @@ interface CorrectDateOptions extends ConnectionOptions {
   readonly generatedBy?: string;
 }
 
-/** `folio correct-date PREFIX NUMBER DATE` */
 export function correctDateCommand(): Command {
   const command = new Command("correct-date")
     .description("correct a document's date in an open period; its number stays (operators)")

@@ -16,9 +16,9 @@ interface EventsOptions extends ConnectionOptions {
   readonly documentRef?: string;
 }
 
-/** How long a call waits for the next event, */
+/** How long each request waits for a new event. */
 const WAIT_SECONDS = 10;
-/** and how long no node may answer: a call gives a third of its time to each. */
+/** How long --follow keeps trying while no node responds. Each node gets a third of this time. */
 const FOLLOW_DEADLINE_MS = 60_000;
 
 const cells = [
@@ -31,7 +31,6 @@ const cells = [
   "document_ref",
 ] as const;
 
-/** `folio events [PREFIX]` */
 export function eventsCommand(): Command {
   const command = new Command("events")
     .description("print events, one per line; with --follow also new ones")
@@ -59,7 +58,7 @@ export function eventsCommand(): Command {
       const page = await get<"listEvents">(client, "/events", query);
       const { events } = page;
       for (const event of events) writeEvent(event, options);
-      // An empty page is the end, as of now.
+      // An empty page means that there are no more events yet.
       if (events.length === 0 && !options.follow) return;
       after = page.next;
     }

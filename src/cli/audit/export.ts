@@ -18,7 +18,6 @@ interface ExportOptions extends ConnectionOptions {
   readonly force?: true;
 }
 
-/** `folio export PREFIX [FILE]` */
 export function exportCommand(): Command {
   const command = new Command("export")
     .description("export all records of a sequence, for `folio verify` or as a table")
@@ -84,7 +83,6 @@ interface SummaryOptions extends ConnectionOptions {
 /** The node reads every record for a summary. */
 const SUMMARY_DEADLINE_MS = 600_000;
 
-/** `folio summary PREFIX` */
 export function summaryCommand(): Command {
   const command = new Command("summary")
     .description("show first and last number, total and cancelled, by document month")
@@ -120,7 +118,6 @@ interface CheckpointsOptions extends ConnectionOptions {
   readonly after?: string;
 }
 
-/** `folio checkpoints [PREFIX]` */
 export function checkpointsCommand(): Command {
   const command = new Command("checkpoints")
     .description("print signed checkpoints; store them elsewhere, for `folio verify`")

@@ -19,7 +19,6 @@ function pages(command: Command, what: string): Command {
     .option("--after <place>", "`next` of the previous page");
 }
 
-/** `folio gaps PREFIX` */
 export function gapsCommand(): Command {
   const command = pages(new Command("gaps"), "gaps")
     .description("show gaps: who caused them, when and why")
@@ -64,7 +63,6 @@ const GAPS: Listing = {
   ],
 };
 
-/** `folio unconfirmed PREFIX` */
 export function unconfirmedCommand(): Command {
   const command = pages(new Command("unconfirmed"), "draws")
     .description("show numbers that were drawn but never confirmed, released or voided")
@@ -106,7 +104,6 @@ const UNCONFIRMED: Listing = {
   ],
 };
 
-/** `folio validate [PREFIX]` */
 export function validateCommand(): Command {
   const command = pages(new Command("validate"), "series")
     .description("check that every number is accounted for and none was issued twice")

@@ -12,7 +12,6 @@ interface CloseOptions extends ConnectionOptions {
   readonly clientId?: string;
 }
 
-/** `folio periods list|close|open` */
 export function periodsCommand(): Command {
   return new Command("periods")
     .description("close the books of a year, quarter, month, week or day")

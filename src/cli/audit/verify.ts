@@ -23,7 +23,6 @@ interface VerifyOptions {
   readonly output: OutputFormat;
 }
 
-/** `folio verify FILE` */
 export function verifyCommand(): Command {
   const command = new Command("verify")
     .description("check that a closed period's file or an export is unchanged and complete; needs no running node")

@@ -25,7 +25,6 @@ interface BackupOptions extends ConnectionOptions {
   readonly keep?: number;
 }
 
-/** `folio backup FILE` */
 export function backupCommand(): Command {
   const command = new Command("backup")
     .description("back up the cluster to a file while it runs (administrators)")

@@ -24,7 +24,6 @@ interface RecoverOptions {
   readonly output: OutputFormat;
 }
 
-/** `folio recover --new-cluster` */
 export function recoverCommand(): Command {
   const command = new Command("recover")
     .description("continue with one surviving node after losing the majority for good")

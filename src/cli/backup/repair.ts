@@ -26,7 +26,6 @@ interface RepairOptions {
 
 const DEADLINE_MS = 15_000;
 
-/** `folio repair --rejoin` */
 export function repairCommand(): Command {
   const command = new Command("repair")
     .description("replace a node's damaged or lost data")

@@ -28,7 +28,6 @@ interface RestoreOptions {
   readonly output: OutputFormat;
 }
 
-/** `folio restore FILE` */
 export function restoreCommand(): Command {
   const command = new Command("restore")
     .description("create a new cluster with one node from a backup")

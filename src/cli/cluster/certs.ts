@@ -20,7 +20,6 @@ const LOCAL = "1=127.0.0.1:7070,2=127.0.0.1:7071,3=127.0.0.1:7072";
 /** Callers and health checks on the node's own machine. */
 const OWN_HOSTS = ["localhost", "127.0.0.1", "::1"];
 
-/** `folio certs FOLDER` */
 export function certsCommand(): Command {
   return new Command("certs")
     .description("create or renew the certificates of a cluster's nodes")

@@ -5,7 +5,6 @@ import { addServerOptions, type ConnectionOptions, connect } from "../base/conne
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
-/** `folio clock set-back` */
 export function clockCommand(): Command {
   return new Command("clock")
     .description("correct the cluster's clock after it ran fast (administrators)")

@@ -32,7 +32,6 @@ const columns: readonly Column[] = [
 /** As long as a container takes to start on a busy machine. */
 const ADDING_MS = 60_000;
 
-/** `folio members [list|add|promote|remove|resize|transfer]` */
 export function membersCommand(): Command {
   return new Command("members")
     .description("show, add and remove nodes (changes: administrators)")

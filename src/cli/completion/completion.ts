@@ -2,7 +2,6 @@ import { Argument, Command } from "commander";
 import { collectWords } from "./command-tree.js";
 import { COMPLETION_SCRIPTS } from "./scripts.js";
 
-/** `folio completion SHELL` */
 export function completionCommand(): Command {
   return new Command("completion")
     .description("print a script for your shell that completes commands with Tab")

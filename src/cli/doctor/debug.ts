@@ -14,7 +14,6 @@ interface BundleOptions extends ProbeOptions {
   readonly env?: string;
 }
 
-/** `folio debug bundle` */
 export function debugCommand(version: string): Command {
   return new Command("debug")
     .description("collect information for a bug report")

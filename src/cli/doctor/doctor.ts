@@ -23,7 +23,6 @@ const FINDINGS: Listing = {
   ],
 };
 
-/** `folio doctor` */
 export function doctorCommand(): Command {
   const command = new Command("doctor")
     .description("check a cluster or a node's folder, and whether the cluster is secure; changes nothing")

@@ -28,7 +28,6 @@ interface ImportOptions extends ConnectionOptions, ReadOptions {
   readonly close?: ClosingMode;
 }
 
-/** `folio import PREFIX FILE` */
 export function importCommand(): Command {
   const command = new Command("import")
     .description("import the numbers of an old system (operators); without --write, only preview the import")

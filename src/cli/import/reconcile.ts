@@ -22,7 +22,6 @@ interface ReconcileOptions extends ConnectionOptions, ReadOptions {
   readonly skipOthers?: true;
 }
 
-/** `folio reconcile PREFIX FILE` */
 export function reconcileCommand(): Command {
   const command = new Command("reconcile")
     .description("compare a list, for example from your ERP, with the issued numbers")

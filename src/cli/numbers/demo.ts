@@ -7,7 +7,6 @@ const DEMOS = ["basic", "concurrent", "gaps", "load-test", "failover"] as const;
 /** Long enough for any demonstration, even on a slow machine. */
 const DEADLINE_MS = 60_000;
 
-/** `folio demo NAME` */
 export function demoCommand(): Command {
   const command = new Command("demo")
     .description("run a demonstration if DEMO_ENABLED is set; failover kills the leader (administrators)")

@@ -52,7 +52,6 @@ function noteReplay(body: Replayable<object>, { documentRef, output, plain }: Dr
   process.stderr.write(`not a new number: ${whose} already had it\n`);
 }
 
-/** `folio next PREFIX` */
 export function nextCommand(): Command {
   const command = addDrawOptions(
     new Command("next").description("draw the next number").argument("<prefix>", "the sequence"),
@@ -77,7 +76,6 @@ export function nextCommand(): Command {
   });
 }
 
-/** `folio batch PREFIX COUNT` */
 export function batchCommand(): Command {
   const command = new Command("batch")
     .description("draw many numbers at once")
@@ -139,7 +137,6 @@ function writeBatch(output: OutputFormat, body: Body<"drawNumbers">): void {
 /** Redundant status fields that only exist for clients of the older counter service. */
 const LEGACY_FIELDS = ["redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"];
 
-/** `folio status PREFIX` */
 export function statusCommand(): Command {
   const command = new Command("status")
     .description("show a sequence's next number and status")

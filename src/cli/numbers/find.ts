@@ -11,7 +11,6 @@ interface PreviewOptions extends ConnectionOptions, ScopeOptions {
   readonly count: number;
 }
 
-/** `folio preview PREFIX` */
 export function previewCommand(): Command {
   const command = new Command("preview")
     .description("show the next numbers without drawing them")

@@ -38,7 +38,6 @@ function addAuditOptions(command: Command): Command {
     .option("--correlation-id <text>", "your transaction's id, for the audit trail");
 }
 
-/** `folio reserve PREFIX --ttl SECONDS` */
 export function reserveCommand(): Command {
   const command = new Command("reserve")
     .description("reserve numbers for a limited time; unless confirmed, they are released")
@@ -86,7 +85,6 @@ export function releaseCommand(): Command {
   return command.option("--reason <text>", "why, for the audit trail; required except for reservations");
 }
 
-/** `folio void PREFIX NUMBER --reason …` */
 export function voidCommand(): Command {
   const command = settleCommand("void", "void a number: it becomes a permanent gap", false);
   return command.requiredOption("--reason <text>", "why, for the audit trail (required)");

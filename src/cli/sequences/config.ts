@@ -39,7 +39,6 @@ function optionsForSetting(name: SettingName): readonly Option[] {
   return [words === undefined ? option : option.choices(words)];
 }
 
-/** `folio config get|set|list|delete|refresh-zones` */
 export function configCommand(): Command {
   return new Command("config")
     .description("show and change the definitions of sequences")

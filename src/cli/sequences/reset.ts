@@ -13,7 +13,6 @@ interface ResetOptions extends ConnectionOptions, ScopeOptions {
   readonly clientId?: string;
 }
 
-/** `folio reset PREFIX NEW_VALUE --reason …` */
 export function resetCommand(): Command {
   const command = new Command("reset")
     .description("set a counter (administrators); the next number is NEW_VALUE + step")

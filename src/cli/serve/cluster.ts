@@ -66,7 +66,6 @@ function addCommand(): Command {
     });
 }
 
-/** `folio cluster remove ID` */
 function removeCommand(): Command {
   return new Command("remove")
     .description("stop a node of the local cluster in --data-dir and remove it")

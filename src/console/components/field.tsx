@@ -22,7 +22,6 @@ interface FieldProps {
   readonly onInput?: (event: InputEvent & { readonly currentTarget: HTMLInputElement }) => void;
 }
 
-/** One field of a form. */
 export function Field({ label, hint, type = "text", ...input }: FieldProps) {
   const id = `hint-${input.name}`;
   return (

@@ -12,7 +12,6 @@ const columns: readonly Column[] = [
   ["LEFT", "quantity"],
 ];
 
-/** `folio stock allotments` */
 export function allotmentsCommand(): Command {
   const command = new Command("allotments")
     .description("show the stock reserved for stores (administrators)")
@@ -25,7 +24,6 @@ export function allotmentsCommand(): Command {
   );
 }
 
-/** `folio stock allot` */
 export function allotCommand(): Command {
   const command = new Command("allot")
     .description("reserve stock that a store can sell even while offline (administrators)")

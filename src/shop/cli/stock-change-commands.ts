@@ -105,7 +105,6 @@ interface HistoryOptions extends ConnectionOptions {
   readonly all?: true;
 }
 
-/** `folio stock history` */
 function historyCommand(): Command {
   const command = new Command("history")
     .description("show who changed stock, when and why, newest first")

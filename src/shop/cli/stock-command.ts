@@ -18,7 +18,6 @@ import { SAMPLE_PRODUCTS } from "./stock-samples.js";
 const PRODUCTS_PER_CALL = 100;
 const SHOWN_MAX = 10;
 
-/** `folio stock` */
 export function stockCommand(): Command {
   const command = new Command("stock").description("manage stock and the shares of stores");
   for (const one of stockChangeCommands()) command.addCommand(one);

@@ -2,7 +2,6 @@ import { type ApiKeys, type Authorisation, tokenIn } from "../../auth/api-keys.j
 import type { Role } from "../../auth/roles.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
 
-/** The credentials of a request. */
 interface Credentials {
   readonly authorization: string | undefined;
   /** undefined: no key was sent, or keys don't apply. */
