@@ -3,7 +3,7 @@ import { get } from "../../admin/audit-reader.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { count } from "../base/option-values.js";
-import { addScopeOptions, type ScopeOptions } from "../base/scope-options.js";
+import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
 import { type Listing, writeJson, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
 import { writeProperties, writeRows } from "../output/tables.js";
 
@@ -19,13 +19,8 @@ export function previewCommand(): Command {
   addScopeOptions(command);
   return addServerOptions(command, ["folio preview INV", "folio preview INV --count 3"]).action(
     async (prefix: string, options: PreviewOptions) => {
-      const { count, site, partition, documentType } = options;
-      const body = await get<"previewNumbers">(connect(options), `/preview/${segment(prefix)}`, {
-        count,
-        site,
-        partition,
-        document_type: documentType,
-      });
+      const query = { count: options.count, ...scopeFields(options) };
+      const body = await get<"previewNumbers">(connect(options), `/preview/${segment(prefix)}`, query);
       const numbers = body.full_numbers;
       if (options.output === "json") writeJson(body);
       else if (options.output === "csv") writeNumbers(numbers);

@@ -16,7 +16,7 @@ export function allotmentsCommand(): Command {
   const command = new Command("allotments")
     .description("show the stock reserved for stores (administrators)")
     .option("--store <id>", "only this store");
-  return withInventoryPort(addOutputOption(command), "", ["FOLIO_API_KEY=admin-demo folio stock allotments"]).action(
+  return withInventoryPort(addOutputOption(command), ["FOLIO_API_KEY=admin-demo folio stock allotments"]).action(
     async ({ store = "", output, ...connection }: StockConnection & { store?: string; output: OutputFormat }) => {
       const body = await callStock(connection, `admin/allotments?${new URLSearchParams({ storeId: store })}`);
       writeListing(output, body, { list: "allotments", columns });
@@ -31,7 +31,7 @@ export function allotCommand(): Command {
     .argument("<product>", "the product's id")
     .argument("<quantity>", "the store's new share", counter)
     .option("--force", "allow a smaller share, even if the store may have sold some of it in the meantime");
-  return withInventoryPort(command, "", ["FOLIO_API_KEY=admin-demo folio stock allot s1 SKU-001 5"]).action(allot);
+  return withInventoryPort(command, ["FOLIO_API_KEY=admin-demo folio stock allot s1 SKU-001 5"]).action(allot);
 }
 
 async function allot(

@@ -23,8 +23,8 @@ export const INVENTORY_PORT_HINT =
   "name it with --server. A node has one where INVENTORY_PORT is set, such as 8090 after: INVENTORY_PORT=8090 npm start";
 
 /** Adds the options that connect a command to the inventory port. @param preset the default key */
-export function withInventoryPort(command: Command, preset: string, examples: readonly string[]): Command {
-  return addKeyOption(command, preset)
+export function withInventoryPort(command: Command, examples: readonly string[]): Command {
+  return addKeyOption(command, "")
     .addOption(
       new Option(
         "--server <address>",

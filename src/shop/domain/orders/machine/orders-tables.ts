@@ -45,11 +45,6 @@ export class OrdersTables implements OrdersState {
     return decoded(this.#state.get(COUNTS_KEY), StoredCounts) ?? { users: 0, orders: 0 };
   }
 
-  /** The number of users ever created, which is also the highest id. */
-  get userCount(): number {
-    return this.#counts.users;
-  }
-
   get orderCount(): number {
     return this.#counts.orders;
   }
