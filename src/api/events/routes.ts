@@ -8,8 +8,8 @@ import { numberedRecordOf, numberedRecordSchema } from "../audit/record-schema.j
 import { type EventTickets, TICKET_SECONDS } from "../auth/event-tickets.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { untilClosed } from "../rest/disconnect.js";
 import { primeStream } from "../rest/primed-stream.js";
+import { untilClosed } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
 import { eventsExample } from "../schema/examples.js";
 import {

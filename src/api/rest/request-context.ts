@@ -1,4 +1,4 @@
-import type { FastifyRequest } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import type { TrustedProxies } from "../auth/trusted-proxies.js";
 import type { ProposeOptions } from "../backend.js";
 import type { Caller } from "../schema/caller.js";
@@ -57,4 +57,16 @@ export function readIdempotencyKey(request: FastifyRequest): string | undefined 
 function timesSent(header: string, request: FastifyRequest): number {
   const { rawHeaders } = request.raw;
   return rawHeaders.filter((name, place) => place % 2 === 0 && name.toLowerCase() === header).length;
+}
+
+/** Query options that stop a slow read when the connection closes. */
+export function abortOnDisconnect({ raw }: FastifyReply): Pick<ProposeOptions, "isAborted"> {
+  return { isAborted: () => raw.destroyed };
+}
+
+/** A signal that is aborted when the response is complete or the connection closes. */
+export function untilClosed({ raw }: FastifyReply): AbortSignal {
+  const reading = new AbortController();
+  raw.once("close", () => reading.abort());
+  return reading.signal;
 }

@@ -4,6 +4,7 @@ import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { CertificateError } from "../../lib/tls/certificates.js";
 import { parseJoin } from "../../node/config/parsers.js";
 import { askLeader } from "../../node/join/leader-client.js";
+import type { Member } from "../../raft/core/types.js";
 import { PeerClient } from "../../raft/transport/grpc/client.js";
 import { loadPeerSecurity } from "../../raft/transport/grpc/tls.js";
 import type { PeerCalls } from "../../raft/transport/transport.js";
@@ -11,9 +12,8 @@ import { requireFolder, requireUnused, setAside } from "../base/data-dir.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { milliseconds, nodeId } from "../base/option-values.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
-import { type FormerMember, requireLost, WITHOUT_MAJORITY } from "./lost-member.js";
+import { type FormerMember, type LostMember, requireLost, WITHOUT_MAJORITY } from "./lost-member.js";
 import { peerAddress } from "./new-cluster.js";
-import { rejoinSteps } from "./rejoin-steps.js";
 
 interface RepairOptions {
   readonly dataDir: string;
@@ -131,4 +131,40 @@ function writeReport({ report, former }: Repair, { nodeId, join, dataDir }: Repa
   if (report.set_aside === null) writeLine(`There was nothing in ${dataDir} to set aside.`);
   else writeLine(`The data was moved to ${report.set_aside}; delete it when you no longer need it.`);
   writeLine(rejoinSteps({ nodeId, dataDir, join }, former));
+}
+
+/** Explains how to start a repaired node so that it gets its former role back. */
+export function rejoinSteps({ nodeId, dataDir, join }: LostMember, { member, isAssigned }: FormerMember): string {
+  const isLearner = member?.kind === "learner";
+  const asBefore = isLearner ? "its HOST, ports, keys and LEAVE" : "JOIN instead of PEERS, its HOST, ports and keys";
+  const assigned = isAssigned ? ", under an id that the cluster assigns" : "";
+  const variables = [
+    `NODE_ID=${isAssigned ? "auto" : nodeId}`,
+    `JOIN=${join.join(",")}`,
+    ...(isLearner ? ["VOTER=false"] : []),
+    `DATA_DIR=${dataDir}`,
+  ];
+  const steps = `
+Start the node (with ${asBefore} as before); ${becomes(member?.kind)}${assigned}:
+  ${variables.join(" ")} folio node`;
+  // Only founders have PEERS, and they are voters with fixed ids.
+  return isLearner || isAssigned ? steps : `${steps}\n${byHand(nodeId, member?.address ?? "HOST:PEER_PORT")}`;
+}
+
+function becomes(kind: Member["kind"] | undefined): string {
+  switch (kind) {
+    case "voter":
+      return "it becomes a voter by itself";
+    case "learner":
+      return "it stays a learner";
+    case undefined:
+      return "it becomes a voter by itself (with VOTER=false, if it was a learner, it stays one)";
+  }
+}
+
+/** The steps for a founder, which can't simply add JOIN to its PEERS. */
+function byHand(nodeId: number, address: string): string {
+  return `
+Where PEERS stay in its environment, as a founder's in docker-compose.yml, start it as it is, and let it in through any member:
+  FOLIO_API_KEY=KEY folio members add ${nodeId} ${address} --voter --server HOST:PORT`;
 }

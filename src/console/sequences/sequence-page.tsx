@@ -1,10 +1,10 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { Definition, Status } from "../../admin/responses.js";
+import type { Body, Definition, Status } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
-import { ChoiceField, Field } from "../components/field.js";
-import { count, fieldLabel, instant } from "../format.js";
+import { ChoiceField, Field, ScopeFields } from "../components/field.js";
+import { count, fieldLabel, instant, span } from "../format.js";
 import { CompareList } from "../import/compare-list.js";
 import { ImportList } from "../import/import-list.js";
 import { linkTo } from "../router.js";
@@ -15,7 +15,6 @@ import { Draw } from "./draw.js";
 import { Gaps } from "./gaps.js";
 import { NextNumber } from "./next-number.js";
 import { NextNumbers } from "./next-numbers.js";
-import { Reserve } from "./reserve.js";
 import { SequenceForm } from "./sequence-form.js";
 import { Snippets } from "./snippets.js";
 
@@ -118,6 +117,37 @@ function Export({ prefix }: { readonly prefix: string }) {
     <DialogButton label="Export" title={`Export ${prefix}`} action="Save the file" save={save}>
       <Field label="Period" name="period" placeholder="all, or 2026, 2026-Q4, 2026-11" />
       <ChoiceField label="For" name="format" choices={FORMATS} />
+    </DialogButton>
+  );
+}
+
+const TIMES = [900, 3600, 86_400, 604_800].map((seconds) => [String(seconds), span(seconds)] as const);
+const COUNT_MAX = 10_000;
+
+interface ReserveProps {
+  readonly definition: Definition;
+  readonly onDone: () => void;
+}
+
+/** Holds numbers until it is certain that a document needs them. */
+function Reserve({ definition, onDone }: ReserveProps) {
+  const { prefix } = definition;
+  const { connection, showToast } = useShared();
+  const reserve = async ({ count, ttl_seconds: ttl, ...place }: Readonly<Record<string, string>>): Promise<void> => {
+    const body = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...place };
+    const { full_numbers: numbers } = await connection.post<Body<"reserve">>("api/v1/reservations", { body });
+    const held = numbers.length === 1 ? `${numbers[0]} is` : `${numbers[0]} to ${numbers.at(-1)} are`;
+    showToast(`${held} reserved for ${span(Number(ttl))}`);
+    onDone();
+  };
+  return (
+    <DialogButton label="Reserve" title={`Reserve numbers of ${prefix}`} action="Reserve" save={reserve}>
+      <p>They are held for you. Any that you don't use in time are released automatically.</p>
+      <div class="columns">
+        <Field label="How many" name="count" type="number" required min={1} max={COUNT_MAX} defaultValue="1" />
+        <ChoiceField label="For how long" name="ttl_seconds" choices={TIMES} />
+        <ScopeFields definition={definition} />
+      </div>
     </DialogButton>
   );
 }

@@ -10,7 +10,6 @@ import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js"
 import type { Author, Credit, NewCart, NewOrder, OrdersPort, StatusChange } from "../api/orders/backend.js";
 import { INVENTORY_MACHINE_ID } from "../domain/inventory/machine/inventory-machine.js";
 import type { Outcome as StockOutcome } from "../domain/inventory/outcome.js";
-import type { AuditEntry, AuditFilter } from "../domain/orders/audit.js";
 import { pricedCart } from "../domain/orders/cart.js";
 import { ORDERS_LEVEL } from "../domain/orders/command.js";
 import { uncreditedLines } from "../domain/orders/credits.js";
@@ -20,7 +19,7 @@ import type { OrdersQueries } from "../domain/orders/machine/queries.js";
 import { decimalOf, totalsOf } from "../domain/orders/money.js";
 import { CANCELLED, hasShipped, INVOICES_LEVEL, type OrderStatus, takesNumber } from "../domain/orders/orders.js";
 import { acts, type Outcome, outdated, refuses } from "../domain/orders/outcome.js";
-import type { Page, Window } from "../domain/orders/pages.js";
+import type { AuditEntry, AuditFilter, Page, Window } from "../domain/orders/pages.js";
 import type { Order, User } from "../domain/orders/state.js";
 import { OrderParts, type OrderPartsOptions, orderPart } from "./order-parts.js";
 

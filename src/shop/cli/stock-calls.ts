@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { type ExitCode, exitCode, exitCodeHelp } from "../../admin/exit-code.js";
-import { addKeyOption } from "../../cli/base/key-option.js";
+import { addKeyOption } from "../../cli/base/connection.js";
 
 export interface StockConnection {
   /** Base address of a node's port for stock. */

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import t from "tap";
 import { type LostMember, requireLost } from "../../../src/cli/backup/lost-member.js";
-import { rejoinSteps } from "../../../src/cli/backup/rejoin-steps.js";
+import { rejoinSteps } from "../../../src/cli/backup/repair.js";
 import { writeClaim } from "../../../src/node/data-dir/identity.js";
 import type { Member } from "../../../src/raft/core/types.js";
 import { type Description, PeerCallFailure, type PeerCalls } from "../../../src/raft/transport/transport.js";

@@ -2,7 +2,7 @@ import { Type } from "typebox";
 import { instantText } from "../../../api/endpoint/number-formatter.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
-import type { AuditEntry } from "../../domain/orders/audit.js";
+import type { AuditEntry } from "../../domain/orders/pages.js";
 import { sendData } from "../wire/envelope.js";
 import { described, idParams } from "../wire/field-schemas.js";
 import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";

@@ -1,9 +1,8 @@
-import type { AuditEntry, AuditFilter } from "../../domain/orders/audit.js";
 import type { CartRequest } from "../../domain/orders/cart.js";
 import type { OrdersCommand } from "../../domain/orders/command.js";
 import type { OrderStatus } from "../../domain/orders/orders.js";
 import type { Outcome } from "../../domain/orders/outcome.js";
-import type { OrderFilter, Page, UserFilter, Window } from "../../domain/orders/pages.js";
+import type { AuditEntry, AuditFilter, OrderFilter, Page, UserFilter, Window } from "../../domain/orders/pages.js";
 import type { CreditedLine, Order, User } from "../../domain/orders/state.js";
 import type { StockPort } from "../inventory/backend.js";
 import type { UserDirectory } from "../users/directory.js";

@@ -3,8 +3,7 @@ import type { FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { timeOf } from "../../../api/audit/filter.js";
 import { instantText } from "../../../api/endpoint/number-formatter.js";
-import { untilClosed } from "../../../api/rest/disconnect.js";
-import { readIdempotencyKey } from "../../../api/rest/request-context.js";
+import { readIdempotencyKey, untilClosed } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import {
   INSTANT_EXPECTED,

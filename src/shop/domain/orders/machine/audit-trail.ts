@@ -7,9 +7,8 @@ import {
 } from "../../../../raft/state-machine/journal.js";
 import { eachRow } from "../../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
-import type { AuditEntry, AuditFilter } from "../audit.js";
 import { ORDER_STATUSES } from "../orders.js";
-import { type Page, PageCollector, type Window } from "../pages.js";
+import { type AuditEntry, type AuditFilter, type Page, PageCollector, type Window } from "../pages.js";
 import { GrowingColumn } from "./growing-column.js";
 import { ORDERS_MACHINE_ID } from "./orders-machine.js";
 
