@@ -1,8 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
+import type { Logger } from "pino";
 import type { Administration, Consistency, MembershipChange, MembershipOutcome } from "../api/backend.js";
 import { OperatingFailure } from "../lib/errors.js";
 import type { Configuration } from "../raft/core/types.js";
 import { isDisplaced } from "../raft/replica/membership/identities.js";
+import type { BegunMemberChange } from "../raft/replica/ports.js";
 import { snapshotFile } from "../raft/storage/snapshot/file.js";
 import { markedStale } from "../raft/storage/snapshot/stream.js";
 import {
@@ -15,6 +17,7 @@ import {
   type SnapshotAnswer,
   type SnapshotSource,
 } from "../raft/transport/transport.js";
+import type { NodeBackend } from "./backend.js";
 import { type AskNode, askLeader, type LeaderAnswer } from "./join/leader-client.js";
 
 /** The parts of this node that administration uses. */
@@ -225,4 +228,21 @@ function toOutcome({ configuration, leaderId }: ChangeMembersReply): MembershipO
 
 function membersOf(configuration: Configuration | undefined): Extract<MembershipOutcome, { kind: "done" }>["members"] {
   return configuration?.members.map(({ id, kind, address }) => ({ id, kind, address })) ?? [];
+}
+
+/** The journal's name for changes that a node makes without a caller. */
+const NODE = "node";
+
+/** Records who changed the membership in the audit trail. It runs at the leader, which handles every change. */
+export function noteMemberChange(
+  { action, nodeId, address, by }: BegunMemberChange,
+  backend: Pick<NodeBackend, "proposeInternal">,
+  logger: Logger,
+): void {
+  const { principal = NODE, requestId = "" } = by ?? {};
+  const provenance = { principal, clientId: "", generatedBy: "", correlationId: "", requestId };
+  backend.proposeInternal({ kind: "noteMember", provenance, action, nodeId, address }).catch((error: unknown) => {
+    const reason = error instanceof Error ? error.message : String(error);
+    logger.warn({ action, nodeId, principal, reason }, "the audit trail has no record of this change of members");
+  });
 }

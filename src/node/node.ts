@@ -1,3 +1,4 @@
+import { getHeapStatistics } from "node:v8";
 import type { Logger } from "pino";
 import type { ClusterKeys, KeySettings } from "../api/auth/api-keys.js";
 import { describeKeyRequirements } from "../api/auth/startup-summary.js";
@@ -12,12 +13,12 @@ import type { GrpcTransport } from "../raft/transport/grpc/transport.js";
 import type { PeerAddress } from "../raft/transport/transport.js";
 import { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../sequence/machine/sequence-machine.js";
-import { NodeAdministration } from "./administration.js";
+import { SEQUENCES_KEPT } from "../sequence/machine/tables/tables.js";
+import { NodeAdministration, noteMemberChange } from "./administration.js";
 import { NodeBackend } from "./backend.js";
 import { NO_INITIAL_SEQUENCES, readInitialSequences } from "./bootstrap/initial-sequences.js";
 import { logZone, seedCommand } from "./bootstrap/initial-settings.js";
 import { Seeder } from "./bootstrap/seeder.js";
-import { sequencesInMemory } from "./cache-size.js";
 import { ReplicatedKeys } from "./cluster-keys.js";
 import type { NodeConfig } from "./config/config.js";
 import { clearDirectory, writeClaim } from "./data-dir/identity.js";
@@ -28,7 +29,6 @@ import { OwnMembership } from "./join/own-membership.js";
 import { askNamedPeers, namedPeers, ownPeerAddress } from "./join/peers.js";
 import { requirePorts } from "./join/port-check.js";
 import { type NodeSecurity, openSecurity } from "./join/tls.js";
-import { noteMemberChange } from "./member-audit.js";
 import { PLUGINS } from "./plugins/registry.js";
 import { buildReplica, buildTransport, type NodeOptions, type SecuredOptions } from "./replica.js";
 import { caughtUp } from "./replica-calls.js";
@@ -245,6 +245,15 @@ function logListening({ config, logger }: NodeOptions, storeId: string, { plugin
       config.tokens !== undefined,
     ),
   );
+}
+
+/** The memory of one cached sequence, with its series and the head of its audit chain. */
+const SEQUENCE_BYTES = 2048;
+const HEAP_SHARE = 1 / 8;
+
+/** How many sequences the node keeps decoded: what an eighth of the heap holds, so a small container keeps few. */
+function sequencesInMemory(): number {
+  return Math.max(SEQUENCES_KEPT, Math.floor((getHeapStatistics().heap_size_limit * HEAP_SHARE) / SEQUENCE_BYTES));
 }
 
 function createKeys(sequence: SequenceMachine, replica: Replica): ReplicatedKeys {

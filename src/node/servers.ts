@@ -14,8 +14,7 @@ import { systemClock } from "../raft/system-clock.js";
 import type { NodeConfig } from "./config/config.js";
 import { connectionsMax } from "./config/connection-limits.js";
 import { monitorsOf } from "./monitoring-keys.js";
-import { OpenPlugins } from "./plugins/lifecycle.js";
-import type { Host, MountedPlugin } from "./plugins/plugin.js";
+import type { Host, MountedPlugin, OpenPlugin, PluginPort } from "./plugins/plugin.js";
 import { portOptions } from "./plugins/port-options.js";
 import { PLUGINS } from "./plugins/registry.js";
 import type { SecuredOptions } from "./replica.js";
@@ -115,4 +114,34 @@ async function keyTokensOf(
   if (tokenSecret === "") return undefined;
   const { KeyTokens: Tokens } = await import("../api/auth/token-issuer.js");
   return new Tokens(tokenSecret, systemClock.wall, others);
+}
+
+/** Starts and stops the ports and the background work of a node's plugins. */
+class OpenPlugins {
+  readonly ports: readonly PluginPort[];
+  readonly #work: readonly NonNullable<OpenPlugin["work"]>[];
+  readonly #leavesCluster: boolean;
+
+  constructor(plugins: readonly OpenPlugin[], { leave }: { readonly leave: boolean }) {
+    this.ports = plugins.flatMap(({ ports }) => ports);
+    this.#work = plugins.flatMap(({ work }) => work ?? []);
+    this.#leavesCluster = leave;
+  }
+
+  /** @throws Error when a port is taken */
+  async listen(host: string): Promise<void> {
+    for (const { app, port } of this.ports) await app.listenAt(host, port);
+    for (const work of this.#work) work.start();
+  }
+
+  /** Ends keep-alive on the plugins' ports, and retires their work. @returns whether this node may leave its cluster */
+  async retire(): Promise<boolean> {
+    await Promise.all(this.ports.map(({ app }) => app.endKeepAlive()));
+    return !this.#leavesCluster || (await Promise.all(this.#work.map((work) => work.retire()))).every(Boolean);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.ports.map(({ app }) => app.close()));
+    await Promise.all(this.#work.map((work) => work.stop()));
+  }
 }

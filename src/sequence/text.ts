@@ -1,5 +1,8 @@
 const PREFIX = /^[A-Za-z0-9_-][A-Za-z0-9._-]{0,49}$/;
 
+/** The prefix of audit records about the cluster itself. No sequence can have it. */
+export const CLUSTER = "";
+
 export function isPrefix(text: string): boolean {
   return PREFIX.test(text);
 }

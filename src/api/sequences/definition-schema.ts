@@ -8,7 +8,7 @@ import {
   type SettingChange,
   type SettingName,
 } from "../../sequence/definition/definition.js";
-import { definitionWarning } from "../../sequence/definition/expiry-warning.js";
+import { definitionWarning } from "../../sequence/definition/warnings.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { settingFields } from "../schema/fields.js";
 import { instant } from "../schema/responses.js";

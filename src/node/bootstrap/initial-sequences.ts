@@ -11,8 +11,8 @@ import { NumbersInUse } from "../../sequence/definition/overlap-index.js";
 import { dryRun, NO_ROWS } from "../../sequence/machine/dry-run.js";
 import type { NodeConfig } from "../config/config.js";
 import { ConfigError } from "../config/parsers.js";
+import { SequencesFileError } from "./read-text.js";
 import { type FileSequence, readSequencesFile } from "./sequences-file.js";
-import { SequencesFileError } from "./sequences-file-error.js";
 
 /** The sequences that a new cluster starts with. */
 export interface InitialSequences {

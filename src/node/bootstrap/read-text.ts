@@ -1,6 +1,5 @@
 import { isUtf8 } from "node:buffer";
 import { createReadStream } from "node:fs";
-import { SequencesFileError } from "./sequences-file-error.js";
 
 export const FILE_BYTES_MAX = 1_048_576;
 const NEWLINE = 0x0a;
@@ -10,6 +9,16 @@ const UTF16_MARKS = [
   { encoding: "utf-16le", mark: [0xff, 0xfe] },
   { encoding: "utf-16be", mark: [0xfe, 0xff] },
 ] as const;
+
+/** An unusable sequences file. The message doesn't name the file: the caller adds that. */
+export class SequencesFileError extends Error {
+  override readonly name = "SequencesFileError";
+
+  /** @param line counted from 1; undefined if the error is about the whole file */
+  constructor(what: string, line?: number) {
+    super(line === undefined ? what : `line ${line}: ${what}`);
+  }
+}
 
 /**
  * Reads a text file that people edit, without its byte-order mark.

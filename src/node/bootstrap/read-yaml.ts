@@ -1,5 +1,5 @@
 import { isMap, isScalar, LineCounter, type ParsedNode, parseDocument, type ScalarTag, type YAMLError } from "yaml";
-import { SequencesFileError } from "./sequences-file-error.js";
+import { SequencesFileError } from "./read-text.js";
 
 /** A parsed YAML document that can locate its values' lines. */
 export interface YamlText {

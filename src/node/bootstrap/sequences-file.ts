@@ -11,9 +11,8 @@ import {
   type SettingName,
 } from "../../sequence/definition/definition.js";
 import { prefixProblem } from "../../sequence/state/draw-request.js";
-import { readTextFile } from "./read-text.js";
+import { readTextFile, SequencesFileError } from "./read-text.js";
 import { readYaml, type YamlText } from "./read-yaml.js";
-import { SequencesFileError } from "./sequences-file-error.js";
 
 export interface FileSequence {
   readonly prefix: string;

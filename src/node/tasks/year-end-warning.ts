@@ -1,8 +1,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Backend } from "../../api/backend.js";
-import { expiryWarning } from "../../sequence/definition/expiry-warning.js";
-import { zoneWarning } from "../../sequence/definition/zone-warning.js";
+import { expiryWarning, zoneWarning } from "../../sequence/definition/warnings.js";
 import { definitionsOf } from "./time-zone-check.js";
 
 const DAY_MS = 86_400_000;

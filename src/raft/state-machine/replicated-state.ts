@@ -14,8 +14,7 @@ import { NEWEST_LEVEL } from "./feature-levels.js";
 import { digestHeader, type Header, readHeader, type StateDigest, writeHeader } from "./header.js";
 import { type JournalEntry, readJournal } from "./journal.js";
 import { isMemberStore, type JournalPlace } from "./sessions.js";
-import type { Applied, CommandContext, Machine } from "./state-machine.js";
-import { runToEnd, type Steps } from "./steps.js";
+import { type Applied, type CommandContext, type Machine, runToEnd, type Steps } from "./state-machine.js";
 import { applyTransaction, type TransactionResults } from "./transaction.js";
 
 /** The machine id of commands about sessions and the level. Mounted machines have ids from 1 on. */

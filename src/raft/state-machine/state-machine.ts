@@ -1,6 +1,5 @@
 import type { LogIndex } from "../core/types.js";
 import type { CommandFailure } from "./command-failure.js";
-import type { Steps } from "./steps.js";
 
 /** A command's position in the log, and its entry's time. */
 export interface CommandPlace {
@@ -104,4 +103,14 @@ export interface Machine {
   outcomeOf(payload: Uint8Array, record: Uint8Array, place: CommandPlace): unknown;
   /** Rows that may harmlessly differ between nodes at one index. Consistency checks skip them. */
   readonly localRanges: readonly RowRange[];
+}
+
+/** Long work that its caller can pause after each step. */
+export type Steps<Result> = Generator<void, Result, void>;
+
+export function runToEnd<Result>(steps: Steps<Result>): Result {
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done === true) return value;
+  }
 }

@@ -1,3 +1,5 @@
+import type { StateStore } from "../storage/state-store.js";
+
 /**
  * A write-back cache of decoded rows, which are changed in place. Only `flush` encodes them, so a busy row costs one
  * write per flush. It holds `capacity` rows plus any dirty ones, and evicts those that weren't used in the last
@@ -76,4 +78,18 @@ export class Table<Row extends object> {
     const { value } = this.#leaving.next();
     if (value !== undefined) this.#old.delete(value);
   }
+}
+
+/** A table that uses the state store's keys as its own. */
+export function storedUnderKey<Row extends object>(
+  state: Pick<StateStore, "get" | "put">,
+  capacity: number,
+  decode: (bytes: Uint8Array) => Row,
+  encode: (row: Row) => Uint8Array,
+): Table<Row> {
+  const load = (key: string) => {
+    const bytes = state.get(key);
+    return bytes && decode(bytes);
+  };
+  return new Table({ capacity, load, store: (key, row) => state.put(key, encode(row)) });
 }

@@ -1,6 +1,5 @@
 import type { LimitChanges as LimitChangesMessage } from "../../generated/folio/sequence/v1/sequence.js";
 import type { CommandContext } from "../apply-context.js";
-import { CLUSTER } from "../cluster-prefix.js";
 import type { CommandKind } from "../command-kind.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import {
@@ -16,6 +15,7 @@ import {
 } from "../state/api-keys.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
+import { CLUSTER } from "../text.js";
 
 /** Creates, rotates, revokes or restricts a caller's API keys. */
 export interface ChangeKey {

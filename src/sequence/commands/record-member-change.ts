@@ -1,8 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
-import { CLUSTER } from "../cluster-prefix.js";
 import type { CommandKind } from "../command-kind.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
+import { CLUSTER } from "../text.js";
 
 /** Records who asked for a membership change or hand-over, which Raft's own entries don't say. */
 export interface NoteMember {

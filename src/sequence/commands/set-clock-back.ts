@@ -1,8 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
-import { CLUSTER } from "../cluster-prefix.js";
 import type { CommandKind } from "../command-kind.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
+import { CLUSTER } from "../text.js";
 
 /**
  * The cluster's time never goes back by itself, so it stays ahead after the clocks ran fast. This command sets it to

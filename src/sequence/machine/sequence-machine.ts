@@ -10,14 +10,14 @@ import type {
   SenderCheck,
 } from "../../raft/state-machine/state-machine.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
-import { CLUSTER } from "../cluster-prefix.js";
 import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
 import { NumberRenderers } from "../format/render.js";
 import { keylessProblem, keyProblem } from "../state/api-keys.js";
 import { keysAt } from "../state/idempotency-key-usage.js";
-import type { LastBackup } from "../state/last-backup.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
+import type { LastBackup } from "../state/state.js";
+import { CLUSTER } from "../text.js";
 import { AuditChain, CHAIN_LEVEL } from "./audit/chain.js";
 import { auditEntryOf } from "./audit/record.js";
 import { decodeCommand, describeCommand } from "./codec/commands.js";

@@ -1,14 +1,21 @@
 import type { Definition } from "../definition/definition.js";
 import type { KeyRing } from "./api-keys.js";
 import type { KeyUsage } from "./idempotency-key-usage.js";
-import type { IdempotencyRecord, KeyScope } from "./idempotency-record.js";
-import type { Lanes } from "./lane.js";
-import type { LastBackup } from "./last-backup.js";
+import type { IdempotencyRecord, KeyScope, Lanes } from "./idempotency-record.js";
 import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
 import type { Segment, Series } from "./series.js";
 import type { Settings } from "./settings.js";
 import type { Pool, SlotDates, SlotMark } from "./slot-mark.js";
+
+/** The last backup that was verified and reported. */
+export interface LastBackup {
+  /** ms since the epoch. */
+  readonly time: number;
+  /** The newest log entry that it holds. */
+  readonly index: number;
+  readonly bytes: number;
+}
 
 /**
  * Everything that apply reads and changes, synchronously. Sequences, series and the key usage are changed in place and

@@ -3,7 +3,7 @@ import t from "tap";
 import { expandZone } from "../../../src/api/sequences/zone-transitions.js";
 import { warnOfYearEnd } from "../../../src/node/tasks/year-end-warning.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
-import { zoneWarning } from "../../../src/sequence/definition/zone-warning.js";
+import { zoneWarning } from "../../../src/sequence/definition/warnings.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { call, startTestServer } from "../../api/harness/rest.js";
 import { World } from "../../sequence/world.js";

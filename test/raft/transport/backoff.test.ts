@@ -1,5 +1,5 @@
 import t from "tap";
-import { Backoff } from "../../../src/raft/transport/grpc/backoff.js";
+import { Backoff } from "../../../src/raft/transport/grpc/dialer.js";
 
 t.test("delays double from the least to the greatest and stay there", async (t) => {
   const backoff = new Backoff({ minMs: 50, maxMs: 2_000, random: () => 1 });

@@ -3,7 +3,7 @@ import t from "tap";
 import { PeerLink } from "../../../src/raft/transport/grpc/peer.js";
 import { PLAIN_PEERS } from "../../../src/raft/transport/grpc/tls.js";
 import { identify, LISTENER_OPTIONS, PEER_SERVICE } from "../../../src/raft/transport/protocol.js";
-import { newCounters } from "../../../src/raft/transport/stats.js";
+import { newCounters } from "../../../src/raft/transport/transport.js";
 import { Witness } from "./witness.js";
 
 /** Node 2 as it is seen from outside: counts who calls, answers (or refuses the first few), and can hang up. */

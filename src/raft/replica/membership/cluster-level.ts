@@ -1,10 +1,9 @@
 import { Group, SessionCommand } from "../../../generated/folio/log/v1/log.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId, Position } from "../../core/types.js";
-import { FIRST_LEVEL, NEWEST_LEVEL } from "../../state-machine/feature-levels.js";
+import { FIRST_LEVEL, levelTooOldMessage, NEWEST_LEVEL } from "../../state-machine/feature-levels.js";
 import { SESSION_MACHINE_ID } from "../../state-machine/replicated-state.js";
 import type { ReplicaObserver } from "../ports.js";
-import { levelTooOldMessage } from "./level-message.js";
 
 /** Why a new node's feature level keeps it from joining. */
 export interface LevelRefusal {

@@ -1,6 +1,6 @@
 import type { Configuration, NodeId } from "../../core/types.js";
+import { levelTooOldMessage } from "../../state-machine/feature-levels.js";
 import type { Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
-import { levelTooOldMessage } from "./level-message.js";
 
 /** Whether this store is a member of the cluster, as far as this node knows. */
 export type MembershipState =

@@ -1,4 +1,4 @@
-import type { RaftCore } from "../../core/raft.js";
+import { RaftCore } from "../../core/raft.js";
 import type { Configuration, LogIndex, NodeId } from "../../core/types.js";
 import type { Description, Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
 import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "../options.js";
@@ -7,7 +7,6 @@ import { Bootstrap } from "./bootstrap.js";
 import type { ClusterLevel } from "./cluster-level.js";
 import { ForeignClusters, type Service, type ServiceState } from "./foreign-clusters.js";
 import { Identities } from "./identities.js";
-import { openCore } from "./open-core.js";
 import { PeerAddresses } from "./peer-addresses.js";
 import { MemberSilence } from "./silence.js";
 
@@ -275,4 +274,30 @@ export class Membership {
 function isSame(one: readonly PeerAddress[], other: readonly PeerAddress[]): boolean {
   if (one.length !== other.length) return false;
   return one.every(({ id, address }, place) => id === other[place]?.id && address === other[place]?.address);
+}
+
+/** Creates a member's core from its recovered log. */
+function openCore(
+  options: ReplicaOptions,
+  { log, clock, randomness }: ReplicaPorts,
+  start: { readonly baseConfiguration: Configuration; readonly appliedIndex: LogIndex },
+): RaftCore {
+  const { hardState, base, terms, sizes, configurations } = log.recovery;
+  const { baseConfiguration, appliedIndex } = start;
+  return new RaftCore(
+    {
+      id: options.nodeId,
+      electionTimeoutMs: options.electionTimeoutMs,
+      heartbeatMs: options.heartbeatMs,
+      inFlightMax: LIMITS.appendsInFlightMax,
+      appendBytesMax: LIMITS.appendBytesMax,
+      appendEntriesMax: LIMITS.appendEntriesMax,
+      spareDelayMs: LIMITS.spareDelayMs,
+      readsMax: LIMITS.readsMax,
+      seed: randomness.uint32(),
+      foundingClusterId: randomness.id(),
+    },
+    { hardState, log: { base, baseConfiguration, terms, sizes, configurations }, commitIndex: appliedIndex },
+    clock.monotonic(),
+  );
 }

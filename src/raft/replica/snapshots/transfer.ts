@@ -1,4 +1,5 @@
 import type { LogIndex, NodeId } from "../../core/types.js";
+import { levelTooOldMessage } from "../../state-machine/feature-levels.js";
 import { scanProgress } from "../../state-machine/journal.js";
 import { SnapshotDamaged } from "../../storage/snapshot/errors.js";
 import type { SnapshotHeader } from "../../storage/snapshot/header.js";
@@ -6,7 +7,6 @@ import { SnapshotDecoder, type SnapshotPart } from "../../storage/snapshot/strea
 import type { StateBuilder, StateRow } from "../../storage/state-store.js";
 import type { SnapshotFetch, SnapshotSink, Transport } from "../../transport/transport.js";
 import { isDisplaced } from "../membership/identities.js";
-import { levelTooOldMessage } from "../membership/level-message.js";
 import { LIMITS } from "../options.js";
 import type { Clock } from "../ports.js";
 import { ChunkJoiner } from "./pieces.js";

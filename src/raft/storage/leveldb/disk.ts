@@ -2,9 +2,15 @@ import { readdir } from "node:fs/promises";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Level } from "level";
 import { invariant } from "../../../lib/assert.js";
-import { withBriefSnapshot } from "../brief-snapshot.js";
 import { asError, codeOf, damaged, unreadable } from "../corruption.js";
-import type { Disk, DiskOperation, DiskRange, DiskRow, DiskView } from "../disk.js";
+import {
+  type Disk,
+  type DiskOperation,
+  type DiskRange,
+  type DiskRow,
+  type DiskView,
+  withBriefSnapshot,
+} from "../disk.js";
 import { makeDirectory, syncDirectory } from "../durable-directory.js";
 import { StorageFailure } from "../log-store.js";
 import { claimForProcess, type ProcessClaim, removeOldClaims } from "./process-lock.js";

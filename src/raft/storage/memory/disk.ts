@@ -1,7 +1,15 @@
 import { invariant } from "../../../lib/assert.js";
-import { type RowSnapshot, withBriefSnapshot } from "../brief-snapshot.js";
-import type { Disk, DiskOperation, DiskRange, DiskRow, DiskView } from "../disk.js";
+import {
+  type Disk,
+  type DiskOperation,
+  type DiskRange,
+  type DiskRow,
+  type DiskView,
+  type RowSnapshot,
+  withBriefSnapshot,
+} from "../disk.js";
 import { endOfPage } from "../state/page.js";
+import { creationOf, type ExpectedIdentity, readStoreId, refuseUnclaimed } from "../store-identity.js";
 
 /** Calls back later, never synchronously: in a simulator, when the simulated disk has done its work. */
 export type Defer = (callback: () => void) => void;
@@ -262,4 +270,14 @@ function lowerBound(keys: readonly string[], key: string): number {
     else high = middle;
   }
   return low;
+}
+
+/** Checks the disk's owner, or writes the identity of a new disk. @throws StorageFailure FOREIGN or DAMAGED */
+export function claimMemoryDisk(disk: MemoryDisk, expected: ExpectedIdentity, freshId: () => string): string {
+  const known = readStoreId(disk, expected);
+  if (known !== undefined) return known;
+  refuseUnclaimed(disk, disk.size === 0);
+  const storeId = freshId();
+  disk.apply([creationOf({ ...expected, storeId })]);
+  return storeId;
 }

@@ -3,9 +3,7 @@ import type { NodeId } from "../../core/types.js";
 import type { Disk } from "../disk.js";
 import type { StorageFailure } from "../log-store.js";
 import type { StateGenerations } from "../state/generations.js";
-import type { AttachedMemoryDisk, Defer } from "./disk.js";
-import { MemoryDisk } from "./disk.js";
-import { claimMemoryDisk } from "./identity.js";
+import { type AttachedMemoryDisk, claimMemoryDisk, type Defer, MemoryDisk } from "./disk.js";
 
 /**
  * The in-memory counterpart of a node's state directories. The disks outlive their stores and survive a crash, as do

@@ -3,8 +3,7 @@ import { RECORD_RANGE } from "../log/record.js";
 import { LogScan } from "../log/scan.js";
 import { DiskLogStore } from "../log/store.js";
 import type { LogStore } from "../log-store.js";
-import type { Defer, MemoryDisk } from "./disk.js";
-import { claimMemoryDisk } from "./identity.js";
+import { claimMemoryDisk, type Defer, type MemoryDisk } from "./disk.js";
 
 export interface MemoryLogStoreOptions {
   readonly disk: MemoryDisk;

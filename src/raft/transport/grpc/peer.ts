@@ -1,11 +1,8 @@
 import { status } from "@grpc/grpc-js";
 import type { NodeId } from "../../core/types.js";
-import type { TransportCounters } from "../stats.js";
-import type { PeerMessage, TransportEvents } from "../transport.js";
-import { Backoff } from "./backoff.js";
+import type { PeerMessage, TransportCounters, TransportEvents } from "../transport.js";
 import { describeConnectionError } from "./connection-errors.js";
-import { type OutboundCall, PeerDialler } from "./dialer.js";
-import { DuplicateIdDetector } from "./duplicate-id-detector.js";
+import { Backoff, type OutboundCall, PeerDialler } from "./dialer.js";
 import { type FrameCall, PeerStream, type StreamEnd } from "./stream.js";
 import type { PeerSecurity } from "./tls.js";
 
@@ -244,5 +241,24 @@ export class PeerLink {
       peer,
       reason: describeConnectionError(reason),
     });
+  }
+}
+
+/** The replacements in a row that indicate a duplicate. One or two are normal when both sides dial. */
+const TAKEN_MAX = 3;
+/** A stream that lasted this long shows that only one process uses the id. */
+const UNDISPUTED_MS = 10_000;
+
+/** Detects two processes with the same node id, which keep replacing each other's stream. */
+class DuplicateIdDetector {
+  #inARow = 0;
+
+  /**
+   * Records that a stream was replaced by one that another process opened.
+   * @returns true once per conflict, when it should be reported
+   */
+  taken(afterMs: number): boolean {
+    this.#inARow = afterMs < UNDISPUTED_MS ? this.#inARow + 1 : 1;
+    return this.#inARow === TAKEN_MAX;
   }
 }

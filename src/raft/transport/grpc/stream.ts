@@ -2,8 +2,7 @@ import { type ClientDuplexStream, type ServerDuplexStream, status } from "@grpc/
 import { decodeFrame, encodeFrames } from "../codec/frames.js";
 import type { StreamEnds } from "../codec/messages.js";
 import { FRAME_LIMIT_BYTES, MESSAGE_LIMIT_BYTES } from "../protocol.js";
-import type { TransportCounters } from "../stats.js";
-import type { PeerMessage } from "../transport.js";
+import type { PeerMessage, TransportCounters } from "../transport.js";
 
 /** Frames waiting behind a write are joined up to here; joining costs a copy. */
 const JOIN_LIMIT_BYTES = 256 * 1024;

@@ -2,14 +2,15 @@ import { status } from "@grpc/grpc-js";
 import { invariant } from "../../../lib/assert.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import { SNAPSHOT_IDLE_MS, SNAPSHOT_STALL_MS, snapshotFailure } from "../snapshot-limits.js";
-import { newCounters, type TransportStats } from "../stats.js";
-import type {
-  PeerAddress,
-  PeerMessage,
-  SnapshotFetch,
-  SnapshotSink,
-  Transport,
-  TransportEvents,
+import {
+  newCounters,
+  type PeerAddress,
+  type PeerMessage,
+  type SnapshotFetch,
+  type SnapshotSink,
+  type Transport,
+  type TransportEvents,
+  type TransportStats,
 } from "../transport.js";
 import { AdminHandlers } from "./admin-handlers.js";
 import { type Notice, PeerLink } from "./peer.js";

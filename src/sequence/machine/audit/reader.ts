@@ -1,7 +1,7 @@
 import { type JournalEntry, type JournaledCommand, readJournal } from "../../../raft/state-machine/journal.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
-import { CLUSTER } from "../../cluster-prefix.js";
+import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import {
   type AuditFilter,
   type AuditQuery,
@@ -11,10 +11,12 @@ import {
   LATEST,
 } from "../../query.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
+import { EQUAL_TEXT_LEVEL, normalForms, normalizedDocument } from "../../state/normalize.js";
+import { scopeValuesOf } from "../../state/series-identity.js";
+import { CLUSTER } from "../../text.js";
 import { decodeProvenance, NO_PROVENANCE, prefixOfCommand } from "../codec/commands.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { DocumentEntries } from "../tables/documents.js";
-import { recordTest } from "./filter.js";
 import { entriesFrom, setApart, spansOf, type Walk } from "./journal-scan.js";
 import { auditRecord } from "./record.js";
 
@@ -196,4 +198,32 @@ function startOf(after: string, newestFirst: boolean, newest: number): Start | u
   if (after === "") return { index: newestFirst ? newest : 1, ordinal: undefined };
   const match = MESSAGE_ID.exec(after);
   return match === null ? undefined : { index: Number(match[1]), ordinal: Number(match[2]) };
+}
+
+/** Compiles a filter into a test for records. */
+function recordTest(filter: AuditFilter): (record: AuditRecord) => boolean {
+  const { kinds, from = 0, to = Number.POSITIVE_INFINITY, clientId, generatedBy, correlationId } = filter;
+  const document = filter.documentRef === undefined ? undefined : equalText(filter.documentRef);
+  const site = filter.site === undefined ? undefined : equalText(filter.site);
+  return (record) =>
+    record.time >= from &&
+    record.time < to &&
+    (kinds === undefined || kinds.includes(record.kind)) &&
+    (clientId === undefined || record.clientId === clientId) &&
+    (generatedBy === undefined || record.generatedBy === generatedBy) &&
+    (correlationId === undefined || record.correlationId === correlationId) &&
+    (document === undefined || (record.documentRef !== undefined && equalText(record.documentRef) === document)) &&
+    (site === undefined || siteOf(record) === site);
+}
+
+/** undefined if the record is about no particular site. */
+function siteOf({ site, scopeKey = "" }: AuditRecord): string | undefined {
+  if (site !== undefined) return equalText(site);
+  const chosen = scopeValuesOf("site", scopeKey);
+  return chosen === undefined ? undefined : equalText(chosen.site);
+}
+
+/** Normalizes a document or site, so that spellings that look equal compare equal. */
+function equalText(documentRef: string): string {
+  return normalizedDocument({ documentRef, ...normalForms(EMPTY_SCOPE, documentRef) }, EQUAL_TEXT_LEVEL);
 }

@@ -3,10 +3,10 @@ import type { JournaledCommand } from "../../../raft/state-machine/journal.js";
 import type { CommandPlace } from "../../apply-context.js";
 import type { AuditEntry } from "../../audit-line.js";
 import { type AuditKind, type AuditRecord, isOfCluster } from "../../audit-trail.js";
-import { CLUSTER } from "../../cluster-prefix.js";
 import { type Command, kindNamed } from "../../command.js";
 import type { History, ResultMessage } from "../../command-kind.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
+import { CLUSTER } from "../../text.js";
 import { decodeCommand } from "../codec/commands.js";
 import { decodeResult } from "../codec/results.js";
 

@@ -15,8 +15,7 @@ import { DEFINITION_SETTINGS, type Definition, hasKnownWords } from "../../defin
 import type { NumberFormat } from "../../definition/definition-template.js";
 import { KeyRing, NO_LIMITS } from "../../state/api-keys.js";
 import type { KeyUsage } from "../../state/idempotency-key-usage.js";
-import type { IdempotencyRecord } from "../../state/idempotency-record.js";
-import type { LaneTurn } from "../../state/lane.js";
+import type { IdempotencyRecord, LaneTurn } from "../../state/idempotency-record.js";
 import type { FormUse, Ledger } from "../../state/ledger.js";
 import type { Series } from "../../state/series.js";
 import { seriesKey } from "./row-keys.js";

@@ -1,10 +1,9 @@
 import { StoredCorrectedDate, StoredSkippedDays } from "../../../generated/folio/sequence/v1/sequence.js";
-import type { Table } from "../../../raft/state-machine/table.js";
+import { storedUnderKey, type Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Series } from "../../state/series.js";
 import type { CorrectedDate, SkippedDay, SlotDates } from "../../state/slot-mark.js";
 import { correctedDateKey, skippedDaysKey } from "../codec/row-keys.js";
-import { storedUnderKey } from "./keyed-table.js";
 
 const SERIES_KEPT = 50;
 

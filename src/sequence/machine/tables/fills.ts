@@ -1,11 +1,10 @@
 import { StoredFills, StoredSlotIndex } from "../../../generated/folio/sequence/v1/sequence.js";
 import type { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
-import type { Table } from "../../../raft/state-machine/table.js";
+import { storedUnderKey, type Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Segment, Series } from "../../state/series.js";
 import type { Fills } from "../../state/state.js";
 import { filledSlotKey, fillsKey, slotKey } from "../codec/row-keys.js";
-import { storedUnderKey } from "./keyed-table.js";
 
 const SERIES_KEPT = 50;
 

@@ -3,7 +3,7 @@ import { invariant } from "../../../lib/assert.js";
 import type { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
 import { Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
-import type { Lane } from "../../state/lane.js";
+import type { Lane } from "../../state/idempotency-record.js";
 import { keyedDrawKey } from "../codec/row-keys.js";
 import { decodeIdempotencyRecord, encodeIdempotencyRecord } from "../codec/rows.js";
 

@@ -9,7 +9,7 @@ import {
 } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
 import { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
-import { Table } from "../../../raft/state-machine/table.js";
+import { storedUnderKey, Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Definition } from "../../definition/definition.js";
 import { templateOf } from "../../definition/definition-template.js";
@@ -19,12 +19,11 @@ import type { SlotMark } from "../../slots/slots.js";
 import type { KeyRing } from "../../state/api-keys.js";
 import { emptyKeyUsage, type KeyUsage } from "../../state/idempotency-key-usage.js";
 import type { IdempotencyRecord, KeyScope } from "../../state/idempotency-record.js";
-import type { LastBackup } from "../../state/last-backup.js";
 import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import { newSeries, type Segment, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
-import type { SequenceState } from "../../state/state.js";
+import type { LastBackup, SequenceState } from "../../state/state.js";
 import {
   auditKey,
   BACKUP_KEY,
@@ -70,7 +69,6 @@ import {
 } from "../codec/slot-rows.js";
 import { DateTable } from "./dates.js";
 import { FillTable } from "./fills.js";
-import { storedUnderKey } from "./keyed-table.js";
 import { LaneTable } from "./lanes.js";
 import { SeriesTable } from "./series.js";
 import { SharedZones } from "./zone-cache.js";

@@ -1,14 +1,15 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Command, type Outcome, Result } from "../../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../../lib/assert.js";
-import type {
-  Applied,
-  CommandContext,
-  Machine,
-  PrepareResult,
-  SenderCheck,
+import {
+  type Applied,
+  type CommandContext,
+  type Machine,
+  type PrepareResult,
+  runToEnd,
+  type SenderCheck,
+  type Steps,
 } from "../../../../raft/state-machine/state-machine.js";
-import { runToEnd, type Steps } from "../../../../raft/state-machine/steps.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
 import { abortCommand, applying, prepareCommand, refuseCommand, type StockCommand } from "../command.js";
 import { StockTables } from "./stock-tables.js";
