@@ -40,13 +40,15 @@ import { startScrub } from "./tasks/scrub.js";
 import { compareZones } from "./tasks/time-zone-check.js";
 import { watchTypos } from "./tasks/typo-warning.js";
 import { watchYearEnd } from "./tasks/year-end-warning.js";
-import { registerCertificateGauge } from "./telemetry/metrics/certificates.js";
 import { registerClusterGauges } from "./telemetry/metrics/cluster.js";
 import { fullDiskCheck, registerDiskGauges } from "./telemetry/metrics/disk.js";
-import { registerKeyGauges } from "./telemetry/metrics/idempotency-keys.js";
-import { registerLogMetrics } from "./telemetry/metrics/logs.js";
 import { createMetrics, type NodeMetrics } from "./telemetry/metrics/registry.js";
-import { registerTransportCounters } from "./telemetry/metrics/transport.js";
+import {
+  registerCertificateGauge,
+  registerKeyGauges,
+  registerLogMetrics,
+  registerTransportCounters,
+} from "./telemetry/metrics/scraped.js";
 import { startTracing } from "./tracing.js";
 
 const HOUR_MS = 3_600_000;

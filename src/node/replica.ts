@@ -14,9 +14,9 @@ import type { Stores } from "./data-dir/stores.js";
 import { namedPeers, ownPeerAddress } from "./join/peers.js";
 import type { NodeSecurity } from "./join/tls.js";
 import type { Plugin } from "./plugins/plugin.js";
-import type { LineCounts } from "./telemetry/metrics/logs.js";
 import type { NodeMetrics } from "./telemetry/metrics/registry.js";
 import { ReplicaTelemetry } from "./telemetry/metrics/replica-observer.js";
+import type { LineCounts } from "./telemetry/metrics/scraped.js";
 import type { WorkerHost, WorkerPool } from "./workers/pool.js";
 
 const UINT32_RANGE = 0x1_0000_0000;

@@ -21,7 +21,7 @@ import type { SecuredOptions } from "./replica.js";
 import { securityWarnings } from "./security-warnings.js";
 import { CheckpointKey } from "./signing-key.js";
 import type { NodeMetrics } from "./telemetry/metrics/registry.js";
-import { registerSafetyGauge } from "./telemetry/metrics/security.js";
+import { registerSafetyGauge } from "./telemetry/metrics/scraped.js";
 import { Admission } from "./workers/admission.js";
 import type { WorkerPool } from "./workers/pool.js";
 

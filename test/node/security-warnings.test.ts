@@ -4,7 +4,7 @@ import { ApiKeys } from "../../src/api/auth/api-keys.js";
 import { loadConfig } from "../../src/node/config/config.js";
 import { PLUGINS } from "../../src/node/plugins/registry.js";
 import { securityWarnings } from "../../src/node/security-warnings.js";
-import { registerSafetyGauge } from "../../src/node/telemetry/metrics/security.js";
+import { registerSafetyGauge } from "../../src/node/telemetry/metrics/scraped.js";
 
 function notesOf(env: NodeJS.ProcessEnv, hasBackup = true) {
   const config = loadConfig(env);
