@@ -53,7 +53,6 @@ import { startTracing } from "./tracing.js";
 
 const HOUR_MS = 3_600_000;
 
-/** One running node. */
 export interface RunningNode {
   readonly backend: Backend;
   /** Replaces the API keys from the node's settings. */

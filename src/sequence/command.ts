@@ -80,7 +80,6 @@ export function kindNamed(name: Command["kind"]): AnyCommandKind {
 
 const byResult = new Map<string, AnyCommandKind>(Object.values(COMMANDS).map((kind) => [kind.result, kind]));
 
-/** The command kind that produces this kind of result. */
 export function kindOfResult(result: Exclude<CommandResult, Refused>["kind"]): AnyCommandKind {
   const kind = byResult.get(result);
   invariant(kind !== undefined, () => `${result} is the result of some command`);

@@ -10,28 +10,24 @@ import type { InitialSequences } from "./initial-sequences.js";
 const DEFINITIONS_AT_ONCE = 100;
 const RETRY_MS = 500;
 
+interface SeederOptions {
+  readonly beginning: InitialSequences;
+  readonly seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
+  readonly backend: Pick<NodeBackend, "caughtUp" | "proposeInternal">;
+  readonly logger: Logger;
+}
+
 /**
  * Seeds a new cluster: definitions first, then the settings, which mark the seeding as complete. Every initial member
  * does this, and repeats change nothing.
  */
 export class Seeder {
-  readonly #beginning: InitialSequences;
-  readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
-  readonly #backend: Pick<NodeBackend, "caughtUp" | "proposeInternal">;
-  readonly #logger: Logger;
+  readonly #options: SeederOptions;
   readonly #stopping = new AbortController();
   #reported = "";
 
-  constructor(options: {
-    readonly beginning: InitialSequences;
-    readonly seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
-    readonly backend: Pick<NodeBackend, "caughtUp" | "proposeInternal">;
-    readonly logger: Logger;
-  }) {
-    this.#beginning = options.beginning;
-    this.#seed = options.seed;
-    this.#backend = options.backend;
-    this.#logger = options.logger;
+  constructor(options: SeederOptions) {
+    this.#options = options;
   }
 
   /** Resolves when the cluster is seeded, by whichever node, or when the seeder is stopped. */
@@ -39,7 +35,7 @@ export class Seeder {
     while (!this.#isOver) {
       const obstacle = await this.#attempt();
       if (this.#isOver) return;
-      if (obstacle !== undefined && obstacle !== this.#reported) this.#logger.info(obstacle);
+      if (obstacle !== undefined && obstacle !== this.#reported) this.#options.logger.info(obstacle);
       this.#reported = obstacle ?? this.#reported;
       await pause(RETRY_MS, undefined, { ref: false, signal: this.#stopping.signal }).catch(() => undefined);
     }
@@ -50,23 +46,24 @@ export class Seeder {
   }
 
   get #isOver(): boolean {
-    return this.#stopping.signal.aborted || this.#seed.isApplied();
+    return this.#stopping.signal.aborted || this.#options.seed.isApplied();
   }
 
   /** Makes one attempt. @returns why it failed; undefined on success */
   async #attempt(): Promise<string | undefined> {
-    const { definitions } = this.#beginning;
+    const { beginning, backend, seed } = this.#options;
+    const { definitions } = beginning;
     try {
       // An initial member that joined an existing cluster must not mistake it for an empty one.
-      await this.#backend.caughtUp();
+      await backend.caughtUp();
       for (let place = 0; place < definitions.length && !this.#isOver; place += DEFINITIONS_AT_ONCE) {
         const some = definitions.slice(place, place + DEFINITIONS_AT_ONCE);
-        const results = await Promise.all(some.map((definition) => this.#backend.proposeInternal(definition)));
+        const results = await Promise.all(some.map((definition) => backend.proposeInternal(definition)));
         const refusal = results.findIndex(({ kind }) => kind === "refused");
         if (refusal >= 0) return refusedSentence(`the sequence ${some[refusal]?.prefix}`, results[refusal]);
       }
       if (this.#isOver) return undefined;
-      return refusedSentence("the settings", await this.#backend.proposeInternal(this.#seed.command));
+      return refusedSentence("the settings", await backend.proposeInternal(seed.command));
     } catch (error) {
       // There is no leader yet, or a member runs an older version. Trying again is safe.
       if (error instanceof OperatingFailure) return `The cluster cannot begin yet: ${error.message}`;

@@ -25,7 +25,6 @@ export interface Attempt {
 export interface InProcessRpcsOptions {
   readonly backend: Backend;
   readonly signer: CheckpointSigner;
-  /** Folio's version. */
   readonly version: string;
 }
 

@@ -9,7 +9,6 @@ import { assertPlausible } from "./known-series.js";
 import { RecoveryRefused, rowsOf, type Stores } from "./stores.js";
 
 export interface RestoreReport extends Omit<RecoveryReport, "before"> {
-  /** The backup's header. */
   readonly backup: SnapshotHeader;
   /** The cluster time of the backup's newest entry, in ms since the epoch. */
   readonly time: number;

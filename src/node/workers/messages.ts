@@ -45,7 +45,6 @@ export interface InnerPorts {
 export type ToNode =
   /** The worker is ready for messages. */
   | { readonly kind: "starts" }
-  /** The worker is listening. */
   | { readonly kind: "listens" }
   /** The worker can't listen, and exits. */
   | { readonly kind: "fails"; readonly sentence: string }

@@ -256,7 +256,6 @@ export type MemberChangeRefusal =
   /** A cluster needs at least one voter. */
   | "lastVoter";
 
-/** The answer to `changeMembers`. */
 export type MemberChangeAnswer =
   /** In force from now on; done when the entry at `position` commits. */
   | { readonly kind: "appended"; readonly position: Position }

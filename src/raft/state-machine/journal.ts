@@ -62,7 +62,6 @@ export function readJournal(state: StateStore, index: LogIndex): JournalEntry | 
   return entry;
 }
 
-/** Decodes a journal row. */
 export function decodeJournalEntry(bytes: Uint8Array): JournalEntry {
   const block = JournalBlock.decode(bytes);
   const commands: JournaledCommand[] = [];

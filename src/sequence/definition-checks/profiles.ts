@@ -260,7 +260,6 @@ export function declareUnusedBy(definition: Definition, since: number | CivilDat
   return formatCivilDate({ ...next, day: BRAZILIAN_DAY });
 }
 
-/** Checks a reset against the profile. */
 export function profiledResetProblem(
   definition: Definition,
   series: Series | undefined,

@@ -32,7 +32,6 @@ interface FoundSlot extends Omit<Slots, "stretches"> {
   readonly name: string;
 }
 
-/** Finds a drawn number in the state. */
 export function findNumber(state: SequenceState, named: NumberRef, level: number): FoundSlot | Refused {
   const { prefix, period, scopeKey, counter } = named;
   if (counter === undefined) return invalid("counter", "a counter or a full number says which number is meant");

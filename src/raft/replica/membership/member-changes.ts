@@ -341,7 +341,6 @@ function commitOutcome(core: RaftCore, { index, term }: Position): Outcome | und
   return { outcome: "notLeader", reason: "Another leader took over before the change could commit." };
 }
 
-/** Whether the refusal is temporary. */
 function isTemporary(reason: MemberChangeRefusal): reason is "transferring" | "termNotOpen" | "changeUnderway" {
   return reason === "transferring" || reason === "termNotOpen" || reason === "changeUnderway";
 }

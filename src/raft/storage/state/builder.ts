@@ -37,10 +37,6 @@ export class DiskStateBuilder implements StateBuilder {
     this.#abandoned = abandoned;
   }
 
-  get isFinished(): boolean {
-    return this.#phase === "finished";
-  }
-
   add(rows: readonly StateRow[], done: (failure: StorageFailure | undefined) => void): void {
     this.#begin();
     for (const { key, value } of rows) {

@@ -99,7 +99,6 @@ export function seriesKey(series: SeriesPlace): string {
   return `m1/s/${seriesPath(series)}`;
 }
 
-/** All series of a prefix. */
 export function seriesRange(prefix: string): RowRange {
   return { gte: `m1/s/${prefix}/`, lt: `m1/s/${prefix}0` };
 }

@@ -34,7 +34,7 @@ import { normalForms, normalizedScope } from "../../state/normalize.js";
 import { currentCounter, nextCounter, roomFrom, type Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../../state/settings.js";
-import { type AuditChain, chainHead } from "../audit/chain.js";
+import { chainHead } from "../audit/chain.js";
 import { EventCursors } from "../audit/event-cursors.js";
 import { EventNumbers } from "../audit/event-numbers.js";
 import { AuditExport } from "../audit/export.js";
@@ -43,7 +43,6 @@ import { definitionRange } from "../codec/row-keys.js";
 import { decodeDefinition } from "../codec/rows.js";
 import { dryRun, dryRunImport } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";
-import type { KnownNumbers } from "../tables/overlap-cache.js";
 import type { SequenceTables } from "../tables/tables.js";
 import { GapScan } from "./gap-scan.js";
 import { NumberSearch } from "./number-search.js";
@@ -84,8 +83,6 @@ export class SequenceQueries {
   readonly #renderers: NumberRenderers;
   readonly #audit: AuditReader;
   readonly #export: AuditExport;
-  readonly #chain: AuditChain;
-  readonly #knownNumbers: KnownNumbers;
   readonly #numbers: NumberSearch;
   /** A separate reader, so that a long audit search doesn't delay the event feed. */
   readonly #events: AuditReader;
@@ -102,8 +99,6 @@ export class SequenceQueries {
     this.#renderers = machine.history.renderers;
     this.#audit = new AuditReader(state, machine, node);
     this.#export = new AuditExport(state, machine, node);
-    this.#chain = machine.chain;
-    this.#knownNumbers = machine.knownNumbers;
     this.#events = new AuditReader(state, machine, node);
     this.#eventNumbers = new EventNumbers(state, machine);
     this.#periods = new PeriodQueries(state, machine, node);
@@ -238,10 +233,10 @@ export class SequenceQueries {
   async #checkpoints({ prefix, after, limit }: CheckpointsQuery): Promise<QueryAnswer> {
     if (prefix !== undefined) {
       if (!this.#wasUsed(prefix)) return { kind: "absent" };
-      const head = this.#chain.head(prefix);
+      const head = this.#machine.chain.head(prefix);
       return this.#withEarlier(head === undefined ? [] : [chainHead(prefix, head)], { next: undefined });
     }
-    const heads = await this.#chain.heads(after, limit + 1);
+    const heads = await this.#machine.chain.heads(after, limit + 1);
     const page = heads.slice(0, limit);
     const next = heads.length > limit ? page.at(-1)?.prefix : undefined;
     return this.#withEarlier(page, { next, journal: after === "" ? await this.#journalHead() : undefined });
@@ -293,7 +288,7 @@ export class SequenceQueries {
   }
 
   async #sharedNumbers({ definitions }: SharedNumbersQuery): Promise<QueryAnswer> {
-    const numbers = new NumbersInUse(await this.#knownNumbers.read(this.#node.pause));
+    const numbers = new NumbersInUse(await this.#machine.knownNumbers.read(this.#node.pause));
     const shared: (SharedNumber | undefined)[] = [];
     for (const definition of definitions) {
       shared.push(await numbers.sharedBy(definition, this.#node.pause));
