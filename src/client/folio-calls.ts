@@ -24,7 +24,7 @@ export class FolioCalls extends PlainCalls {
     const checked = checkObject(options, shapes.ImportOptions, "options");
     const list = checkList(numbers, shapes.OldNumber, "numbers");
     return importInCalls(checkValue(prefix, "text!", "prefix"), list, checked, (request) =>
-      this.caller.run("importNumbers", request, { repeatability: "read", options: checked }),
+      this.caller.run("importNumbers", request, { repeatability: checked.dryRun ? "read" : "keyed", options: checked }),
     );
   }
 
