@@ -34,9 +34,10 @@ export class LifeModel {
     return this.#books.level;
   }
 
-  /** undefined if the step has nothing to refer to, or needs a higher level. */
+  /** undefined if the step has nothing to refer to, or below the manual's level: older rules keep faults that throw. */
   command(step: CommandStep, prefix: string, { clientId, correlationId }: Provenance): Command | undefined {
     const books = this.#books;
+    if (books.level < MANUAL_LEVEL) return undefined;
     const hasRoom = books.cluster.isSeeded && books.cluster.keysMax > AMPLE_KEYS;
     const fields = hasRoom ? step.fields : { ...step.fields, key: "" as const };
     const sent = this.#applied.filter((command) => "prefix" in command && command.prefix === prefix);
@@ -58,9 +59,9 @@ export class LifeModel {
     try {
       judge(this.#books, { command, result, numbers: numbersIn(result), id, time, steadyTime, level });
     } catch (error) {
-      // Older levels keep their faults, and the ledger can't follow them.
+      // The ledger can't follow after its first finding.
       this.#isAbandoned = true;
-      if (level >= MANUAL_LEVEL) this.#report("ledger", `${attempt} ${describe(command, result)}: ${error}`);
+      this.#report("ledger", `${attempt} ${describe(command, result)}: ${error}`);
     }
   }
 }
