@@ -3,6 +3,7 @@ import type { CommandKind } from "../command-kind.js";
 import { ALL_DAYS, FREEZE_LEVEL, frozenProblem } from "../definition/closed-periods.js";
 import { profiledDeleteProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
+import { DELETED_SERIES_LEVEL } from "../draws/earlier-draw.js";
 import { type Refused, refused } from "../rejection.js";
 import { NOTHING_ISSUED } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
@@ -64,7 +65,8 @@ function applyDelete(state: SequenceState, command: Delete, context: CommandCont
   }
   const unfit = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteProblem(definition, context.level);
   if (unfit !== undefined) return unfit;
-  state.deleteSequence(sequence);
+  const firstVersion = (state.formerSequence(prefix)?.version ?? 0) + 1;
+  state.deleteSequence(sequence, context.level >= DELETED_SERIES_LEVEL ? firstVersion : 0);
   state.indexAudit(prefix, context.index);
   return { kind: "deleted", prefix, version: definition.version, issued: ledger.issued };
 }

@@ -7,7 +7,7 @@ import { FIRST_DRAW, isSamePlace, type SlotMark, stateOf, stretchesOf } from "..
 import type { Draw, Drawn } from "../state/draw-request.js";
 import { type IdempotencyRecord, messageIdOf, type RequestFields } from "../state/idempotency-record.js";
 import { looksEqual, type NormalForms } from "../state/normalize.js";
-import type { NumberRange } from "../state/series.js";
+import type { NumberRange, Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { dateOf } from "./select-series.js";
@@ -18,8 +18,8 @@ import { dateOf } from "./select-series.js";
  */
 export const DOCUMENTS_KEEP_LEVEL = 2;
 
-/** Below this level, a deleted sequence replayed its numbers, even void ones, until it was created again. */
-const DELETION_FORGETS_LEVEL = 7;
+/** From this level on, a deleted sequence's series are checked before a replay. Below it, even void numbers replay. */
+export const DELETED_SERIES_LEVEL = 7;
 const ENDED_SHOWN_MAX = 5;
 
 /** The fields that identify a draw's document and scope. */
@@ -58,7 +58,7 @@ export function replay(state: SequenceState, draw: Pick<Draw, "prefix" | "count"
 }
 
 /**
- * Whether the draw has lost all its numbers: the sequence was deleted, a forced reset repeats them,
+ * Whether the draw has lost all its numbers: its deleted sequence was replaced, a forced reset repeats them,
  * or they were all released or voided.
  */
 export function isForgotten(
@@ -69,12 +69,15 @@ export function isForgotten(
 ): boolean {
   const { memo, request } = earlier;
   const { prefix } = draw;
-  const isDeleted = memo.definitionVersion <= (state.formerSequence(prefix)?.version ?? 0);
-  if (isDeleted && (level >= DELETION_FORGETS_LEVEL || state.sequence(prefix) !== undefined)) return true;
+  const former = state.formerSequence(prefix);
+  if (former !== undefined && memo.definitionVersion <= former.version) {
+    const isCheckable = former.firstVersion > 0 && memo.definitionVersion >= former.firstVersion;
+    if (state.sequence(prefix) !== undefined || (level >= DELETED_SERIES_LEVEL && !isCheckable)) return true;
+  }
   const { definition, period } = locateDraw(state, prefix, earlier);
   // A reset applies to the series of the normalized scope, whichever spelling drew the numbers.
   const scope = isEqualScope(request.scope, draw) ? draw.scope : request.scope;
-  const series = state.series(prefix, period, scopeKeyOf(definition.scope, scope));
+  const series = findSeries(state, prefix, period, scopeKeyOf(definition.scope, scope));
   if (series !== undefined && series.epoch > memo.epoch) return true;
   return endedNumbers(state, prefix, earlier)?.isAll === true;
 }
@@ -121,6 +124,12 @@ function locateDraw(state: SequenceState, prefix: string, { memo, request }: Ear
   return { definition, date, period: periodOf(date, definition) };
 }
 
+/** Also finds the series of a sequence that was deleted at DELETED_SERIES_LEVEL or later. */
+function findSeries(state: SequenceState, prefix: string, period: string, scopeKey: string): Series | undefined {
+  if (state.sequence(prefix) !== undefined) return state.series(prefix, period, scopeKey);
+  return state.formerSequence(prefix)?.firstVersion ? state.storedSeries(prefix, period, scopeKey) : undefined;
+}
+
 interface Ended {
   readonly isAll: boolean;
   /** The first few ranges, for a message. */
@@ -131,7 +140,7 @@ interface Ended {
 function endedNumbers(state: SequenceState, prefix: string, earlier: EarlierDraw): Ended | undefined {
   const { memo, request } = earlier;
   const { definition, period } = locateDraw(state, prefix, earlier);
-  const series = state.series(prefix, period, scopeKeyOf(definition.scope, request.scope));
+  const series = findSeries(state, prefix, period, scopeKeyOf(definition.scope, request.scope));
   if (series === undefined || series.epoch !== memo.epoch) return undefined;
   // Reservations expire without a command, so `endedIndex` doesn't cover them.
   if (earlier.heldAt === undefined && series.endedIndex < memo.place.index) return undefined;

@@ -4,7 +4,13 @@ import { isSamePlace } from "../slots/slots.js";
 import type { Draw } from "../state/draw-request.js";
 import { type IdempotencyRecord, keyFingerprint, messageIdOf, parseFingerprint } from "../state/idempotency-record.js";
 import type { SequenceState } from "../state/state.js";
-import { DOCUMENTS_KEEP_LEVEL, type DocumentAndScope, type EarlierDraw, isForgotten } from "./earlier-draw.js";
+import {
+  DELETED_SERIES_LEVEL,
+  DOCUMENTS_KEEP_LEVEL,
+  type DocumentAndScope,
+  type EarlierDraw,
+  isForgotten,
+} from "./earlier-draw.js";
 import { findKeyRecords, type KeyedCall } from "./idempotency-keys.js";
 
 /**
@@ -102,7 +108,10 @@ function isFree(
     const isOver = settled === undefined ? freeAt <= steadyTime : settled.outcome === "released";
     if (late === true) return isOver;
     // Otherwise its numbers decide: some may have been confirmed one by one.
-    if (isOver && (level < HELD_KEYS_LEVEL || state.sequence(call.prefix) === undefined)) return true;
+    const isDeleted = state.sequence(call.prefix) === undefined;
+    if (isOver && (level < HELD_KEYS_LEVEL || isDeleted)) return true;
+    // A deleted sequence's reservation can't be settled any more.
+    if (isDeleted && level >= DELETED_SERIES_LEVEL) return true;
   }
   return isForgotten(state, call, earlier, level);
 }

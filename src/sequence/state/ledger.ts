@@ -33,6 +33,8 @@ export interface FormerSequence {
   readonly version: number;
   /** The generation of its last floor. */
   readonly generation: number;
+  /** The version of its first definition; 0 if it was deleted below level 7. */
+  readonly firstVersion: number;
 }
 
 /** Which numbers were drawn in one form (sequence/definition-checks/uniqueness.ts). */

@@ -42,11 +42,13 @@ export interface SequenceState {
   /** @throws InvariantViolation for an unknown version */
   definitionVersion(prefix: string, version: number): Definition;
   /** Deletes the sequence. Its definition versions and the records of its documents and keys stay readable. */
-  deleteSequence(sequence: Sequence): void;
+  deleteSequence(sequence: Sequence, firstVersion: number): void;
   /** The most recently deleted sequence with this prefix. */
   formerSequence(prefix: string): FormerSequence | undefined;
 
   series(prefix: string, period: string, scopeKey: string): Series | undefined;
+  /** Like `series`, but also finds what a deleted sequence left behind. */
+  storedSeries(prefix: string, period: string, scopeKey: string): Series | undefined;
   /** Creates a series. If a deleted sequence had one in its place, it starts with the next epoch. */
   newSeries(prefix: string, period: string, scopeKey: string): Series;
   putSeries(series: Series): void;
@@ -99,4 +101,10 @@ export interface Fills {
   index(series: Series, first: number, index: number): void;
   /** Whether an entry of this epoch drew or skipped slots starting at `first`. */
   isSlotIndexed(series: Series, first: number): boolean;
+}
+
+/** Is notified of every new definition version and every deleted sequence. */
+export interface DefinitionListener {
+  defined(definition: Definition): void;
+  ended(prefix: string): void;
 }

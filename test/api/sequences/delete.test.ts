@@ -3,7 +3,7 @@ import { FolioClient } from "../../../src/client/folio-client.js";
 import { applyCommand } from "../../../src/sequence/command.js";
 import type { Delete } from "../../../src/sequence/commands/delete.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { configure, draw, fullNumbers, NOBODY, World } from "../../sequence/world.js";
+import { configure, draw, fullNumbers, NOBODY, voided, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
@@ -95,4 +95,14 @@ t.test("nothing is deleted before every member knows the command", async (t) => 
   const place = { index: 2, ordinal: 0, time, steadyTime: time, stamp: time };
   t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, level: 1 }), { code: "NOT_EXECUTED" });
   t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, level: 2 }), { kind: "deleted" });
+});
+
+t.test("a deleted sequence replays only the numbers that its documents still had", async (t) => {
+  const world = new World();
+  for (const documentRef of ["kept", "voided"]) world.number("D", { documentRef });
+  world.apply(voided("D", 2));
+  world.apply(deletion("D", { force: true }));
+  await world.restart();
+  t.match(world.drawn(draw("D", { documentRef: "kept" })), { replayed: true, ranges: [{ first: 1 }] });
+  t.match(world.drawn(draw("D", { documentRef: "voided" })), { replayed: false, created: true });
 });

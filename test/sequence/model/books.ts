@@ -66,6 +66,8 @@ export interface Sequence {
   isRedefined: boolean;
   wasForced: boolean;
   isDeleted: boolean;
+  /** It was deleted at level 7 or later, so retries get their numbers until the prefix is used again. */
+  stillReplays?: boolean;
 }
 
 /** The numbers that a document or a key has, and the request that they were drawn for. */
@@ -154,7 +156,8 @@ export class Books {
   held(grant: Pick<Grant, "holdings"> | undefined): readonly Holding[] {
     return (grant?.holdings ?? []).filter((holding) => {
       const { isOver, sequence } = holding.series;
-      const isCurrent = !isOver && !sequence.isDeleted;
+      const isLatest = this.sequences.get(sequence.prefix) === sequence;
+      const isCurrent = !isOver && (!sequence.isDeleted || (sequence.stillReplays === true && isLatest));
       return isCurrent && !["released", "void"].includes(this.stateOf(holding));
     });
   }

@@ -104,6 +104,7 @@ export class Key {
     if (ticket?.request.late) {
       return ticket.settled ? ticket.settled.to === "confirmed" : ticket.expiresAt > this.#books.steadyTime;
     }
+    if (ticket?.holdings.some(({ series }) => series.sequence.isDeleted)) return false;
     const numbers = grant ?? ticket;
     return numbers === undefined || this.#books.held(numbers).length > 0;
   }

@@ -141,7 +141,9 @@ function judgeDelete(books: Books, call: CallOf<"delete">): void {
     "it has issued numbers": sequence.highest >= 0 && (!force || sequence.settings.profile !== ""),
     "a period is closed for good": hasHardClose(sequence),
   };
-  if (wasAccepted(call, must)) sequence.isDeleted = true;
+  if (!wasAccepted(call, must)) return;
+  sequence.isDeleted = true;
+  sequence.stillReplays = call.level >= 7;
 }
 
 function judgeClosePeriod(books: Books, call: Call<ClosePeriod>): void {

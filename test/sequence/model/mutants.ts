@@ -43,10 +43,10 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "deleted-replay",
-    "a deleted sequence replays its numbers",
+    "a deleted sequence replays void numbers",
     "draws/earlier-draw",
-    "DELETION_FORGETS_LEVEL = 7",
-    "DELETION_FORGETS_LEVEL = 99",
+    "DELETED_SERIES_LEVEL = 7",
+    "DELETED_SERIES_LEVEL = 99",
   ),
   mutant(
     "void-confirmed",

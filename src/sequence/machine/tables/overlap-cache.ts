@@ -2,9 +2,9 @@ import { eachRow } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { type NumberFormat, numberHead } from "../../definition/definition-template.js";
 import { NumbersInUse } from "../../definition/overlap-index.js";
+import type { DefinitionListener } from "../../state/state.js";
 import { definitionKey, definitionRange, versionRange } from "../codec/row-keys.js";
 import { decodeFormat } from "../codec/rows.js";
-import type { DefinitionListener } from "./tables.js";
 
 const ROWS_PER_SLICE = 250;
 /** Prefixes compared between two pauses, a few milliseconds' worth. */

@@ -23,7 +23,7 @@ import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import { newSeries, type Segment, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
-import type { LastBackup, SequenceState } from "../../state/state.js";
+import type { DefinitionListener, LastBackup, SequenceState } from "../../state/state.js";
 import {
   auditKey,
   BACKUP_KEY,
@@ -83,12 +83,6 @@ type Rows = Pick<StateStore, "get" | "put" | "delete">;
 
 /** The default: about 30 MB. */
 export const SEQUENCES_KEPT = 30_000;
-
-/** Is notified of every new definition version and every deleted sequence. */
-export interface DefinitionListener {
-  defined(definition: Definition): void;
-  ended(prefix: string): void;
-}
 
 /**
  * The domain's state on top of a state store. Ledgers, series and the key count change often, so they stay decoded in
@@ -250,12 +244,12 @@ export class SequenceTables implements SequenceState {
     return current?.definition === definition ? current.template : templateOf(definition);
   }
 
-  deleteSequence(sequence: Sequence): void {
+  deleteSequence(sequence: Sequence, firstVersion: number): void {
     const { definition, ledger, closings } = sequence;
     const { prefix, version } = definition;
     if (closings.length > 0) this.#state.delete(closingsKey(prefix));
     this.#state.put(versionKey(prefix, version), encodeDefinition(definition, this.#writer));
-    const former = { version, generation: ledger.floor.generation };
+    const former = { version, generation: ledger.floor.generation, firstVersion };
     this.#state.put(formerKey(prefix), StoredFormerSequence.encode(former, this.#writer).finish());
     this.#state.delete(definitionKey(prefix));
     this.#state.delete(ledgerKey(prefix));
@@ -277,8 +271,12 @@ export class SequenceTables implements SequenceState {
     return series === undefined || series.floorGeneration < sequence.ledger.firstGeneration ? undefined : series;
   }
 
+  storedSeries(prefix: string, period: string, scopeKey: string): Series | undefined {
+    return this.#series.get(this.#sequences.get(prefix), { prefix, period, scopeKey });
+  }
+
   newSeries(prefix: string, period: string, scopeKey: string): Series {
-    const former = this.#series.get(this.#sequences.get(prefix), { prefix, period, scopeKey });
+    const former = this.storedSeries(prefix, period, scopeKey);
     if (former === undefined) return newSeries(prefix, period, scopeKey);
     if (former.segment !== undefined) this.sealSegment(former, former.segment);
     return newSeries(prefix, period, scopeKey, former.epoch + 1);

@@ -626,6 +626,8 @@ export interface StoredPrefix {
 export interface StoredFormerSequence {
   version: number;
   generation: number;
+  /** The version of its first definition; 0 if it was deleted below level 7. */
+  firstVersion: number;
 }
 
 export interface FormUse {
@@ -6585,7 +6587,7 @@ export const StoredPrefix: MessageFns<StoredPrefix> = {
 };
 
 function createBaseStoredFormerSequence(): StoredFormerSequence {
-  return { version: 0, generation: 0 };
+  return { version: 0, generation: 0, firstVersion: 0 };
 }
 
 export const StoredFormerSequence: MessageFns<StoredFormerSequence> = {
@@ -6595,6 +6597,9 @@ export const StoredFormerSequence: MessageFns<StoredFormerSequence> = {
     }
     if (message.generation !== 0) {
       writer.uint32(16).uint64(message.generation);
+    }
+    if (message.firstVersion !== 0) {
+      writer.uint32(24).uint64(message.firstVersion);
     }
     return writer;
   },
@@ -6626,6 +6631,14 @@ export const StoredFormerSequence: MessageFns<StoredFormerSequence> = {
             }
 
             message.generation = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.firstVersion = longToNumber(reader.uint64());
             continue;
           }
         }
