@@ -10,16 +10,16 @@ t.test(
   async (t) => {
     const { cluster, start, restart, spawn } = await scale(t);
     const learner = await start(1);
-    t.equal(await idOf(learner), 4);
+    t.equal(await idOf(learner), 10_000);
     learner.process.signal("SIGKILL");
     await learner.process.exited;
     const claim = await readClaim(learner.dataDir);
     if (claim === undefined) throw new Error("the claim survives the crash");
-    t.match(claim, { nodeId: 4, stage: "opened" });
+    t.match(claim, { nodeId: 10_000, stage: "opened" });
     await writeClaim(learner.dataDir, { ...claim, stage: "leaving" });
     await restart(learner);
     const id = await idOf(learner);
-    t.ok(id > 4);
+    t.ok(id > 10_000);
     await until(async () => (await learnersOf(cluster)).join() === String(id));
 
     learner.process.signal("SIGTERM");

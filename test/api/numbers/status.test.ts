@@ -293,6 +293,9 @@ t.test("whatever reads much of the journal hears that its caller has left", asyn
   (backend as Backend).query = async (query, _consistency, options) => {
     const request = { servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 0, clusterHealthy: true };
     if (query.kind === "definition") return { ...request, answer: { kind: "definition", definition } };
+    if (query.kind === "period") {
+      return { ...request, answer: { kind: "period", definition, days: undefined, calendars: [] } };
+    }
     leave();
     ended = until(() => options?.isAborted?.() === true);
     await ended;

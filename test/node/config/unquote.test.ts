@@ -15,6 +15,7 @@ t.test("quotes, blanks and carriage returns around a value are no part of it, wh
       LEAVE: "false",
     },
     ...{ API_KEYS: "k1,k2", ADMIN_API_KEYS: "k3", MONITORING_KEYS: "k4", HOLD_LEVEL: "true" },
+    ...{ AUTO_REJOIN: "false", LEARNER_EXPIRY_MS: "600000" },
     ...{ RATE_LIMIT_ENABLED: "true", RATE_LIMIT_MAX: "7" },
     ...{ RATE_LIMIT_WINDOW_MS: "60000", ALLOWED_ORIGINS: "https://a.example", TRUSTED_PROXIES: "10.0.0.1,::1" },
     ...{

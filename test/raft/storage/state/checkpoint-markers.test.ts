@@ -3,7 +3,7 @@ import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import { CheckpointMarkers, MARKER_RANGE, TRAIL_BYTES } from "../../../../src/raft/storage/state/checkpoint-markers.js";
 
 function resumed(disk: MemoryDisk): CheckpointMarkers {
-  return CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.place);
+  return CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
 }
 
 t.test("markers are kept as long as a damaged write-ahead log could still take them, and no longer", (t) => {

@@ -87,16 +87,16 @@ t.test("a large state is written in batches, and all of it again if that was int
   const text = "x".repeat(1024 * 1024);
   await written(disk, { a: text, b: text, c: text, d: text, e: text });
   emptyNewestMarker(disk);
-  const interrupted = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.place);
+  const interrupted = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
   const renewal = new StaleRowRepair(interrupted);
   t.equal(renewal.add(disk.rows({ gte: "a", lt: "b" })), undefined);
   const batch = renewal.add(disk.rows({ gte: "b", lt: "f" })) ?? [];
   t.same(batch.map(({ key }) => key).slice(-5), ["a", "b", "c", "d", "e"]);
   disk.apply(batch);
-  const again = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.place);
+  const again = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
   t.equal(again.mayReadStale, true);
   disk.apply(new StaleRowRepair(again).finish());
-  t.equal(CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.place).mayReadStale, false);
+  t.equal(CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location).mayReadStale, false);
 });
 
 t.test("rows that change are written once more, and those that never did are not", (t) => {
