@@ -10,8 +10,7 @@ const READY_PATHS = ["/ready", "/readyz", "/health/ready"];
 
 const refusal = { "4xx": problemResponses["4xx"] };
 
-/** These routes never need an API key. */
-const OPEN = { tags: ["health"] };
+const HEALTH_TAG = { tags: ["health"] };
 
 /**
  * /livez, /ready, /health and /metrics have no rate limit. Only the last two can require a key, because probes send none.
@@ -21,7 +20,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   const live = Type.Object({ status: Type.String() });
   for (const path of LIVE_PATHS) {
     const summary = "200 while the process runs";
-    const schema = { ...OPEN, ...operationFor(path), summary, response: { 200: live, ...refusal } };
+    const schema = { ...HEALTH_TAG, ...operationFor(path), summary, response: { 200: live, ...refusal } };
     app.get(path, { schema }, async () => ({ status: path === "/livez" ? "live" : "alive" }));
   }
 
@@ -35,7 +34,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   for (const path of READY_PATHS) {
     const summary = "200 while this node serves requests";
     const response = { 200: readiness, 503: readiness, ...refusal };
-    app.get(path, { schema: { ...OPEN, ...operationFor(path), summary, response } }, async (_request, reply) => {
+    app.get(path, { schema: { ...HEALTH_TAG, ...operationFor(path), summary, response } }, async (_request, reply) => {
       const { ready, reason, warning } = backend.cluster();
       reply.code(ready ? 200 : 503).header("cache-control", "no-store");
       return { status: ready ? "ready" : "not ready", ready, reason, ...warningField(warning) };
@@ -63,7 +62,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
     "/health",
     {
       onRequest,
-      schema: { ...OPEN, operationId: "getHealth", summary, response: { 200: health, 503: health, ...refusal } },
+      schema: { ...HEALTH_TAG, operationId: "getHealth", summary, response: { 200: health, 503: health, ...refusal } },
     },
     async (_request, reply) => {
       const view = backend.cluster();
@@ -96,7 +95,7 @@ function metricsRoute(app: RestApp, metrics: RestOptions["metrics"], onRequest: 
     {
       onRequest,
       schema: {
-        ...OPEN,
+        ...HEALTH_TAG,
         operationId: "getMetrics",
         summary: "Metrics",
         produces: ["text/plain"],

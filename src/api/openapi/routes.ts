@@ -18,7 +18,7 @@ const TAGS = [
   { name: "audit", description: "Who drew and changed what" },
   { name: "cluster", description: "The nodes" },
   { name: "administration", description: "Calls that need an administrator's key" },
-  { name: "health", description: "For monitoring; no API key needed" },
+  { name: "health", description: "For monitoring. /health and /metrics need a key if MONITORING_KEYS is set" },
 ];
 
 /** Everything comes from this node. No upgrade-insecure-requests: nodes speak plain HTTP. */

@@ -25,10 +25,10 @@ export interface Channel {
   close(): void;
 }
 
-/** Carries a program's calls to its embedded node, with the same retries as over gRPC. */
+/** Carries a program's calls to its embedded node, with gRPC's retries for single calls. Streams are not retried. */
 export class InProcessTransport implements Transport {
   readonly #channel: Channel;
-  readonly #lanes = new Lanes();
+  readonly #idempotencyLanes = new Lanes();
   readonly #balancer: LoadBalancer<Channel>;
 
   constructor(channel: Channel) {
@@ -39,7 +39,7 @@ export class InProcessTransport implements Transport {
   async run<Name extends RpcName>(rpc: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>> {
     requireUnicode(request);
     const { requestId = randomUUID(), deadlineMs = defaultRetryLimits.deadlineMs } = call.options;
-    const answered = this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
+    const answered = this.#idempotencyLanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
       withFailover(this.#balancer, { ...LIMITS, deadlineMs: leftMs }, call, (channel, timeoutMs) =>
         channel
           .run(rpc, keyed, { requestId, timeoutMs })

@@ -13,7 +13,7 @@ export interface StoreIdentity {
   readonly storeId: string;
 }
 
-type ReadableDisk = Pick<Disk, "place" | "get">;
+type ReadableDisk = Pick<Disk, "location" | "get">;
 
 /** The format of a new store. */
 const FIRST_FORMAT = 1;

@@ -84,7 +84,8 @@ async function repairStaleRows(
     for await (const rows of disk.chunks(range)) {
       const batch = repair.add(rows);
       if (batch === undefined) continue;
-      if (!isReported) notice(`${disk.location} is of an earlier version: part of it is written again before the start`);
+      if (!isReported)
+        notice(`${disk.location} is of an earlier version: part of it is written again before the start`);
       isReported = true;
       await writeWhileOpening(disk, batch);
     }

@@ -115,7 +115,8 @@ export function readHead(disk: Disk): LogHead | undefined {
   const body = readSealed(disk, HEAD_KEY, what);
   if (body === undefined) return undefined;
   const isFirstVersion = body.readUInt8(0) === 1;
-  if (body.length !== HEAD_BYTES + (isFirstVersion ? 0 : 4)) throw damaged(disk.location, `${what} has an unknown form`);
+  if (body.length !== HEAD_BYTES + (isFirstVersion ? 0 : 4))
+    throw damaged(disk.location, `${what} has an unknown form`);
   const term = body.readUIntBE(POSITION_BYTES, WORD_BYTES);
   const vote = body.readUIntBE(POSITION_BYTES + WORD_BYTES, WORD_BYTES);
   return {

@@ -19,7 +19,7 @@ export type Defer = (callback: () => void) => void;
  * one store at a time.
  */
 export class MemoryDisk {
-  readonly place: string;
+  readonly location: string;
   readonly #rows = new Map<string, Buffer>();
   /** The rows' keys in order, so that a scan only reads its range. */
   readonly #keys: string[] = [];
@@ -34,7 +34,7 @@ export class MemoryDisk {
   #fateOfFailedWrites: "durable" | "lost" = "lost";
 
   constructor(place = "memory") {
-    this.place = place;
+    this.location = place;
   }
 
   get size(): number {
@@ -137,7 +137,7 @@ export class AttachedMemoryDisk implements Disk {
   constructor(disk: MemoryDisk, defer: Defer) {
     this.#disk = disk;
     this.#defer = defer;
-    this.location = disk.place;
+    this.location = disk.location;
   }
 
   get(key: string): Buffer | undefined {

@@ -22,7 +22,7 @@ export class MemoryStateDisks {
 
   /** Uses an existing disk as generation 0. */
   static over(disk: MemoryDisk): MemoryStateDisks {
-    const disks = new MemoryStateDisks(disk.place);
+    const disks = new MemoryStateDisks(disk.location);
     disks.#disks.set(0, disk);
     return disks;
   }

@@ -40,7 +40,7 @@ export function openMemoryStateStore({
   const attached = opened.claimed(disk);
   try {
     assertBuilt(disk, generation);
-    const trail = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.place);
+    const trail = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
     if (trail.mayReadStale) repairStaleRows(disk, trail);
     for (const other of disks.generations) if (other !== generation) disks.remove(other);
     return new OverlayStateStore(opened, { disk: attached, trail, generation }, FILTER_BYTES);

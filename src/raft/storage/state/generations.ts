@@ -32,7 +32,7 @@ export function completionRow(generation: number, rows: number): DiskOperation {
  * Repeats, on opening, the check that was made before the log switched to this generation.
  * @throws StorageFailure DAMAGED if it was never finished, or is another generation.
  */
-export function assertBuilt(disk: Pick<Disk, "place" | "get">, generation: number): void {
+export function assertBuilt(disk: Pick<Disk, "location" | "get">, generation: number): void {
   const row = disk.get(BUILT_KEY);
   if (row === undefined) {
     if (generation === 0) return;

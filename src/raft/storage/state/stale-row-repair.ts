@@ -22,12 +22,12 @@ const BATCH_BYTES = 4 * 1024 * 1024;
 
 /** Batches the rows to be rewritten. If the repair is interrupted, the next open starts it again. */
 export class StaleRowRepair {
-  readonly #trail: CheckpointMarkers;
+  readonly #markers: CheckpointMarkers;
   #gathered: DiskOperation[] = [];
   #gatheredBytes = 0;
 
-  constructor(trail: CheckpointMarkers) {
-    this.#trail = trail;
+  constructor(markers: CheckpointMarkers) {
+    this.#markers = markers;
   }
 
   /** @returns a batch to write, once enough rows have accumulated */
@@ -41,12 +41,12 @@ export class StaleRowRepair {
 
   /** The last batch, which also records that the repair is complete. */
   finish(): DiskOperation[] {
-    this.#trail.markReliable();
+    this.#markers.markReliable();
     return this.#batch();
   }
 
   #batch(): DiskOperation[] {
-    const operations = [...this.#trail.advance(this.#gatheredBytes), ...this.#gathered];
+    const operations = [...this.#markers.advance(this.#gatheredBytes), ...this.#gathered];
     this.#gathered = [];
     this.#gatheredBytes = 0;
     return operations;

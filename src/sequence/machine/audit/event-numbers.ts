@@ -34,10 +34,10 @@ export class EventNumbers {
 
   /** @param read reads a page without the numbers */
   async page(query: EventsQuery, read: (query: EventsQuery) => Promise<JournalPage>): Promise<JournalPage> {
-    const seen = PART.exec(query.after)?.slice(1).map(Number) ?? [];
-    const [index = 0, ordinal = 0, count = 0] = seen;
-    const whole = ordinal === 0 ? `${index - 1}-${ORDINAL_MAX}` : `${index}-${ordinal - 1}`;
-    const page = await read(seen.length === 0 ? query : { ...query, after: whole });
+    const partCursor = PART.exec(query.after)?.slice(1).map(Number) ?? [];
+    const [index = 0, ordinal = 0, count = 0] = partCursor;
+    const beforeSplitEvent = ordinal === 0 ? `${index - 1}-${ORDINAL_MAX}` : `${index}-${ordinal - 1}`;
+    const page = await read(partCursor.length === 0 ? query : { ...query, after: beforeSplitEvent });
     const records: EventRecord[] = [];
     let room = NUMBERS_PER_PAGE;
     for (const record of page.records) {

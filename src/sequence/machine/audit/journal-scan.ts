@@ -98,7 +98,7 @@ export function spansOf(
 }
 
 /** Gives an entry its own span. Short spans are read entry by entry, so it is found even without an audit row. */
-export function setApart(index: number, spans: readonly Span[]): readonly Span[] {
+export function withOwnSpan(index: number, spans: readonly Span[]): readonly Span[] {
   return spans.flatMap(({ first, last }) => {
     if (index < first || index > last) return [{ first, last }];
     return [

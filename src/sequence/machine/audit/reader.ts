@@ -17,7 +17,7 @@ import { CLUSTER } from "../../text.js";
 import { decodeProvenance, NO_PROVENANCE, prefixOfCommand } from "../codec/commands.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { DocumentEntries } from "../tables/documents.js";
-import { entriesFrom, setApart, spansOf, type Walk } from "./journal-scan.js";
+import { entriesFrom, spansOf, type Walk, withOwnSpan } from "./journal-scan.js";
 import { auditRecord } from "./record.js";
 
 /** Without `expand`, the id of a part (event-numbers.ts) stands for its whole event. */
@@ -124,7 +124,7 @@ export class AuditReader {
     const clockSetBackAt = this.#machine.tables.clockSetBackAt();
     const within = spansOf(this.#state, filter, { newest: appliedIndex, clockSetBackAt });
     // Before level 3, setting the clock back wrote no audit row.
-    const spans = prefix === CLUSTER ? setApart(clockSetBackAt, within) : within;
+    const spans = prefix === CLUSTER ? withOwnSpan(clockSetBackAt, within) : within;
     const walk: Walk = { newest: this.#node.appliedIndex, prefix, newestFirst, spans, among };
     return { ...walk, after, start, appliedIndex };
   }

@@ -21,7 +21,7 @@ export function auditRecord(
   kinds?: readonly AuditKind[],
 ): AuditRecord | undefined {
   const result = decodeResult(record);
-  // Only audited results get here, and each is a kind of event.
+  // The result may be of a kind that is not audited, such as "refused". `auditEntryOf` drops those.
   const kind = result.$case as AuditKind;
   if (kinds === undefined ? isOfCluster(kind) : !kinds.includes(kind)) return undefined;
   const audited = auditEntryOf(decodeCommand(payload), result, { index, ordinal, time }, history);

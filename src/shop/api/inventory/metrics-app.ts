@@ -10,11 +10,11 @@ const DRAIN_MS = 1000;
 /** Serves /metrics on the separate port that the old system's scrapers use. Binds no port. */
 export function buildMetricsApp(
   registry: Registry,
-  door: ListenerOptions | undefined,
+  listenerOptions: ListenerOptions | undefined,
   monitors: ApiKeys | undefined,
 ): RestApp {
   const app = plainApp();
-  setUpListener(app, door ?? {}, DRAIN_MS);
+  setUpListener(app, listenerOptions ?? {}, DRAIN_MS);
   const onRequest = requireMonitoringKey(monitors);
   app.get("/metrics", { onRequest }, async (_request, reply) =>
     reply.type(registry.contentType).send(await registry.metrics()),

@@ -81,7 +81,7 @@ function wholeNumber(text: string | undefined): number | undefined {
   return text !== undefined && WHOLE.test(text) ? Number(text) : undefined;
 }
 
-/** Parses a query value. One that is out of bounds counts as absent. */
+/** Parses a query value. Returns `preset` if it is absent, malformed or out of bounds. */
 function boundedNumber(
   text: string | undefined,
   { least, most, preset }: { readonly least: number; readonly most: number; readonly preset: number },

@@ -110,7 +110,8 @@ const audit = Type.Object({
   id: Type.Integer(),
   actor: Type.String(),
   action: Type.String({
-    description: "user.create, user.update, user.delete, user.restore, or the first three of order, or order.credit",
+    description:
+      "user.create, user.update, user.delete, user.restore, order.create, order.update, order.delete or order.credit",
   }),
   resource_type: Type.String(),
   resource_id: Type.String(),
