@@ -4,7 +4,7 @@ import { hunt } from "../simulation/mutants/hunt.js";
 import { QUICK } from "../simulation/mutants/quick.js";
 
 /** Only few seeds show it: the hunt begins where one did. Others will when the runs have changed. */
-const FROM: Readonly<Record<string, number>> = { "8": 29, "19a": 27 };
+const FROM: Readonly<Record<string, number>> = { "8": 29, "19a": 88 };
 /** Who was made for it. */
 const CHECKERS: Readonly<Record<string, string>> = {
   "8": "matchIndex is true",
