@@ -25,7 +25,7 @@ export interface DetailCriteria extends ColumnCriteria {
   readonly isComparison?: boolean;
 }
 
-/** What a list says about its numbers. */
+/** The details that a list gives beside its numbers. */
 export interface Details {
   readonly date: ColumnChoice;
   readonly document: ColumnChoice;

@@ -8,7 +8,7 @@ const SAMPLE_ROWS = 200;
 /** A table is read several times. Up to this many cells stay in memory; a larger one is parsed again each time. */
 const CACHED_CELLS_MAX = 2_000_000;
 
-/** What to look for in a list. */
+/** The criteria for choosing a list's columns. */
 export interface ColumnCriteria {
   /** Whether a text is a full number of the sequence. */
   readonly fits: (text: string) => boolean;

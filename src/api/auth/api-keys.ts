@@ -82,7 +82,7 @@ interface ConfiguredKey {
   readonly authorisation: Authorisation & { readonly ok: true };
 }
 
-/** What the servers need to authorize a request. */
+/** The part of ApiKeys that servers use to authorize a request. */
 export type CallerAccess = Pick<ApiKeys, "tokens" | "authorise" | "rateLimitDelay">;
 
 /** Longer than any real key, and short enough to hash cheaply. */

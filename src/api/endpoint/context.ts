@@ -7,7 +7,7 @@ import { expectResult, type ResultKind } from "./results.js";
 
 type WithoutProvenance<One> = One extends unknown ? Omit<One, "provenance"> : never;
 
-/** What all handlers of one server share. */
+/** The dependencies that all handlers of one server share. */
 export interface EndpointDependencies {
   readonly backend: Backend;
   readonly signer: CheckpointSigner;

@@ -17,7 +17,7 @@ import { settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
 import { ZoneCache } from "./zone-transitions.js";
 
-/** The same limits as for a sequences file. */
+/** A plan has the same limits as a sequences file. */
 const SEQUENCES_MAX = 1000;
 const PLAN_BYTES_MAX = 1_048_576;
 
