@@ -5,7 +5,7 @@ import type { RecordDays } from "../../sequence/report/calendar.js";
 import type { PeriodRange, PeriodSeries } from "../../sequence/report/figures.js";
 import { NumbersByDate } from "../../sequence/report/numbers-by-date.js";
 import { type ExportedRecord, readRanges, seriesId } from "../../sequence/report/records.js";
-import { indexFrom, replaceSlots, sizeOf, within } from "../../sequence/state/slot-ranges.js";
+import { indexFrom, replaceAlignedSlots, sizeOf, within } from "../../sequence/state/slot-ranges.js";
 
 /**
  * The rules of the versions whose reports have no seal, so that those reports stay verifiable. They used the newest settings for all
@@ -104,9 +104,9 @@ export class UnsealedRules {
       const undone = isReset
         ? [{ first: Number(record["new_value"]) + step, last: Number.POSITIVE_INFINITY }]
         : readRanges(record);
-      for (const range of undone) replaceSlots(ranges, range, undefined, () => false);
+      for (const range of undone) replaceAlignedSlots(ranges, range, undefined, () => false);
       for (const range of readRanges(record, "skipped", step)) {
-        replaceSlots(ranges, range, { ...range, state: "skipped", cause: record }, () => false);
+        replaceAlignedSlots(ranges, range, { ...range, state: "skipped", cause: record }, () => false);
       }
       all.set(seriesId(record), ranges);
     }

@@ -1,6 +1,6 @@
 import type { Series } from "../state/series.js";
 import type { ChangePlace, LastChange, Pool, PoolRange } from "../state/slot-mark.js";
-import { indexFrom, replaceSlots, type SlotRange, sizeOf } from "../state/slot-ranges.js";
+import { indexFrom, replaceAlignedSlots, type SlotRange, sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { closeSameDays, isClosedDay, NO_REUSE_LIMITS, type ReuseLimits } from "./reuse-limits.js";
 import { OFF_STEP_LEVEL, stretchesOf } from "./slots.js";
@@ -128,7 +128,7 @@ function changePool(
     pool.isRepaired = true;
     splitAround(pool.ranges, range.first);
   }
-  const taken = replaceSlots(pool.ranges, range, by, areAlike);
+  const taken = replaceAlignedSlots(pool.ranges, range, by, areAlike);
   const { earliest } = pool;
   if (by !== undefined && !by.stays && earliest !== undefined && by.first < earliest.counter) {
     pool.earliest = { ...earliest, until: Math.min(earliest.until, by.freeAt) };

@@ -1,7 +1,7 @@
 import { invariant } from "../../lib/assert.js";
 import type { Segment, Series } from "../state/series.js";
 import type { ChangePlace, SlotMark } from "../state/slot-mark.js";
-import { indexFrom, replaceSlots, type SlotRange } from "../state/slot-ranges.js";
+import { indexFrom, replaceAlignedSlots, type SlotRange } from "../state/slot-ranges.js";
 import type { MarkedState } from "../state/slot-states.js";
 import type { Fills, SequenceState } from "../state/state.js";
 
@@ -123,7 +123,7 @@ export function markSlots(state: SequenceState, series: Series, mark: SlotMark):
     const row = rowOf(run, next);
     const end = Math.min(last, row + (SLOTS_PER_ROW - 1) * step);
     const marks = state.slotMarks(series, row);
-    replaceSlots(marks, { first: next, last: end }, { ...mark, first: next, last: end }, areAlike);
+    replaceAlignedSlots(marks, { first: next, last: end }, { ...mark, first: next, last: end }, areAlike);
     state.putSlotMarks(series, row, marks);
     next = end + step;
   }

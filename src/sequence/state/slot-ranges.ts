@@ -35,6 +35,25 @@ export function indexFrom(ranges: readonly NumberRange[], counter: number): numb
  */
 export function replaceSlots<Range extends SlotRange>(
   ranges: Range[],
+  bounds: NumberRange,
+  by: Range | undefined,
+  areAlike: (one: Range, other: Range) => boolean,
+): readonly Range[] {
+  for (const edge of [bounds.first, bounds.last + 1]) {
+    const place = indexFrom(ranges, edge);
+    const range = ranges[place];
+    const below = range && within(range, { first: range.first, last: edge - 1 });
+    if (range && below) ranges.splice(place, 1, { ...range, ...below }, { ...range, first: below.last + range.step });
+  }
+  return replaceAlignedSlots(ranges, bounds, by, areAlike);
+}
+
+/**
+ * Like `replaceSlots`, for bounds that are slots of the ranges they cut. Other bounds tear a range, and replaying old logs and
+ * checking old reports depend on exactly how.
+ */
+export function replaceAlignedSlots<Range extends SlotRange>(
+  ranges: Range[],
   { first, last }: NumberRange,
   by: Range | undefined,
   areAlike: (one: Range, other: Range) => boolean,

@@ -56,3 +56,16 @@ t.test(
     t.match(both, { status: 400, body: { errors: [{ field: "document_period" }] } });
   },
 );
+
+t.test("numbers that are drawn again after a change of step all count", async (t) => {
+  const world = new World();
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
+  world.configured("A", { gapPolicy: "reuse" });
+  world.apply(reserve("A", 1000, { count: 5 }));
+  world.time += 2000;
+  world.configured("A", { step: 2 });
+  world.apply(batch("A", 5, { contiguous: false }));
+  world.apply(voided("A", 3));
+  const { body } = await call(app, { url: "/api/v1/summary/A" });
+  t.match(body["months"], [{ first_counter: 1, last_counter: 5, total: 5, cancelled: 1 }]);
+});
