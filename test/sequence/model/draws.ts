@@ -92,7 +92,9 @@ export class Key {
     const books = this.#books;
     if (!this.isGiven) return;
     const isFull = books.keysStored++ >= books.cluster.keysMax;
-    const isUncertain = this.#lane === undefined && (books.level < MANUAL_LEVEL || (isOptional && isFull));
+    // A replay doesn't store a key that the cluster still knows, so it may expire with its earlier use.
+    const mayBeSkipped = isOptional && (isFull || this.isUncertain);
+    const isUncertain = this.#lane === undefined && (books.level < MANUAL_LEVEL || mayBeSkipped);
     const expiresAt = books.steadyTime + books.cluster.retentionMs;
     const use = { request: this.#request, expiresAt, isUncertain, ...outcome };
     books.keys.set(this.#name, [...(books.keys.get(this.#name) ?? []), use]);
@@ -159,7 +161,7 @@ export function judgeDraw(books: Books, call: Call<Draw>): void {
   insist(isReplay(call), "drew again, although its key or document has a number");
   const keyed = key.isUncertain ? key.candidates.map(({ grant }) => grant) : [earlier];
   const grant = checkReplay(books, call, documentRef === "" ? keyed : [document]) ?? document;
-  if (use === undefined && documentRef !== "" && grant !== undefined && !key.isLane) key.store({ grant }, true);
+  if (use === undefined && documentRef !== "" && !key.isLane) key.store({ grant }, true);
 }
 
 export function judgeReserve(books: Books, call: Call<Reserve>): void {
