@@ -9,12 +9,12 @@ export const FIRST_LEVEL = 1;
  * The highest level that this version supports; docs/upgrades.md lists what came with each. A released level never
  * changes, so the first change to apply after a release raises this number.
  */
-export const NEWEST_LEVEL = 7;
+export const NEWEST_LEVEL = 8;
 
 /** Explains that a node's version is too old. Callers add the full stop. */
 export function levelTooOldMessage(who: string, known: number, level: number): string {
   return (
-    `${who} runs a version of Folio that knows levels up to ${known}, and the cluster goes by level ${level}: ` +
+    `${who} runs a version of Folio that knows levels up to ${known}, and the cluster is at level ${level}: ` +
     "start it with the version that the other nodes run"
   );
 }

@@ -149,7 +149,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   );
   const plan =
     frozenResetProblem(state, { sequence, found, days, floor }, newValue, context.level) ??
-    planReset(definition, found, floor, reset);
+    planReset(definition, found, floor, { ...reset, level: context.level });
   if ("kind" in plan) return plan;
   const unfit = profiledResetProblem(definition, found, { ...reset, ...plan }, context.level);
   if (unfit !== undefined) return unfit;

@@ -17,7 +17,7 @@ import { fillFrom, markOf, OFF_STEP_LEVEL, runFrom, runOf, stateOf, stretchesOf 
 import type { Drawn } from "../state/draw-request.js";
 import { parseFingerprint } from "../state/idempotency-record.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
-import { NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
+import { CHANGED_START_LEVEL, NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePlace } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
@@ -160,11 +160,15 @@ function wasMoved({ segment, current, takenUntil }: Series, start: number): bool
 export function holeAfter(state: SequenceState, old: ImportRequest, level: number): NumberRange | undefined {
   const { found, range } = old;
   if (level < STRICT_IMPORT_LEVEL || found === undefined) return undefined;
-  const { start, step } = old.sequence.definition;
+  const { prefix, version, step } = old.sequence.definition;
   const issuedFrom = runFrom(state, found, 0)?.first ?? found.current + 1;
-  // Slots that were skipped below level 7 are only indexed by their first one, which is `start` unless that has changed.
-  const skippedFrom = state.dates.skipped(found)[0]?.first ?? issuedFrom;
-  const knownFrom = Math.min(issuedFrom, skippedFrom, state.fills.isSlotIndexed(found, start) ? start : issuedFrom);
+  let knownFrom = Math.min(issuedFrom, state.dates.skipped(found)[0]?.first ?? issuedFrom);
+  // Slots that were skipped below level 7 are only indexed by their first one, which was `start` at the time.
+  const oldest = level < CHANGED_START_LEVEL ? version : 1;
+  for (let earlier = version; earlier >= oldest && knownFrom > range.last + 1; earlier--) {
+    const { start } = state.definitionVersion(prefix, earlier);
+    if (start < knownFrom && state.fills.isSlotIndexed(found, start)) knownFrom = start;
+  }
   const bounds = { first: range.last + 1, last: knownFrom - 1 };
   const hole = within({ first: range.first, last: bounds.last, step }, bounds);
   return hole && { first: hole.first, last: hole.last };

@@ -114,7 +114,7 @@ export function frozenResetProblem(
 ): Refused | undefined {
   const { sequence, found, days, floor } = target;
   // Planned as if forced, so that the caller isn't told to try force in vain.
-  const plan = planReset(sequence.definition, found, floor, { newValue, force: true });
+  const plan = planReset(sequence.definition, found, floor, { newValue, force: true, level });
   if (level < FREEZE_LEVEL || "kind" in plan) return undefined;
   const { oldValue, newEpoch } = plan;
   const field = "newValue";

@@ -148,6 +148,9 @@ export function appendRange(
   series.lastGenerated = draw.time;
 }
 
+/** From this level on, resets and imports record each hole once, whatever `start` was when the series began. */
+export const CHANGED_START_LEVEL = 8;
+
 /**
  * Plans a reset to `newValue`. Going back over skipped slots needs no force: they only stay skipped once a draw has
  * passed them.
@@ -156,7 +159,7 @@ export function planReset(
   slots: Slots,
   series: Series | undefined,
   floor: number,
-  reset: { readonly newValue: number; readonly force: boolean },
+  reset: { readonly newValue: number; readonly force: boolean; readonly level: number },
 ): SeriesReset | Refused {
   const { newValue } = reset;
   const guard = Math.max(series?.guard ?? NO_FLOOR, floor);
@@ -166,7 +169,7 @@ export function planReset(
     const detail = `numbers up to ${guard} were issued already: a reset to ${newValue} would hand some of them out again, which needs force`;
     return refused("CONFLICT", "newValue", detail);
   }
-  return { oldValue, newEpoch: false, skipped: skippedSlots(slots, series, floor, newValue) };
+  return { oldValue, newEpoch: false, skipped: skippedSlots(slots, series, floor, reset) };
 }
 
 /** The slots above everything drawn and above the floor, up to the new value. */
@@ -174,10 +177,18 @@ function skippedSlots(
   slots: Slots,
   series: Series | undefined,
   floor: number,
-  newValue: number,
+  { newValue, level }: { readonly newValue: number; readonly level: number },
 ): NumberRange | undefined {
-  const drawn = series?.segment?.last ?? (series !== undefined && series.epoch > 0 ? series.guard : undefined);
-  const first = nextCounter(slots, drawn, Math.max(floor, series?.guard ?? NO_FLOOR));
+  const guard = series?.guard ?? NO_FLOOR;
+  let drawn = series?.segment?.last ?? (series !== undefined && series.epoch > 0 ? guard : undefined);
+  let { start } = slots;
+  if (series !== undefined && level >= CHANGED_START_LEVEL) {
+    // A series that exists continues from its counter, even below `start`.
+    start = Math.min(start, series.current + slots.step);
+    // After a deletion, a series begins with a later epoch although no reset began it.
+    if (drawn === NO_FLOOR) drawn = undefined;
+  }
+  const first = nextCounter({ ...slots, start }, drawn, Math.max(floor, guard));
   if (first === undefined || first > newValue) return undefined;
   return { first, last: newValue - ((newValue - first) % slots.step) };
 }

@@ -16,6 +16,7 @@ export const EARLIER_LEVELS = [
   { commit: "3ddfe1a", level: 4 },
   { commit: "be911222", level: 5 },
   { commit: "65fb1376", level: 6 },
+  { commit: "cbe1e90e", level: 7 },
 ] as const;
 
 function inRoot(command: string, parameters: readonly string[]): void {

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { runOf } from "../../../src/sequence/slots/slots.js";
 import {
   appendRange,
@@ -92,7 +93,11 @@ class Run {
 
   /** Whether it was done. */
   reset(newValue: number, force: boolean) {
-    const plan = planReset(this.slots, this.#exists ? this.series : undefined, NO_FLOOR, { newValue, force });
+    const plan = planReset(this.slots, this.#exists ? this.series : undefined, NO_FLOOR, {
+      newValue,
+      force,
+      level: NEWEST_LEVEL,
+    });
     if ("kind" in plan) return plan;
     moveCounter(this.series, newValue, plan.newEpoch, (segment) => this.sealed.push(segment));
     if (plan.newEpoch) this.sealed = [];
@@ -170,9 +175,16 @@ t.test("another step goes on from the last number and begins a run", (t) => {
 t.test("a series that took up a floor guards it", (t) => {
   const series = newSeries("P", "", "");
   applyFloor(series, 100, 1);
-  t.match(planReset({ start: 1, step: 1, maximum: LAST }, series, NO_FLOOR, { newValue: 50, force: false }), {
-    code: "CONFLICT",
-  });
+  t.match(
+    planReset({ start: 1, step: 1, maximum: LAST }, series, NO_FLOOR, {
+      newValue: 50,
+      force: false,
+      level: NEWEST_LEVEL,
+    }),
+    {
+      code: "CONFLICT",
+    },
+  );
   t.end();
 });
 

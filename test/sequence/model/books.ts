@@ -48,6 +48,10 @@ export interface Series {
   restoredAt: number;
   /** It was imported into below level 7, which didn't record every hole. */
   hasOldImports: boolean;
+  /** Counters that resets below level 8 passed without listing them, because `start` had been raised above them. */
+  readonly unlisted: number[];
+  /** No counter below this was ever in reach, so none can be a gap. */
+  lowest: number;
 }
 
 export interface Sequence {
@@ -91,7 +95,7 @@ export interface KeyUse {
   readonly expiresAt: number;
   /** Older levels and the limit of keys have other rules, so the cluster may or may not know the key. */
   readonly isUncertain: boolean;
-  readonly grant?: Grant;
+  readonly grant?: Grant | undefined;
   readonly ticket?: Ticket;
 }
 
@@ -185,7 +189,8 @@ export function startSeries(sequence: Sequence, period: string, scopeKey: string
   if (previous !== undefined) previous.isOver = true;
   const series: Series = {
     ...{ sequence, period, scopeKey, epoch, slots: new Map(), imported: new Set(), current: undefined, guard: -1 },
-    ...{ lastDate: previous?.lastDate ?? "", isOver: false, restoredAt: 0, hasOldImports: false },
+    ...{ lastDate: previous?.lastDate ?? "", isOver: false, restoredAt: 0, hasOldImports: false, unlisted: [] },
+    lowest: Number.POSITIVE_INFINITY,
   };
   sequence.series.set(`${period}/${scopeKey}`, series);
   return series;
@@ -202,7 +207,7 @@ export function hasHardClose({ closedDays, settings }: Sequence, period?: string
   return [...closedDays].some(([date, mode]) => mode === "hard" && isIn(date));
 }
 
-/** The manual describes this level. Below it, the ledger follows the results and only checks what every level promises. */
+/** The manual describes the levels from this one on. Below it, the ledger follows the results and only checks what every level promises. */
 export const MANUAL_LEVEL = 7;
 
 /** Folio and the ledger disagree. */

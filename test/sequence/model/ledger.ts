@@ -8,6 +8,7 @@ import {
   hasHardClose,
   insist,
   MANUAL_LEVEL,
+  type Series,
   type Settings,
   startSeries,
   wasAccepted,
@@ -123,6 +124,8 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   insist(isNewEpoch === repeats || (force && isRedefined), `epoch ${result.epoch} after ${known?.epoch}`);
   const series = known === undefined || isNewEpoch ? startSeries(sequence, period, scopeKey, result.epoch) : known;
   sequence.wasForced ||= force && result.epoch > 0;
+  if (call.level < 8 && series.slots.size === 0) noteOldReset(series, newValue);
+  series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
   series.current = newValue;
   if (isNewEpoch) series.guard = newValue;
   if (command.mayBeIssued !== true) return;
@@ -130,6 +133,15 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   series.restoredAt = call.level;
   sequence.highest = Math.max(sequence.highest, newValue);
   for (const holding of series.slots.values()) holding.isReusable = false;
+}
+
+/** Below level 8, a reset before the first number missed counters below a raised `start`, and listed too many after a deletion. */
+function noteOldReset(series: Series, newValue: number): void {
+  const { current, epoch, guard, sequence } = series;
+  if (current === undefined) return;
+  const last = Math.min(newValue, sequence.settings.start - 1);
+  for (let counter = current + 1; counter <= last; counter++) series.unlisted.push(counter);
+  if (epoch > 0 && guard < 0) series.lowest = 0;
 }
 
 function judgeDelete(books: Books, call: CallOf<"delete">): void {

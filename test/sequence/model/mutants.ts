@@ -42,6 +42,13 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "undefined",
   ),
   mutant(
+    "changed-start",
+    "resets list the wrong gaps after `start` has changed, or the sequence was created again",
+    "state/series",
+    "CHANGED_START_LEVEL = 8",
+    "CHANGED_START_LEVEL = 99",
+  ),
+  mutant(
     "deleted-replay",
     "a deleted sequence replays void numbers",
     "draws/earlier-draw",

@@ -70,6 +70,8 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
   const isExhausted = nextCounters(books, target, wanted).some((counter) => counter > settings.maximum);
   const isOpen = isChoiceOpen(books, sequence);
   const code = call.result.kind === "refused" ? call.result.code : "";
+  // A late reservation's result has no period, so it doesn't show that the year got another name.
+  const isSeriesKnown = !sequence.isRedefined || !("late" in call.command && call.command.late);
   const reasons = {
     ...must,
     ...malformedReasons(wanted),
@@ -78,7 +80,7 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
     "the sequence is not active": !settings.isActive,
     "a site, partition or type is missing": lacksScope(settings, wanted.scope),
     "its date is too far back": isBackdated,
-    "it is dated before the last number": settings.chronological && date < (series?.lastDate ?? ""),
+    "it is dated before the last number": settings.chronological && isSeriesKnown && date < (series?.lastDate ?? ""),
     "the maximum is reached": isExhausted && !isOpen,
   };
   const allowed = {
@@ -162,6 +164,7 @@ export function enterNumbers(
     const holding = { counter, text, series, drawId: call.id, date, isReusable, ...initial };
     series.slots.set(counter, holding);
     series.current = Math.max(series.current ?? counter, counter);
+    series.lowest = Math.min(series.lowest, counter, sequence.settings.start);
     series.guard = Math.max(series.guard, counter);
     sequence.highest = Math.max(sequence.highest, counter);
     sequence.holdings.push(holding);

@@ -116,11 +116,17 @@ function slotsOf({ first, last, count, state }: Gap) {
 }
 
 /** Every hole is a listed gap: there is no room for another step between two numbers that are issued or listed. */
-function checkHoles({ slots, sequence, hasOldImports, current = 0 }: Series, skipped: readonly number[]): void {
+function checkHoles(series: Series, skipped: readonly number[]): void {
+  const { slots, sequence, hasOldImports, unlisted, lowest, current = 0 } = series;
   const issued = skipped.find((counter, place) => slots.has(counter) || skipped.indexOf(counter) !== place);
   insist(issued === undefined, `${issued} is listed as skipped, but is issued or listed twice`);
+  insist(
+    skipped.every((counter) => counter >= lowest),
+    `${skipped[0]} is listed as skipped, but was never in reach`,
+  );
   if (hasOldImports || sequence.isRedefined) return;
-  const known = [...slots.keys(), ...skipped, current + 1].sort((one, other) => one - other);
+  const known = [...slots.keys(), ...skipped, ...unlisted.filter((counter) => counter <= current), current + 1];
+  known.sort((one, other) => one - other);
   for (const [place, counter] of known.entries()) {
     const before = known[place - 1] ?? counter;
     insist(counter - before < 2 * sequence.largestStep, `no gap is listed between ${before} and ${counter}`);

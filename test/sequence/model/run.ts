@@ -4,7 +4,7 @@ import { type Life, lives } from "./generator.js";
 import { LifeRun } from "./life.js";
 
 /** Half of the lives start at an older level, which rises in the middle. */
-const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 6, 6, 5, 3];
+const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 7, 6, 5, 3];
 
 export interface LivesOptions {
   readonly seed: number;

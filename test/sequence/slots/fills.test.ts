@@ -235,12 +235,50 @@ t.test("a released number that level 6 lost from the pool can be voided", async 
 });
 
 t.test("a gap keeps its reason when a number before it is imported after `start` has changed", async (t) => {
-  const world = new World();
-  world.configured("A", PLAIN);
-  world.apply(takeOver("A", 4));
-  world.configured("A", { start: 10 });
-  t.match(world.apply(takeOver("A", 1, { expectedVersion: 2 })), { kind: "takenOver", skipped: undefined });
-  t.same(await gapsOf(world), ["2-3 skipped"]);
+  const skippedAgain = async (before: number, after: number) => {
+    const world = new World();
+    world.level = before;
+    world.configured("A", PLAIN);
+    world.apply(takeOver("A", 4));
+    world.level = after;
+    world.configured("A", { start: 10 });
+    const result = world.apply(takeOver("A", 1, { expectedVersion: 2 }));
+    t.same(await gapsOf(world), ["2-3 skipped"]);
+    return result.kind === "takenOver" ? result.skipped : result;
+  };
+  t.equal(await skippedAgain(7, 7), undefined);
+  t.equal(await skippedAgain(6, 8), undefined);
+  t.same(await skippedAgain(6, 7), { first: 2, last: 3 }, "as it was decided at level 7");
+});
+
+t.test("a reset lists the numbers that it skips below a raised `start`", async (t) => {
+  const gapsAt = (level: number) => {
+    const world = new World();
+    world.level = level;
+    world.configured("A", PLAIN);
+    world.reset("A", 7);
+    world.configured("A", { start: 20 });
+    world.reset("A", 9);
+    t.equal(world.number("A"), "A-10");
+    return gapsOf(world);
+  };
+  t.same(await gapsAt(8), ["1-7 skipped", "8-9 skipped"]);
+  t.same(await gapsAt(7), ["1-7 skipped"], "as it was decided at level 7");
+});
+
+t.test("resets of a sequence that was deleted and created again skip nothing below `start`", async (t) => {
+  const gapsAt = (level: number) => {
+    const world = new World();
+    world.level = level;
+    world.configured("A", PLAIN);
+    world.number("A");
+    world.apply({ kind: "delete", provenance: NOBODY, prefix: "A", force: true, reason: "a trial" });
+    world.configured("A", { ...PLAIN, start: 100 });
+    for (const value of [104, 108]) world.reset("A", value);
+    return gapsOf(world);
+  };
+  t.same(await gapsAt(8), ["100-108 skipped"]);
+  t.equal((await gapsAt(7))[0], "0-99 skipped", "as it was decided at level 7");
 });
 
 t.test("a number is found although its batch drew across a reset that was undone", async (t) => {
