@@ -31,7 +31,7 @@ export interface FolioErrorDetails {
   /** The id to search for in the node's logs. */
   readonly requestId?: string;
   /** Only with NOT_EXECUTED and RATE_LIMIT_EXCEEDED: when a retry may succeed. */
-  readonly retryAfterMs?: number;
+  readonly retryAfterMs?: number | undefined;
   /** Only with OUTCOME_UNKNOWN: the key that the call was sent with. */
   readonly idempotencyKey?: string;
   /** No connection could be made. */

@@ -25,7 +25,7 @@ export interface Channel {
   close(): void;
 }
 
-/** Carries a program's calls to its embedded node, with gRPC's retries for single calls. Streams are not retried. */
+/** Carries a program's calls to its embedded node, with the same retries as over gRPC. */
 export class InProcessTransport implements Transport {
   readonly #channel: Channel;
   readonly #idempotencyLanes = new Lanes();
@@ -52,27 +52,33 @@ export class InProcessTransport implements Transport {
   async open<Name extends RpcName>(
     rpc: Name,
     request: RequestOf<Name>,
-    { requestId = randomUUID(), signal }: CallOptions & { readonly signal?: AbortSignal },
+    options: CallOptions & { readonly signal?: AbortSignal },
   ): Promise<Responses<ResponseOf<Name>>> {
     requireUnicode(request);
-    signal?.throwIfAborted();
-    const leaving = new AbortController();
-    const leave = () => leaving.abort();
-    signal?.addEventListener("abort", leave, { once: true });
-    const responses = this.#channel.stream(rpc, request, leaving.signal);
+    const { requestId = randomUUID(), deadlineMs = LIMITS.deadlineMs, signal } = options;
     const failed = (error: unknown) => Promise.reject(callerError(error, requestId));
-    const first = await responses.next().catch(failed);
-    return {
-      responses: async function* () {
-        for (let next = first; next.done !== true; next = await responses.next().catch(failed)) {
-          yield next.value as ResponseOf<Name>;
-        }
-      },
-      close: () => {
-        signal?.removeEventListener("abort", leave);
-        leave();
-      },
-    };
+    return withFailover(this.#balancer, { ...LIMITS, deadlineMs }, { repeatability: "read" }, async (channel) => {
+      signal?.throwIfAborted();
+      const leaving = new AbortController();
+      const close = () => {
+        signal?.removeEventListener("abort", close);
+        leaving.abort();
+      };
+      signal?.addEventListener("abort", close);
+      const responses = channel.stream(rpc, request, leaving.signal);
+      const first = await responses.next().catch((error: unknown) => {
+        close();
+        return failed(error);
+      });
+      return {
+        responses: async function* () {
+          for (let next = first; next.done !== true; next = await responses.next().catch(failed)) {
+            yield next.value as ResponseOf<Name>;
+          }
+        },
+        close,
+      };
+    });
   }
 
   close(): void {
@@ -84,5 +90,5 @@ export class InProcessTransport implements Transport {
 function callerError(error: unknown, requestId: string): unknown {
   if (error instanceof Error) return error;
   const { code, message, field, retryAfterMs } = error as Failure;
-  return new FolioError(code, message, { field, requestId, ...(retryAfterMs === undefined ? {} : { retryAfterMs }) });
+  return new FolioError(code, message, { field, requestId, retryAfterMs });
 }
