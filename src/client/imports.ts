@@ -21,7 +21,7 @@ export async function importInCalls(
     const listed = numbers.slice(from, from + NUMBERS_PER_CALL).map(numberOf);
     const behind = dryRun ? [...series.values()].map(({ lastFullNumber }) => lastFullNumber) : [];
     const request = { prefix, numbers: listed, reason, dryRun, behind, clientId, correlationId, generatedBy };
-    const response = await send(request).catch((error: unknown) => Promise.reject(withListIndex(from, error)));
+    const response = await send(request).catch((error: unknown) => Promise.reject(inWholeList(from, dryRun, error)));
     const imported = importedNumbersOf(response);
     counts.takenOver += imported.takenOver;
     counts.repeated += imported.repeated;
@@ -44,10 +44,12 @@ function joined(before: ImportedSeries | undefined, next: ImportedSeries): Impor
   return { ...next, firstFullNumber, count: count + next.count, missing: missing + next.missing };
 }
 
-/** Turns an index within one call into the index within the whole list. */
-function withListIndex(from: number, error: unknown): unknown {
+/** Turns an index within one call into the index within the whole list, and says what the earlier calls did. */
+function inWholeList(from: number, dryRun: boolean, error: unknown): unknown {
   if (!(error instanceof FolioError) || from === 0) return error;
   const inList = (text: string) => text.replace(/^numbers\/(\d+)/, (_, place) => `numbers/${from + Number(place)}`);
-  const { code, requestId } = error;
-  return new FolioError(code, inList(error.message), { requestId, field: inList(error.field), cause: error });
+  const { code, requestId, retryAfterMs, isUnreached, isUnanswered } = error;
+  const done = dryRun ? "" : ` (the first ${from} entries are imported, and are skipped if you send the list again)`;
+  const details = { requestId, retryAfterMs, isUnreached, isUnanswered, field: inList(error.field), cause: error };
+  return new FolioError(code, inList(error.message) + done, details);
 }

@@ -5,6 +5,7 @@ import { FolioClient } from "../../src/client/folio-client.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
 import { startTestServer, type TestServer } from "../api/harness/grpc.js";
 import { definition, drawn, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
+import { World } from "../sequence/world.js";
 
 /** The client against the real edge: both ends of the same errors and fields. */
 async function clientOf(t: Test): Promise<TestServer & { readonly folio: FolioClient }> {
@@ -151,4 +152,17 @@ t.test("a change or a reset with an unknown outcome is not repeated", async (t) 
   t.equal((await failureOf(folio.reset("SG", 1, { reason: "r" }))).code, "OUTCOME_UNKNOWN");
   t.equal((await failureOf(folio.updateConfig("SG", { padding: 3 }))).code, "OUTCOME_UNKNOWN");
   t.equal(backend.commands.length, 2);
+});
+
+t.test("an import that may have happened is never reported as not executed", async (t) => {
+  const world = new World();
+  world.configured("INV", {});
+  const { folio, backend } = await clientOf(t);
+  backend.answer = (query) => world.query(query);
+  const outcomes = ["OUTCOME_UNKNOWN", "NOT_EXECUTED", "NOT_EXECUTED"] as const;
+  backend.result = () =>
+    Promise.reject(new OperatingFailure(outcomes[backend.commands.length - 1] ?? "NOT_EXECUTED", "no leader"));
+  const failure = await failureOf(folio.importNumbers("INV", [{ fullNumber: "INV000001" }], { reason: "old" }));
+  t.equal(backend.commands.length, outcomes.length);
+  t.equal(failure.code, "OUTCOME_UNKNOWN");
 });

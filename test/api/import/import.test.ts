@@ -138,7 +138,7 @@ t.test("a client takes a list of any length over, and names what is wrong by its
   await t.rejects(client.importNumbers("INV", slip, { reason: "old" }), {
     code: "VALIDATION_ERROR",
     field: "numbers/1200/full_number",
-    message: /^numbers\/1200\/full_number must be .*"INV-1"/,
+    message: /^numbers\/1200\/full_number must be .*"INV-1".*the first 1000 entries are imported/,
   });
   await t.rejects(client.importNumbers("INV", [], { reason: "old" }), { code: "VALIDATION_ERROR", field: "numbers" });
   await t.rejects(client.importNumbers("INV", numbers, { reason: "" }), { code: "VALIDATION_ERROR", field: "reason" });
