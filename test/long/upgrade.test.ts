@@ -155,7 +155,7 @@ for (const { commit, level } of EARLIER_LEVELS) {
       }
       for (const id of cluster.ids) {
         await restart(id, nodeCommand());
-        if (id < 3) t.equal(await levelAt(cluster, id), level, `node ${id} goes by what the older ones know`);
+        if (id < 3) t.equal(await levelAt(cluster, id), level, `node ${id} stays at the level of the older ones`);
       }
       await until(async () => (await levelAt(cluster, 1)) === NEWEST_LEVEL);
       const { drawn } = load;

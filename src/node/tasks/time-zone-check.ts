@@ -32,7 +32,7 @@ export async function compareZones(
   if (differing.length > 0) {
     logger.warn(
       { sequences: differing.slice(0, NAMED_MAX), count: differing.length, timeZoneData: process.versions["tz"] },
-      "sequences go by other time-zone data than this node has: once all nodes run the newest Node.js, renew them with `folio config refresh-zones`",
+      "sequences use other time-zone data than this node has: once all nodes run the newest Node.js, renew them with `folio config refresh-zones`",
     );
   }
   return differing;

@@ -341,7 +341,7 @@ export class ReplicatedState {
     invariant(
       level <= this.#newestLevel,
       () =>
-        `the cluster goes by level ${level}, and this version of Folio knows levels up to ${this.#newestLevel}: ` +
+        `the cluster is at level ${level}, and this version of Folio knows levels up to ${this.#newestLevel}: ` +
         "start the version that the other nodes run",
     );
   }

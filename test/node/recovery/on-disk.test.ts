@@ -170,7 +170,7 @@ t.test("a log that lost all but its identity does not take the state with it", a
   await (await openLevelLogStore(empty)).close();
   const { code, message } = await failureOf(openStores(dataDir));
   t.equal(code, "DAMAGED");
-  t.match(message, "The state of generation 0, which the log goes by, is missing");
+  t.match(message, "The state of generation 0, which the log names, is missing");
   t.same((await readdir(dataDir)).sort(), ["log", "old", "state-1"]);
 });
 

@@ -25,7 +25,7 @@ function draw(session: number, request: number): Uint8Array {
   return group(session, 1, [[request, "draw"]], 8);
 }
 
-t.test("commands before the raise go by the old level, those after it by the new one, in one entry too", async (t) => {
+t.test("commands before the raise follow the old level, those after it the new one, in one entry too", async (t) => {
   const { machine, levels } = witness();
   const world = new World({ machines: [machine] });
   t.equal(world.replicated.level, FIRST_LEVEL);
@@ -60,13 +60,13 @@ t.test("a raise that comes late, or again, changes nothing", async (t) => {
 
 t.test("whoever does not know the level goes no further, and says what to start", async (t) => {
   const old = new World({ newestLevel: 1 });
-  t.throws(() => old.apply(entry(1, 100, levelRaise(2))), /goes by level 2.*knows levels up to 1: start the version/);
+  t.throws(() => old.apply(entry(1, 100, levelRaise(2))), /is at level 2.*knows levels up to 1: start the version/);
   const world = new World();
   world.apply(entry(1, 100, levelRaise(NEWEST_LEVEL)));
   world.checkpoint();
   const { disk } = world;
   disk.crash("lost");
-  const refusal = new RegExp(`goes by level ${NEWEST_LEVEL}.*knows levels up to 1: start the version`);
+  const refusal = new RegExp(`is at level ${NEWEST_LEVEL}.*knows levels up to 1: start the version`);
   t.throws(() => new World({ disk, newestLevel: 1 }), refusal);
 });
 

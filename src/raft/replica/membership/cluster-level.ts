@@ -91,7 +91,7 @@ export class ClusterLevel {
     // An earlier leader may have raised the level, in an entry before this term's first.
     const { role } = core.state;
     if (role.name === "leader" && this.#options.applied().index >= role.openingIndex) return undefined;
-    return { reason: "The leader does not know yet which level the cluster goes by.", isTemporary: true };
+    return { reason: "The leader does not know yet which level the cluster is at.", isTemporary: true };
   }
 
   /** Logs for the operator when an applied entry completes an upgrade. */
@@ -99,7 +99,7 @@ export class ClusterLevel {
     const { inForce } = this;
     if (inForce === this.#announced) return;
     this.#announced = inForce;
-    this.#options.observer.notice("info", `The cluster goes by level ${inForce} now: every member knows it.`, {
+    this.#options.observer.notice("info", `The cluster is now at level ${inForce}: every member knows it.`, {
       level: inForce,
     });
   }

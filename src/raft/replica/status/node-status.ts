@@ -94,7 +94,7 @@ export class NodeStatus {
     if (peersWithoutThisStore.length === 0) return "No leader is known.";
     const peers = peersWithoutThisStore.map((peer) => `node ${peer}`).join(" and ");
     return (
-      `No leader is known, and the membership that ${peers} goes by does not have this node: it was removed while it ` +
+      `No leader is known, and the membership that ${peers} uses does not have this node: it was removed while it ` +
       `was away. ${rejoinAdvice}`
     );
   }

@@ -36,16 +36,16 @@ export function assertBuilt(disk: Pick<Disk, "location" | "get">, generation: nu
   const row = disk.get(BUILT_KEY);
   if (row === undefined) {
     if (generation === 0) return;
-    throw damaged(disk.location, `The state of generation ${generation}, which the log goes by, was never finished`);
+    throw damaged(disk.location, `The state of generation ${generation}, which the log names, was never finished`);
   }
   const match = hasValidChecksum(BUILT_KEY, row) ? BUILT_TEXT.exec(rowValue(row).toString("latin1")) : null;
   if (match === null) throw damaged(disk.location, "The record that the state was built whole is damaged");
   if (Number(match[1]) !== generation) {
-    throw damaged(disk.location, `The state is of generation ${match[1]}, though the log goes by ${generation}`);
+    throw damaged(disk.location, `The state is of generation ${match[1]}, but the log names ${generation}`);
   }
 }
 
 /** The failure for a generation that the log names but that doesn't exist. */
 export function missingGeneration(place: string, generation: number): StorageFailure {
-  return damaged(place, `The state of generation ${generation}, which the log goes by, is missing`);
+  return damaged(place, `The state of generation ${generation}, which the log names, is missing`);
 }

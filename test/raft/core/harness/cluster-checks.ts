@@ -154,7 +154,7 @@ export class ClusterChecks {
     const { core, log } = node;
     const newest = configurationAt(log, lastIndexOf(log));
     check(core.configuration === newest, "a configuration is in force from append to truncation", () => {
-      return `node ${node.id} goes by ${JSON.stringify(core.configuration)}`;
+      return `node ${node.id} uses ${JSON.stringify(core.configuration)}`;
     });
     // A new member uses the configuration it was sent, until its first snapshot.
     let before: Configuration | undefined = log.base.index === 0 ? undefined : log.baseConfiguration;

@@ -24,11 +24,11 @@ function levels(cluster: VirtualCluster): (number | undefined)[] {
   return cluster.nodes.map(({ replica }) => replica?.level);
 }
 
-t.test("a new cluster goes by the newest level from its first command on", async (t) => {
+t.test("a new cluster is at the newest level from its first command on", async (t) => {
   const cluster = await mixedCluster(3, 0);
   t.equal(cluster.leader.replica?.level, NEWEST_LEVEL);
   cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
-  t.ok(cluster.leader.notices.some((notice) => notice.includes(`goes by level ${NEWEST_LEVEL} now`)));
+  t.ok(cluster.leader.notices.some((notice) => notice.includes(`is now at level ${NEWEST_LEVEL}`)));
 });
 
 t.test("a cluster is upgraded node by node under load: the level rises with the last one", async (t) => {
@@ -108,7 +108,7 @@ t.test("a new cluster has no way back, and is held by nobody", async (t) => {
   t.equal(node.replica?.level, NEWEST_LEVEL);
 });
 
-t.test("among members of three versions, the cluster goes by what the oldest one knows", async (t) => {
+t.test("among members of three versions, the cluster stays at the level of the oldest one", async (t) => {
   const cluster = await mixedCluster(3, 3);
   const [first, second, third] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
   await upgrade(first);
@@ -153,7 +153,7 @@ t.test(
     t.match(asked.reply, {
       outcome: "refused",
       reason: new RegExp(
-        `The newcomer runs a version of Folio that knows levels up to 1, and the cluster goes by level ${NEWEST_LEVEL}: start it`,
+        `The newcomer runs a version of Folio that knows levels up to 1, and the cluster is at level ${NEWEST_LEVEL}: start it`,
       ),
     });
     await upgrade(old);
@@ -163,7 +163,7 @@ t.test(
   },
 );
 
-t.test("a newcomer of an old version is let in while the cluster goes by its level, and holds it there", async (t) => {
+t.test("a newcomer of an old version is let in while the cluster is at its level, and holds it there", async (t) => {
   const cluster = await mixedCluster(3, 1);
   const joiner = cluster.joiner(4);
   joiner.newestLevel = 1;
@@ -187,6 +187,6 @@ t.test("a member that comes back with an old version does not start, and says wh
   await stopped;
   await node.crash();
   node.newestLevel = 1;
-  const refusal = `goes by level ${NEWEST_LEVEL}, and this version of Folio knows levels up to 1: start the version`;
+  const refusal = `is at level ${NEWEST_LEVEL}, and this version of Folio knows levels up to 1: start the version`;
   await t.rejects(node.start(), new RegExp(refusal));
 });

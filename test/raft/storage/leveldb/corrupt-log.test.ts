@@ -174,7 +174,7 @@ t.test("a directory without LevelDB's own index of files is not taken for a new 
   t.same(await readdir(directory), before, "LevelDB did not get to see it");
 });
 
-t.test("LevelDB goes by the options that it is given: one write-ahead log up to the write buffer", async (t) => {
+t.test("LevelDB uses the options that it is given: one write-ahead log up to the write buffer", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
   const store = await open(directory);
   await fillLog(store, 1);

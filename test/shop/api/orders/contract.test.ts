@@ -39,7 +39,7 @@ t.test("a user's life", async (t) => {
   t.equal((await users("POST", "/api/v1/users", USER)).status, 409, "the address stays taken");
 });
 
-t.test("a whole flow goes by the ids that the answers name, and who asks too often is told so", async (t) => {
+t.test("a whole flow uses the ids that the answers name, and who asks too often is told so", async (t) => {
   const limit = new TokenBuckets(100, () => 0);
   const { users, orders } = await startServices(t, { limit });
   const idIn = ({ body }: { readonly body: { readonly data?: unknown } }) => (body.data as { readonly id: number }).id;

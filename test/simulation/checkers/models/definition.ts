@@ -51,6 +51,6 @@ export class DefinitionModel {
     const isChanged = result.kind === "configured" && result.changed === true;
     const expected = isChanged ? (known ?? 0) + 1 : (known ?? 1);
     this.#versions.set(command.prefix, expected);
-    return version === expected ? undefined : `goes by version ${version}, not ${expected}`;
+    return version === expected ? undefined : `uses version ${version}, not ${expected}`;
   }
 }

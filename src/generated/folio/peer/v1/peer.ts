@@ -73,7 +73,7 @@ export interface ChangeMembersReply {
   leaderAddress: string;
   /** The node that the request was about, also where the leader chose its id; 0: none. */
   nodeId: number;
-  /** The membership that the answering node goes by; absent before one is in force. */
+  /** The membership that the answering node uses; absent before one is in force. */
   configuration: Configuration | undefined;
 }
 
@@ -100,7 +100,7 @@ export interface Description {
   /** The node has neither voted nor stored anything. */
   empty: boolean;
   version: string;
-  /** The membership the node goes by. */
+  /** The membership that the node uses. */
   configuration:
     | Configuration
     | undefined;
@@ -146,7 +146,7 @@ export interface Hello {
   empty: boolean;
   /** While founding: the stores that the sender has heard of, its own included. */
   seen: NodeStore[];
-  /** The membership that the sender goes by; absent before one is in force. */
+  /** The membership that the sender uses; absent before one is in force. */
   configuration: Configuration | undefined;
   address: string;
   /** Of the software, for mixed-version diagnosis. */
