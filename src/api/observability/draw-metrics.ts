@@ -1,5 +1,5 @@
-import { Gauge, Histogram, type Registry } from "prom-client";
-import { BufferedCounter, type Series } from "./buffered-counter.js";
+import { Gauge, type Registry } from "prom-client";
+import { BufferedCounter, BufferedDurations, type Observe, type Series } from "./buffered-metrics.js";
 
 /** The outcome of a draw: the `status` label. */
 export type DrawStatus = "success" | "replayed" | "refused" | "not_executed" | "outcome_unknown" | "failed";
@@ -18,19 +18,16 @@ const STATUSES: readonly DrawStatus[] = ["success", "replayed", "refused", "not_
 /** Any caller can create prefixes, so only explicitly defined ones get a label, up to this many. */
 const LABELLED_PREFIXES_MAX = 100;
 const OTHER = "other";
-export const DURATION_BUCKETS_SECONDS: readonly number[] = [
-  0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
-];
 
 interface PrefixMetrics {
   readonly counters: Readonly<Record<DrawStatus, Series>>;
-  readonly duration: Histogram.Internal<"prefix">;
+  readonly observe: Observe;
 }
 
 /** Counts draws. Labels are resolved once per prefix. */
 export class DrawMetrics {
   readonly #generated: BufferedCounter;
-  readonly #duration: Histogram<"prefix">;
+  readonly #duration: BufferedDurations;
   readonly #labelled = new Map<string, PrefixMetrics>();
   readonly #other: PrefixMetrics;
   #waiting = 0;
@@ -41,12 +38,10 @@ export class DrawMetrics {
       help: "Numbers handed out (status success, replayed), and draws that gave none (other statuses).",
       labelNames: ["prefix", "status"],
     });
-    this.#duration = new Histogram({
+    this.#duration = new BufferedDurations(registry, {
       name: "sequential_id_generation_duration_seconds",
       help: "Time from proposing a draw to its result, whatever the outcome.",
       labelNames: ["prefix"],
-      buckets: [...DURATION_BUCKETS_SECONDS],
-      registers: [registry],
     });
     const waiting = new Gauge({
       name: "draws_waiting",
@@ -64,9 +59,9 @@ export class DrawMetrics {
 
   record(outcome: DrawOutcome): void {
     this.#waiting -= 1;
-    const { counters, duration } = this.#metricsFor(outcome);
+    const { counters, observe } = this.#metricsFor(outcome);
     counters[outcome.status].count += outcome.count;
-    duration.observe(outcome.durationSeconds);
+    observe(outcome.durationSeconds);
   }
 
   #metricsFor({ prefix, explicit }: DrawOutcome): PrefixMetrics {
@@ -81,6 +76,6 @@ export class DrawMetrics {
   #createMetrics(prefix: string): PrefixMetrics {
     // Every status starts at 0, or its first draw wouldn't show as an increase.
     const series = STATUSES.map((status) => [status, this.#generated.series(prefix, status)]);
-    return { counters: Object.fromEntries(series), duration: this.#duration.labels(prefix) };
+    return { counters: Object.fromEntries(series), observe: this.#duration.series(prefix) };
   }
 }

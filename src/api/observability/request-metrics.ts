@@ -1,6 +1,5 @@
-import { Histogram, type Registry } from "prom-client";
-import { BufferedCounter, type Series } from "./buffered-counter.js";
-import { DURATION_BUCKETS_SECONDS } from "./draw-metrics.js";
+import type { Registry } from "prom-client";
+import { BufferedCounter, BufferedDurations, type Observe, type Series } from "./buffered-metrics.js";
 
 /** A finished REST or gRPC request. */
 export interface FinishedRequest {
@@ -17,16 +16,16 @@ export interface FinishedRequest {
 }
 
 interface RouteMetrics {
-  readonly duration: Histogram.Internal<string>;
+  readonly observe: Observe;
   readonly byStatus: Map<string | number, Series>;
 }
 
 /** Counts and times REST and gRPC requests. Labels are resolved once for each route and status. */
 export class RequestMetrics {
   readonly #http: BufferedCounter;
-  readonly #httpDuration: Histogram;
+  readonly #httpDuration: BufferedDurations;
   readonly #grpc: BufferedCounter;
-  readonly #grpcDuration: Histogram;
+  readonly #grpcDuration: BufferedDurations;
   readonly #refused: BufferedCounter;
   /** By route, then by method. */
   readonly #routes = new Map<string, Map<string, RouteMetrics>>();
@@ -36,7 +35,7 @@ export class RequestMetrics {
       new BufferedCounter(registry, { name, labelNames, help });
     const help = "Time from the first byte of a request to the last byte of its response.";
     const histogram = (name: string, labelNames: string[]) =>
-      new Histogram({ name, labelNames, help, buckets: [...DURATION_BUCKETS_SECONDS], registers: [registry] });
+      new BufferedDurations(registry, { name, labelNames, help });
     this.#http = counter("http_requests_total", ["method", "route", "status"], "REST requests served.");
     this.#httpDuration = histogram("http_request_duration_seconds", ["method", "route"]);
     this.#grpc = counter("grpc_requests_total", ["method", "code"], "gRPC calls served.");
@@ -52,18 +51,17 @@ export class RequestMetrics {
 
   answered({ edge, method, route, status, problem, seconds }: FinishedRequest): void {
     const methods = this.#routes.get(route) ?? remember(this.#routes, route, new Map());
-    const { duration, byStatus } =
-      methods.get(method) ?? remember(methods, method, this.#newRoute(edge, method, route));
+    const { observe, byStatus } = methods.get(method) ?? remember(methods, method, this.#newRoute(edge, method, route));
     const series =
       byStatus.get(status) ?? remember(byStatus, status, this.#newSeries(edge, method, route, String(status)));
-    duration.observe(seconds);
+    observe(seconds);
     series.count += 1;
     if (problem !== undefined) this.#refused.series(edge, problem).count += 1;
   }
 
   #newRoute(edge: FinishedRequest["edge"], method: string, route: string): RouteMetrics {
-    const duration = edge === "grpc" ? this.#grpcDuration.labels(method) : this.#httpDuration.labels(method, route);
-    return { duration, byStatus: new Map() };
+    const observe = edge === "grpc" ? this.#grpcDuration.series(method) : this.#httpDuration.series(method, route);
+    return { observe, byStatus: new Map() };
   }
 
   #newSeries(edge: FinishedRequest["edge"], method: string, route: string, status: string): Series {

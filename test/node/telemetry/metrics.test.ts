@@ -188,3 +188,17 @@ t.test("gauges show the cluster as it is when they are read", async (t) => {
   t.equal(await sample(registry, 'raft_role{role="unknown"}'), 1);
   t.equal(await sample(registry, 'raft_member_lag_entries{member="2"}'), undefined);
 });
+
+t.test("a scrape has every draw's duration once, however many came since the last", async (t) => {
+  const registry = new Registry();
+  const metrics = new DrawMetrics(registry);
+  const series = (part: string) => `sequential_id_generation_duration_seconds_${part}{prefix="SG"}`;
+  let total = 0;
+  for (const draws of [1, 0, 128, 1000]) {
+    for (let drawn = 0; drawn < draws; drawn++) {
+      metrics.record({ prefix: "SG", explicit: true, status: "success", count: 1, durationSeconds: 0.5 });
+    }
+    total += draws;
+    t.same([await sample(registry, series("count")), await sample(registry, series("sum"))], [total, total / 2]);
+  }
+});

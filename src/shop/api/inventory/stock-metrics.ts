@@ -1,7 +1,7 @@
 import { STATUS_CODES } from "node:http";
 import { BlockList, isIP } from "node:net";
 import { Counter, Histogram, type Registry } from "prom-client";
-import { DURATION_BUCKETS_SECONDS } from "../../../api/observability/draw-metrics.js";
+import { DURATION_BUCKETS_SECONDS } from "../../../api/observability/buffered-metrics.js";
 
 /** A finished request to the inventory port. */
 export interface StockCall {
