@@ -21,6 +21,7 @@ import { pageOf } from "./page.js";
 import {
   asCompared,
   asJson,
+  ETCD_BY_H2LOAD,
   formatTables,
   GUARANTEE,
   type Results,
@@ -33,7 +34,7 @@ import { measureServer } from "./running-cluster.js";
 import { steadyLoad } from "./steady-load.js";
 import { changeStock, STOCK_KEY } from "./stock-changes.js";
 import { streamLoad } from "./stream-load.js";
-import { etcd } from "./systems/etcd.js";
+import { ETCD, etcd } from "./systems/etcd.js";
 import type { OtherSystem } from "./systems/other-system.js";
 import { postgresql } from "./systems/postgresql.js";
 import { redis } from "./systems/redis.js";
@@ -92,12 +93,26 @@ async function goContenders(cluster: LocalCluster, others: Others, guard: Guard)
   return built;
 }
 
+/** etcd under h2load, if its usual generator is written in JavaScript: that would flatter Folio's REST under wrk. */
+function rivalsOfWrk(others: Others, generators: readonly LoadGenerator[], options: BenchOptions): Contender[] {
+  if (!generators.includes(wrkLoad) || generatorFor("grpc", options) === h2loadLoad || !isInstalled("h2load"))
+    return [];
+  return others.contenders
+    .filter(({ system }) => system === ETCD)
+    .map((one) => ({
+      ...one,
+      system: ETCD_BY_H2LOAD,
+      draw: (counter, inFlight, seconds) => one.draw(counter, inFlight, seconds, h2loadLoad),
+    }));
+}
+
 /** The systems take turns under each load, run by run: the machine's own speed changes within minutes. */
 async function measureLoads(cluster: LocalCluster, others: Others, options: BenchOptions) {
   const generators = options.protocols.map((protocol) => generatorFor(protocol, options));
   const contenders = [
     ...(options.goClients ? await goContenders(cluster, others, options.guard) : []),
     ...(generators.length > 0 ? others.contenders : []),
+    ...rivalsOfWrk(others, generators, options),
   ];
   const rows: Row[] = [];
   const compared: Compared[] = [];

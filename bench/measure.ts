@@ -44,6 +44,8 @@ export async function measure(
   const address = protocol === "rest" ? cluster.rest(target) : `http://${cluster.grpc(target)}`;
   const clusterPlan = { ...plan, port: Number(new URL(address).port) };
   await warmUp(generator, clusterPlan, warmUpSeconds);
+  // wrk ends without waiting for its last requests, whose times would count for the run. A status waits for them.
+  await generatedAt(cluster.rest(target), `${prefix}-WARM`);
   const before = await readMetrics(cluster.rest(leader));
   const { outcome, processorUsPerNumber } = await withProcessorTime(
     () => pidsOf(cluster),

@@ -6,6 +6,7 @@ import { type LoadOutcome, type Protocol, rate } from "./load.js";
 import type { Spread } from "./many-sequences.js";
 import type { Sharing, TimeLine } from "./metrics.js";
 import type { SteadyOutcome } from "./steady-load.js";
+import { ETCD } from "./systems/etcd.js";
 
 /** One measurement of the cluster beside the bare server's under the same load. */
 export interface Row extends Sharing {
@@ -174,12 +175,23 @@ export function withGoClient(system: "Folio" | "etcd"): string {
   return `${system}, Go client`;
 }
 
+export const ETCD_BY_H2LOAD = "etcd, h2load";
+
+/** Each way to call Folio, and the rows of etcd that it is compared with: the first that was measured. */
+const RIVALS: Readonly<Record<string, readonly string[]>> = {
+  [withGoClient("Folio")]: [withGoClient("etcd")],
+  [SYSTEMS.rest]: [ETCD_BY_H2LOAD, ETCD],
+  [SYSTEMS.grpc]: [ETCD],
+};
+
 function ratioRows(compared: readonly Compared[]): (string | number)[][] {
-  const of = (name: "Folio" | "etcd") => compared.filter(({ system }) => system === withGoClient(name));
-  return of("Folio").flatMap(({ inFlight, outcome: ours }) => {
-    const theirs = of("etcd").find((row) => row.inFlight === inFlight)?.outcome;
+  return compared.flatMap(({ system, inFlight, outcome: ours }) => {
+    const [theirs] = (RIVALS[system] ?? []).flatMap((rival) =>
+      compared.filter((row) => row.system === rival && row.inFlight === inFlight).map((row) => row.outcome),
+    );
     if (theirs === undefined) return [];
-    return [[inFlight, decimal(rate(ours) / rate(theirs), 2), decimal(ours.latencyMs.p50 / theirs.latencyMs.p50, 2)]];
+    const ratios = [rate(ours) / rate(theirs), ours.latencyMs.p50 / theirs.latencyMs.p50];
+    return [[system, inFlight, ...ratios.map((ratio) => decimal(ratio, 2))]];
   });
 }
 
@@ -201,7 +213,7 @@ export function formatTables({ rows, compared, steady, spread, stock, kills }: R
     shown(rows, table),
     shown(rows, timeLineTable),
     shown(compared, comparisonTable),
-    shown(ratioRows(compared), (ratios) => plainTable(["Folio ÷ etcd, goroutines", "numbers/s", "p50"], ratios)),
+    shown(ratioRows(compared), (ratios) => plainTable(["Folio ÷ etcd", "in flight", "numbers/s", "p50"], ratios)),
     shown(steady, steadyTable),
     shown(spread, spreadTable),
     shown(stock, stockTable),

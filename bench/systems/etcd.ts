@@ -7,6 +7,7 @@ import type { GrpcCall, LoadGenerator, LoadOutcome } from "../load.js";
 import type { OtherSystem, RunningSystem } from "./other-system.js";
 import { ServerProcess } from "./server-process.js";
 
+export const ETCD = "etcd (3 nodes)";
 const HOST = "127.0.0.1";
 const NODES = 3;
 const CALL_MS = 10_000;
@@ -84,9 +85,9 @@ class EtcdCluster implements RunningSystem {
     return { host: HOST, port: Number(new URL(this.#leader).port), call: putWithPrevious("BENCH-STEADY") };
   }
 
-  draw(counter: string, inFlight: number, seconds: number): Promise<LoadOutcome> {
+  draw(counter: string, inFlight: number, seconds: number, generator = this.#generator): Promise<LoadOutcome> {
     const call = putWithPrevious(counter);
-    return this.#generator.run({ ...this.grpc, prefix: counter, inFlight, seconds, call });
+    return generator.run({ ...this.grpc, prefix: counter, inFlight, seconds, call });
   }
 
   async count(counter: string): Promise<number> {
@@ -111,7 +112,7 @@ async function leaderAmong(urls: readonly string[]): Promise<string | undefined>
 /** @param generator the generator that also loads Folio's gRPC */
 export function etcd(generator: LoadGenerator): OtherSystem {
   return {
-    name: "etcd (3 nodes)",
+    name: ETCD,
     guarantee: "on the disks of two nodes of three; a call whose answer is lost takes a number that nobody has",
     isInstalled: () => isInstalled("etcd"),
     async start(folder) {

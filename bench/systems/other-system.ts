@@ -1,4 +1,4 @@
-import type { GrpcCall, LoadOutcome } from "../load.js";
+import type { GrpcCall, LoadGenerator, LoadOutcome } from "../load.js";
 
 /** Another way to count, measured beside Folio. */
 export interface OtherSystem {
@@ -18,8 +18,8 @@ export interface RunningSystem {
   readonly grpc?: { readonly host: string; readonly port: number; readonly call: GrpcCall };
   /** The addresses of all nodes, if go/ has a program with its own client. */
   readonly goClient?: { readonly program: "etcd"; readonly addresses: readonly string[] };
-  /** Draws from one counter, closed loop. */
-  draw(counter: string, inFlight: number, seconds: number): Promise<LoadOutcome>;
+  /** Draws from one counter, closed loop. @param generator replaces the usual one, for a system with `grpc` */
+  draw(counter: string, inFlight: number, seconds: number, generator?: LoadGenerator): Promise<LoadOutcome>;
   /** The counter's current value. */
   count(counter: string): Promise<number>;
   stop(): Promise<void>;

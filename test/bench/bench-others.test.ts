@@ -2,7 +2,8 @@ import t from "tap";
 import type { Compared } from "../../bench/comparison.js";
 import { medianRun } from "../../bench/load.js";
 import { buildPlots, pageOf } from "../../bench/page.js";
-import { comparisonTable, formatTables, type Results, withGoClient } from "../../bench/report.js";
+import { comparisonTable, ETCD_BY_H2LOAD, formatTables, type Results, withGoClient } from "../../bench/report.js";
+import { ETCD } from "../../bench/systems/etcd.js";
 import { parsePgbench } from "../../bench/systems/postgresql.js";
 import { parseRedisBenchmark } from "../../bench/systems/redis.js";
 
@@ -69,6 +70,17 @@ t.test("the Go clients are compared under the same load", (t) => {
     compared(withGoClient("etcd"), 64, 200),
   ];
   t.match(formatTables({ ...results, compared: rows }).at(-1), /64 .* 1\.50 .* 1\.00/);
+  t.end();
+});
+
+t.test("REST is compared with etcd under h2load, and gRPC with etcd under its own generator", (t) => {
+  const rows = [
+    compared("Folio REST", 64, 300),
+    compared("Folio gRPC", 64, 100),
+    compared(ETCD, 64, 200),
+    compared(ETCD_BY_H2LOAD, 64, 400),
+  ];
+  t.match(formatTables({ ...results, compared: rows }).at(-1), /REST .* 0\.75 .*\n.*gRPC .* 0\.50 /);
   t.end();
 });
 
