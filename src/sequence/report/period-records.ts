@@ -164,6 +164,9 @@ function undoSkipped(ranges: SkippedRange[], newValue: number, reset: ExportedRe
   return cut !== undefined;
 }
 
+/** @returns whether a gap changed: a number between two of its steps fills none of it, but splits it */
 function fillSkipped(ranges: SkippedRange[], imported: readonly SlotRange[]): boolean {
-  return imported.flatMap((range) => replaceSlots(ranges, range, undefined, () => false)).length > 0;
+  const before = ranges.length;
+  const filled = imported.flatMap((range) => replaceSlots(ranges, range, undefined, () => false));
+  return filled.length > 0 || ranges.length > before;
 }

@@ -14,6 +14,7 @@ import {
   NOWHERE,
   release,
   reserve,
+  takeOver,
   voided,
   World,
 } from "../../sequence/world.js";
@@ -93,6 +94,16 @@ t.test("the report of a period", async (t) => {
     const series = [{ last_full_number: "a-20" }, { last_full_number: "b-20" }];
     t.has(await report("S"), { total: 4, record: 3, checkpoints: [{ record: 3 }], series });
     beforeExport = () => undefined;
+  });
+
+  await t.test("keeps all numbers of a gap when an import lands between two of its steps", async (t) => {
+    world.configured("T", { template: "T-{SEQ}", step: 10 });
+    world.apply(takeOver("T", 31, november));
+    world.apply(closePeriod("T", "2020-11", "soft"));
+    world.apply(takeOver("T", 6, { documentDate: "2020-10-01" }));
+    const found = await report("T");
+    t.has(found, { skipped: 3, gaps: [{ last_counter: 1 }, { first_counter: 11, last_counter: 21 }] });
+    t.same(said(found.after_close), ["T-6 imported"]);
   });
 
   await t.test("says how many gaps don't fit", async (t) => {
