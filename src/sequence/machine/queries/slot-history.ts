@@ -7,7 +7,7 @@ import type { ScopeValues } from "../../definition/template/template.js";
 import type { NumberSlot } from "../../format/parse.js";
 import type { AuditRecord } from "../../query.js";
 import type { NumberRange } from "../../result.js";
-import { type ChangePlace, markOf, runOf } from "../../slots/slots.js";
+import { type ChangePlace, markOf } from "../../slots/slots.js";
 import type { Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
@@ -79,7 +79,7 @@ export class SlotHistory {
    */
   async of(prefix: string, slot: NumberSlot, most = Number.POSITIVE_INFINITY): Promise<readonly SlotLife[]> {
     const lives: SlotLife[] = [];
-    for (const index of await this.#drawingEntries(prefix, slot)) {
+    for (const index of await this.#entriesOf(prefix, slot)) {
       for (const first of await this.#firstDraws(index, prefix, slot)) {
         const { events, freeAt } = await this.#laterEvents(prefix, slot, first.taking.epoch, most);
         lives.push(...livesOf([first, ...events], freeAt));
@@ -137,10 +137,7 @@ export class SlotHistory {
   async #entriesOf(prefix: string, { period, scopeKey, counter }: NumberSlot): Promise<readonly number[]> {
     const series = { prefix, period, scopeKey };
     const found = this.#machine.tables.series(prefix, period, scopeKey);
-    if (found?.epoch === 0 && !found.hasFills) {
-      const row = await this.#lastRow(slotRangeUpTo(series, 0, counter));
-      return row === undefined ? [] : [StoredSlotIndex.decode(row.value).index];
-    }
+    if (found?.epoch === 0 && !found.hasFills) return [...new Set(await this.#nearestEntries(series, 0, counter))];
     const entries = new Set<number>();
     // Only the first epoch can have fills without a slot row.
     const seen = new Set([0]);
@@ -148,8 +145,8 @@ export class SlotHistory {
     for (let epochs = 0; newest !== undefined && epochs < EPOCHS_MAX; epochs++) {
       const epoch = epochOfRow(newest.key);
       seen.add(epoch);
-      const nearest = await this.#lastRow(slotRangeUpTo(series, epoch, counter));
-      for (const row of [newest, nearest]) if (row !== undefined) entries.add(StoredSlotIndex.decode(row.value).index);
+      entries.add(StoredSlotIndex.decode(newest.value).index);
+      for (const index of await this.#nearestEntries(series, epoch, counter)) entries.add(index);
       newest = await this.#lastRow(slotRangeUpTo(series, epoch));
     }
     for (const epoch of seen) {
@@ -159,20 +156,28 @@ export class SlotHistory {
     return [...entries].sort((one, other) => one - other);
   }
 
-  /** A reset that was undone leaves its row behind. If a batch drew across that row, the batch's own row is an earlier one. */
-  async #drawingEntries(prefix: string, slot: NumberSlot): Promise<readonly number[]> {
-    const entries = await this.#entriesOf(prefix, slot);
-    const { tables } = this.#machine;
-    const series = tables.series(prefix, slot.period, slot.scopeKey);
-    if (series === undefined || runOf(tables, series, slot.counter) === undefined) return entries;
-    for (const index of entries) {
-      const draws = await this.#firstDraws(index, prefix, slot);
-      if (draws.some((draw) => draw.taking.epoch === series.epoch)) return entries;
+  /**
+   * Lists the entry of the epoch's last row up to the counter. A reset that was undone leaves its row behind, and a batch may have
+   * drawn across it, so the row before a reset's is a candidate too.
+   */
+  async #nearestEntries(
+    series: Pick<Series, "prefix" | "period" | "scopeKey">,
+    epoch: number,
+    counter: number,
+  ): Promise<number[]> {
+    const entries: number[] = [];
+    const { gte, lt } = slotRangeUpTo(series, epoch, counter);
+    for (
+      let row = await this.#lastRow({ gte, lt });
+      row !== undefined;
+      row = await this.#lastRow({ gte, lt: row.key })
+    ) {
+      const { index } = StoredSlotIndex.decode(row.value);
+      entries.unshift(index);
+      const skipping = await this.#entries.naming(index, series.prefix, "skipped", { first: 0, last: counter });
+      if (entries.length === ROWS_PER_SCAN || !skipping.some(({ record }) => record.kind === "reset")) break;
     }
-    const range = slotRangeUpTo(series, series.epoch, slot.counter);
-    const rows = await scanRows(this.#state, { ...range, limit: ROWS_PER_SCAN, reverse: true });
-    const earlier = rows.map(({ value }) => StoredSlotIndex.decode(value).index);
-    return [...new Set([...entries, ...earlier])].sort((one, other) => one - other);
+    return entries;
   }
 
   async #firstDraws(index: number, prefix: string, { period, scopeKey, counter }: NumberSlot) {
