@@ -19,6 +19,7 @@ import { EQUAL_TEXT_LEVEL, type NormalForms, normalForms, normalizedScope } from
 import type { Provenance } from "../state/provenance.js";
 import {
   applyFloor,
+  CHANGED_START_LEVEL,
   guardCurrent,
   moveCounter,
   type NumberRange,
@@ -171,7 +172,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   state.putSeries(series);
   const { oldValue, skipped } = plan;
   const { version } = definition;
-  const moved = dateReset(state, { sequence, series, days }, { first: oldValue + 1, last: newValue }, context);
+  const moved = dateReset(state, { sequence, series, days }, passedSlots(series, plan, context.level), context);
   return {
     kind: "reset",
     prefix,
@@ -184,6 +185,12 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
     version,
     ...moved,
   };
+}
+
+/** The counters that a reset moved over. Before a series' first number they begin with its gap, since imports record holes up to there. */
+function passedSlots({ current, segment }: Series, { oldValue, skipped }: SeriesReset, level: number): NumberRange {
+  const from = level < CHANGED_START_LEVEL || segment !== undefined ? 0 : (skipped?.first ?? current + 1);
+  return { first: Math.max(oldValue + 1, from), last: current };
 }
 
 function indexReset(state: SequenceState, series: Series, { newEpoch, skipped }: SeriesReset, index: number): void {

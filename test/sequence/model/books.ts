@@ -48,7 +48,7 @@ export interface Series {
   restoredAt: number;
   /** It was imported into below level 7, which didn't record every hole. */
   hasOldImports: boolean;
-  /** Counters that resets below level 8 passed without listing them, because `start` had been raised above them. */
+  /** Counters below `start` that resets below level 8 passed without listing them. */
   readonly unlisted: number[];
   /** No counter below this was ever in reach, so none can be a gap. */
   lowest: number;

@@ -124,7 +124,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   insist(isNewEpoch === repeats || (force && isRedefined), `epoch ${result.epoch} after ${known?.epoch}`);
   const series = known === undefined || isNewEpoch ? startSeries(sequence, period, scopeKey, result.epoch) : known;
   sequence.wasForced ||= force && result.epoch > 0;
-  if (call.level < 8 && series.slots.size === 0) noteOldReset(series, newValue);
+  if (call.level < 8 && series.slots.size === 0 && !isNewEpoch) noteOldReset(series, newValue);
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
   series.current = newValue;
   if (isNewEpoch) series.guard = newValue;
@@ -135,13 +135,13 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   for (const holding of series.slots.values()) holding.isReusable = false;
 }
 
-/** Below level 8, a reset before the first number missed counters below a raised `start`, and listed too many after a deletion. */
+/** Below level 8, a reset before the first number missed counters below `start`, and listed too many after a deletion. */
 function noteOldReset(series: Series, newValue: number): void {
   const { current, epoch, guard, sequence } = series;
-  if (current === undefined) return;
-  const last = Math.min(newValue, sequence.settings.start - 1);
-  for (let counter = current + 1; counter <= last; counter++) series.unlisted.push(counter);
-  if (epoch > 0 && guard < 0) series.lowest = 0;
+  const { start, step } = sequence.settings;
+  const last = Math.min(newValue, start - 1);
+  for (let counter = (current ?? start - step) + 1; counter <= last; counter++) series.unlisted.push(counter);
+  if (current !== undefined && epoch > 0 && guard < 0) series.lowest = 0;
 }
 
 function judgeDelete(books: Books, call: CallOf<"delete">): void {

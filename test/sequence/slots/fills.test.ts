@@ -286,7 +286,22 @@ t.test("a number is found although its batch drew across a reset that was undone
   world.configured("A", { ...PLAIN, start: 10 });
   for (const value of [10, 8]) world.reset("A", value);
   const { messageId } = world.drawn(batch("A", 2));
-  t.match(await world.query({ kind: "number", prefix: "A", fullNumber: "A-10" }), {
-    numbers: [{ draw: { messageId } }],
-  });
+  const lookUp = () => world.query({ kind: "number", prefix: "A", fullNumber: "A-10" });
+  t.match(await lookUp(), { numbers: [{ draw: { messageId } }] });
+  world.reset("A", 5, { force: true });
+  t.match(await lookUp(), { numbers: [{ draw: { messageId } }] }, "also after a forced reset");
+});
+
+t.test("an import lists its hole up to the first number, after a reset that skipped none", async (t) => {
+  const gapsAt = (level: number) => {
+    const world = new World();
+    world.level = level;
+    world.configured("A", { ...PLAIN, start: 20, step: 2 });
+    world.reset("A", 19);
+    t.equal(world.number("A"), "A-21");
+    world.apply(takeOver("A", 11));
+    return gapsOf(world);
+  };
+  t.same(await gapsAt(8), ["13-19 skipped"]);
+  t.same(await gapsAt(7), ["13-17 skipped"], "as it was decided at level 7");
 });
