@@ -282,13 +282,30 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
 );
 
+/** Steps that move a counter. Many draws would hide what happens around a series' first number, so there are few. */
+const counterStep: fc.Arbitrary<Step> = fc.oneof(
+  ...commandSteps({
+    reset: { ...SEQUENCE_STEPS.reset, weight: 12 },
+    import: { ...SEQUENCE_STEPS.import, weight: 8 },
+    draw: { ...SEQUENCE_STEPS.draw, weight: 5 },
+    release: { ...SEQUENCE_STEPS.release, weight: 3 },
+    configure: kind(6, { change: pick(...COUNTING), ifAbsent: pick(false), version }, configureOf),
+    close: { ...SEQUENCE_STEPS.close, weight: 1 },
+    delete: SEQUENCE_STEPS.delete,
+  }),
+  { weight: 1, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
+);
+
 /** @param levels the levels that a life may start at */
 export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
   return fc.record({
     level: pick(...levels),
     definition: firstDefinition,
     skipped: fc.subarray([...Object.keys(STEPS).filter((name) => name !== "draw"), "wait"], { maxLength: 12 }),
-    steps: fc.array(step, { maxLength: 160, size: "max" }),
+    steps: fc.oneof(
+      { weight: 4, arbitrary: fc.array(step, { maxLength: 160, size: "max" }) },
+      { weight: 1, arbitrary: fc.array(counterStep, { maxLength: 30, size: "max" }) },
+    ),
   });
 }
 

@@ -124,7 +124,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   insist(isNewEpoch === repeats || (force && isRedefined), `epoch ${result.epoch} after ${known?.epoch}`);
   const series = known === undefined || isNewEpoch ? startSeries(sequence, period, scopeKey, result.epoch) : known;
   sequence.wasForced ||= force && result.epoch > 0;
-  if (call.level < 8 && series.slots.size === 0 && !isNewEpoch) noteOldReset(series, newValue);
+  if (call.level < 8 && series.slots.size === series.imported.size && !isNewEpoch) noteOldReset(series, newValue);
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
   series.current = newValue;
   if (isNewEpoch) series.guard = newValue;
@@ -135,7 +135,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   for (const holding of series.slots.values()) holding.isReusable = false;
 }
 
-/** Below level 8, a reset before the first number missed counters below `start`, and listed too many after a deletion. */
+/** Below level 8, a reset before the first draw missed counters below `start`, and listed too many after a deletion. */
 function noteOldReset(series: Series, newValue: number): void {
   const { current, epoch, guard, sequence } = series;
   const { start, step } = sequence.settings;
