@@ -189,8 +189,9 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
 
 /** The counters that a reset moved over. Before a series' first number they begin with its gap, since imports record holes up to there. */
 function passedSlots({ current, segment }: Series, { oldValue, skipped }: SeriesReset, level: number): NumberRange {
-  const from = level < CHANGED_START_LEVEL || segment !== undefined ? 0 : (skipped?.first ?? current + 1);
-  return { first: Math.max(oldValue + 1, from), last: current };
+  const passed = { first: oldValue + 1, last: current };
+  if (level < CHANGED_START_LEVEL || segment !== undefined) return passed;
+  return { ...passed, first: Math.max(passed.first, skipped?.first ?? current + 1) };
 }
 
 function indexReset(state: SequenceState, series: Series, { newEpoch, skipped }: SeriesReset, index: number): void {

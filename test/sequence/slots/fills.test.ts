@@ -305,3 +305,13 @@ t.test("an import lists its hole up to the first number, after a reset that skip
   t.same(await gapsAt(8), ["13-19 skipped"]);
   t.same(await gapsAt(7), ["13-17 skipped"], "as it was decided at level 7");
 });
+
+t.test("a first reset at level 7 stores the row that level 7 was released with", async (t) => {
+  const world = new World();
+  world.level = 7;
+  world.configured("A", { ...PLAIN, step: 10 });
+  world.reset("A", 45);
+  const rows = await world.rows();
+  // The dated range begins at -8, one above the counter before the first draw.
+  t.match(rows.find(({ key }) => key.startsWith("m1/q/"))?.value, /^0a08080f105a/);
+});
