@@ -43,7 +43,7 @@ function zoneOf(name: string): ExpandedZone {
  */
 export function logZone(configured: string, cluster: { readonly timeZone: string }, logger: Logger): void {
   const { timeZone } = cluster;
-  const sentence = `sequences without a time zone of their own use ${timeZone === "" ? "UTC, the default" : timeZone}`;
+  const sentence = `the default time zone is ${timeZone === "" ? "UTC" : timeZone}`;
   if (configured === "" || configured.toLowerCase() === timeZone.toLowerCase()) logger.info(sentence);
   else logger.warn(`${sentence}: TIME_ZONE is ${configured}, but only applies when a cluster is created`);
 }
