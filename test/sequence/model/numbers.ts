@@ -71,7 +71,8 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
   const isOpen = isChoiceOpen(books, sequence);
   const code = call.result.kind === "refused" ? call.result.code : "";
   // A late reservation's result has no period, so it doesn't show that the year got another name.
-  const isSeriesKnown = !sequence.isRedefined || !("late" in call.command && call.command.late);
+  const isLate = "late" in call.command && call.command.late;
+  const isSeriesKnown = !(isLate && sequence.isRedefined && settings.resetRule === "yearly");
   const reasons = {
     ...must,
     ...malformedReasons(wanted),
