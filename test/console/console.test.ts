@@ -135,6 +135,13 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
 
   await t.test("leadership is handed over, once it was said what happens", async (t) => {
     const page = await open(t, "#/cluster");
+    // The page shows a refusal only briefly, so a timeout below wouldn't name it.
+    const logResponse = async (response: Response) => {
+      if (!response.url().endsWith("/cluster/leader")) return;
+      t.comment(response.status(), await response.text().catch(String));
+    };
+    page.on("response", logResponse);
+    t.teardown(() => void page.off("response", logResponse));
     // Who leads may have changed since anybody asked.
     await page.getByRole("button", { name: "Make leader" }).first().click();
     const said = await page.getByText(/^Node \d hands over once node \d has everything/).textContent();
