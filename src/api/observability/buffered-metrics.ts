@@ -50,7 +50,7 @@ const DURATIONS_BUFFERED_MAX = 128;
 export type Observe = (seconds: number) => void;
 
 /**
- * A histogram of durations for the hot path. prom-client takes them only one by one, which is several times cheaper in a loop than
+ * A histogram of durations for the hot path. prom-client takes them only one by one, which is cheaper in a loop than
  * once in every request. So they reach it in batches, and whenever the metric is collected.
  */
 export class BufferedDurations {
