@@ -61,7 +61,7 @@ export function importParts(state: SequenceState, old: ImportRequest, context: C
       ? { known: [slots], skipped: [], unreached: undefined }
       : importedForOtherDocument(old);
   }
-  const parts = splitIntoParts(state, found, slots);
+  const parts = splitIntoParts(state, found, slots, context.level);
   if (parts.known.length + parts.skipped.length > PARTS_MAX) {
     return invalid("count", `these numbers span more than ${PARTS_MAX} runs and gaps: import fewer at a time`);
   }

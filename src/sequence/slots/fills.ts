@@ -5,6 +5,8 @@ import { runFrom, runOf } from "./slots.js";
 
 /** From this level on an import may fill skipped slots. */
 export const FILL_LEVEL = 6;
+/** From this level on, a run only vouches for the listed numbers that lie on its own steps. */
+const ON_RUN_LEVEL = 8;
 /** The fills of a series are one row, which is written whole. */
 export const FILLS_MAX = 20_000;
 /** How often one command's numbers may alternate between known and skipped. */
@@ -20,7 +22,7 @@ export interface Parts {
 }
 
 /** Splits the range. Stops after more than PARTS_MAX parts. */
-export function splitIntoParts(state: SequenceState, series: Series, range: SlotRange): Parts {
+export function splitIntoParts(state: SequenceState, series: Series, range: SlotRange, level: number): Parts {
   const { step } = range;
   const known: SlotRange[] = [];
   const skipped: SlotRange[] = [];
@@ -29,7 +31,10 @@ export function splitIntoParts(state: SequenceState, series: Series, range: Slot
     const run = runFrom(state, series, first);
     const isKnown = run !== undefined && run.first <= first;
     let until = run === undefined ? end : run.first - 1;
-    if (isKnown) until = run.step === step ? run.last : first;
+    if (isKnown) {
+      const isOnRun = run.step === step && (level < ON_RUN_LEVEL || (first - run.first) % step === 0);
+      until = isOnRun ? run.last : first;
+    }
     const last = within(range, { first, last: Math.min(end, until) })?.last ?? first;
     (isKnown ? known : skipped).push({ first, last, step });
     first = last + step;

@@ -315,3 +315,20 @@ t.test("a first reset at level 7 stores the row that level 7 was released with",
   // The dated range begins at -8, one above the counter before the first draw.
   t.match(rows.find(({ key }) => key.startsWith("m1/q/"))?.value, /^0a08080f105a/);
 });
+
+t.test("a number between the steps of a level 6 import is never reported as imported before", async (t) => {
+  const importAt = (level: number) => {
+    const world = new World();
+    world.level = 6;
+    world.configured("A", PLAIN);
+    world.apply(batch("A", 2));
+    world.configured("A", { step: 10 });
+    world.reset("A", 47);
+    world.apply(takeOver("A", 0, { count: 3, expectedVersion: 2 }));
+    world.level = level;
+    world.reset("A", 147, { mayBeIssued: true });
+    return world.apply(takeOver("A", 1, { count: 2, expectedVersion: 2 }));
+  };
+  t.match(importAt(8), { code: "CONFLICT", detail: /^A-11 lies between two steps/ });
+  t.match(importAt(7), { repeated: true }, "as it was decided at level 7");
+});
