@@ -13,6 +13,11 @@ function details({ ok, output, problem }: FileResult): string[] {
   return [...output.split("\n"), problem ?? ""].filter((line) => !ROUTINE.test(line));
 }
 
+/** For readers who see only the end of a long log. */
+function cause({ output, problem }: FileResult): string {
+  return problem?.split("\n")[0] ?? /^\s*not ok \d+ - (.+)/m.exec(output)?.[1] ?? "see above";
+}
+
 export function describeFile(result: FileResult, number: number, isVerbose: boolean): string {
   const { ok, file, pass, seconds, cpuSeconds, output } = result;
   const figures = `${pass} passed, ${seconds.toFixed(1)} s, CPU ${cpuSeconds.toFixed(1)} s`;
@@ -29,6 +34,6 @@ export function describeRun(results: readonly FileResult[], seconds: number, not
     ...notes,
     `{ total: ${pass + fail + skip}, pass: ${pass}, fail: ${fail}, skip: ${skip} }`,
     `${results.length - failed.length} of ${results.length} files passed in ${time}`,
-    ...failed.map(({ file }) => `FAILED ${sourceOf(file)}`),
+    ...failed.map((result) => `FAILED ${sourceOf(result.file)}: ${cause(result)}`),
   ])}`;
 }

@@ -34,7 +34,7 @@ t.test("every kind of failure is reported, and the remaining files still run", a
     first: 'globalThis.shared = true; process.env.LEFT = "1"; process.chdir(".."); t.pass();',
     second: `t.same([globalThis.shared, process.env.LEFT, process.cwd()], [true, null, ${JSON.stringify(process.cwd())}]);`,
     wrong: 'await new Promise((resolve) => setTimeout(resolve, 10)); t.equal(1, 2, "one is two");',
-    crashes: 'process.kill(process.pid, "SIGKILL");',
+    crashes: 'await t.test("inner", async () => process.kill(process.pid, "SIGKILL"));',
     stuck: "await new Promise(() => {});",
     rejects: 'Promise.reject(new Error("unhandled")); t.pass();',
     throws: 'await new Promise((resolve) => setTimeout(() => { resolve(); throw new Error("uncaught"); })); t.pass();',
@@ -56,6 +56,8 @@ t.test("every kind of failure is reported, and the remaining files still run", a
     output,
     /one is two.*last test: crashes.*unhandled.*uncaught.*has no tests.*too late.*FAILED \(after the last file\)/s,
   );
+  t.match(output, /^# FAILED .*wrong.mjs: one is two$/m, "the last lines name the cause");
+  t.match(output, /^# FAILED .*crashes.mjs: the process exited with SIGKILL; last test: crashes > inner$/m);
 });
 
 t.test("a file that takes too long fails, and the processes that it started are stopped", async (t) => {

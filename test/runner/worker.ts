@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import t from "tap";
+import t, { type Test } from "tap";
 
 export interface FileReport {
   readonly ok: boolean;
@@ -20,7 +20,7 @@ export interface FileReport {
 
 export interface WorkerMessage {
   readonly report?: FileReport;
-  /** The name of a top-level test that has started. */
+  /** The name of a test that has started, after those of its parents. */
   readonly test?: string;
   /** The ids of the child processes that are running now. */
   readonly children?: readonly number[];
@@ -84,7 +84,15 @@ subscribe("child_process", (message) => {
   });
 });
 
-t.on("subtestStart", ({ name }) => send({ test: name }));
+function reportSubtests(parent: Pick<Test, "on">, path: readonly string[]): void {
+  parent.on("subtestStart", (test) => {
+    const names = [...path, test.name];
+    send({ test: names.join(" > ") });
+    reportSubtests(test as Test, names);
+  });
+}
+
+reportSubtests(t, []);
 process.setSourceMapsEnabled(true);
 // Tests in different workers may have the same name.
 t.testdirName = resolve(".tap/fixtures", String(process.pid));
