@@ -1,5 +1,6 @@
 import pg from "pg";
 import t from "tap";
+import { FolioError } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { startClientLoad } from "../cluster/harness/client-load.js";
 import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../cluster/harness/real-cluster.js";
@@ -8,6 +9,19 @@ import { postgres, withoutPostgres } from "../support/postgres.js";
 import { exampleOf, programOf } from "./page.js";
 
 type CopyNumbers = (signal: AbortSignal) => Promise<void>;
+
+/** Reserves two numbers briefly, confirms the first and returns its counter. On a busy machine that may need a longer time. */
+async function confirmOneOfTwo(folio: FolioClient, ttlSeconds = 1): Promise<number> {
+  const { reservationId, counter } = await folio.reserve("HELD", { count: 2, ttlSeconds });
+  try {
+    await folio.confirm(reservationId, { counter: Number(counter) });
+    return Number(counter);
+  } catch (error) {
+    const hasExpired = error instanceof FolioError && error.code === "CONFLICT" && error.field === "reservation_id";
+    if (!hasExpired || ttlSeconds >= 32) throw error;
+    return confirmOneOfTwo(folio, ttlSeconds * 2);
+  }
+}
 
 t.test(
   "every number is in one's own PostgreSQL once, whatever fails meanwhile",
@@ -45,9 +59,7 @@ t.test(
       });
       t.equal(response.status, 200, await response.text());
     }
-    const held = await folio.reserve("HELD", { count: 2, ttlSeconds: 1 });
-    const kept = await folio.confirm(held.reservationId, { counter: 1 });
-    t.equal(kept.state, "confirmed");
+    const confirmed = await confirmOneOfTwo(folio);
     const load = startClientLoad("LOAD", addresses);
     await until(async () => (await copied()) > 2530);
     // The copying program loses its database midway, and then the cluster loses its leader.
@@ -67,8 +79,8 @@ t.test(
     await cluster.restart(leader);
     await load.stop();
     const { currentCounter, totalGenerated } = await folio.status("LOAD");
-    // The two reserved numbers come on top of the batch and the load.
-    await until(async () => (await copied()) >= 2502 + totalGenerated);
+    // The reserved numbers come on top of the batch and the load.
+    await until(async () => (await copied()) >= 2500 + confirmed + 1 + totalGenerated);
     stopping.abort();
     await copying;
 
@@ -83,8 +95,8 @@ t.test(
       (await db.query("SELECT state_now FROM numbers_now WHERE prefix = 'HELD' ORDER BY counter")).rows.map(
         (row: { readonly state_now: string }) => row.state_now,
       );
-    await until(async () => (await stateNow())[1] === "released");
-    t.same(await stateNow(), ["confirmed", "released"], "time released it");
+    await until(async () => (await stateNow())[confirmed] === "released");
+    t.same((await stateNow()).slice(confirmed - 1), ["confirmed", "released"], "time released it");
     const states = await db.query(
       "SELECT period, document_ref, state, count(*)::integer FROM numbers WHERE prefix = 'YEAR' GROUP BY 1, 2, 3 ORDER BY 3",
     );
