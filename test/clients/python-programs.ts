@@ -22,7 +22,7 @@ const WORKERS = 4;
 export async function testPythonPrograms(t: Test, python: Command, { open, guarded }: Clusters): Promise<void> {
   for (const [scenario, expected] of Object.entries(SCENARIOS)) {
     const parameters = ["-B", join(python.cwd ?? "", "scenarios.py"), scenario, open.grpc(1)];
-    t.match(await outputOf({ ...python, parameters }), expected, scenario);
+    await t.test(scenario, async (t) => void t.match(await outputOf({ ...python, parameters }), expected));
   }
 
   await t.test("four workers of gunicorn --preload draw while the leader is killed", async (t) => {

@@ -5,6 +5,7 @@ import os
 import signal
 import sys
 from datetime import date, datetime
+from importlib.metadata import version
 from uuid import UUID
 
 scenario, address = sys.argv[1:]
@@ -12,6 +13,9 @@ if scenario == "gevent":
     from gevent import monkey
 
     monkey.patch_all()
+if scenario == "fork_connected" and version("grpcio").startswith("1.51."):
+    # As the README advises: this grpcio's own fork handler can deadlock the parent.
+    os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
 
 from folio_numbers import AsyncFolioClient, FolioClient, FolioError  # noqa: E402
 
