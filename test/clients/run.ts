@@ -73,7 +73,9 @@ export class Run {
     const { driver } = this.#setting;
     const under = Array.from({ length: Number(times) }, () => driver.run(call, sent));
     if (closing === true) {
-      await Promise.all(this.#clientProxies.map((proxy) => proxy.reached(Number(times))));
+      const arrived = Promise.all(this.#clientProxies.map((proxy) => proxy.reached(Number(times))));
+      // Calls that have ended will never arrive.
+      await Promise.race([arrived, Promise.all(under)]);
       await driver.run("close", {});
     }
     const outcomes = await Promise.all(under);

@@ -7,6 +7,7 @@ import asyncio
 import json
 import os
 import sys
+import traceback
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, is_dataclass
 from itertools import islice
@@ -64,6 +65,9 @@ async def run(client: Any, number: int, call: str, fields: dict[str, Any]) -> No
         tell(number, {"answer": plain(answer)})
     except FolioError as error:
         tell(number, {"error": vars(error)})
+    except BaseException:
+        # A client raises FolioError only. Without this line, the test would wait for an outcome forever.
+        tell(number, {"error": {"code": "not a FolioError", "message": traceback.format_exc()}})
 
 
 async def main() -> None:
