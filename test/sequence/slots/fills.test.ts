@@ -332,3 +332,17 @@ t.test("a number between the steps of a level 6 import is never reported as impo
   t.match(importAt(8), { code: "CONFLICT", detail: /^A-11 lies between two steps/ });
   t.match(importAt(7), { repeated: true }, "as it was decided at level 7");
 });
+
+t.test("a lookup finds a filled number in an epoch that has drawn and skipped nothing", async (t) => {
+  const world = new World();
+  world.configured("A", PLAIN);
+  world.reset("A", 7);
+  world.apply({ kind: "delete", provenance: NOBODY, prefix: "A", force: false, reason: "a trial" });
+  world.configured("A", PLAIN);
+  world.reset("A", 0);
+  t.match(world.apply(takeOver("A", 0, { count: 1, expectedVersion: 2 })), { kind: "takenOver", epoch: 1 });
+  const lookUp = () => world.query({ kind: "number", prefix: "A", fullNumber: "A-0" });
+  t.match(await lookUp(), { numbers: [{ counter: 0, isCurrent: true }] });
+  world.apply({ kind: "delete", provenance: NOBODY, prefix: "A", force: true, reason: "a trial" });
+  t.match(await lookUp(), { numbers: [{ counter: 0, isCurrent: false }] }, "also after that epoch has ended");
+});

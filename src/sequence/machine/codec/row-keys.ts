@@ -149,9 +149,14 @@ export function filledSlotKey(series: Series, first: number): string {
   return `m1/j/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(first)}`;
 }
 
+/** The rows of filled slots of all epochs of a series, oldest first. */
+export function filledSlotRange(series: SeriesPlace): RowRange {
+  return { gte: `m1/j/${seriesPath(series)}/`, lt: `m1/j/${seriesPath(series)}0` };
+}
+
 /** Rows of filled slots of one epoch that begin no later than the counter. */
 export function filledSlotRangeUpTo(series: SeriesPlace, epoch: number, counter: number): RowRange {
-  const gte = `m1/j/${seriesPath(series)}/${fixed(epoch)}/`;
+  const gte = `${filledSlotRange(series).gte}${fixed(epoch)}/`;
   return { gte, lt: `${gte}${fixed(counter)}!` };
 }
 

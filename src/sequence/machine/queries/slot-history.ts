@@ -15,6 +15,7 @@ import type { Pause } from "../audit/reader.js";
 import {
   auditRange,
   epochOfRow,
+  filledSlotRange,
   filledSlotRangeUpTo,
   marksRangeUpTo,
   slotKey,
@@ -139,19 +140,21 @@ export class SlotHistory {
     const found = this.#machine.tables.series(prefix, period, scopeKey);
     if (found?.epoch === 0 && !found.hasFills) return [...new Set(await this.#nearestEntries(series, 0, counter))];
     const entries = new Set<number>();
-    // Only the first epoch can have fills without a slot row.
-    const seen = new Set([0]);
     let newest = await this.#lastRow(slotRange(series));
     for (let epochs = 0; newest !== undefined && epochs < EPOCHS_MAX; epochs++) {
       const epoch = epochOfRow(newest.key);
-      seen.add(epoch);
       entries.add(StoredSlotIndex.decode(newest.value).index);
       for (const index of await this.#nearestEntries(series, epoch, counter)) entries.add(index);
       newest = await this.#lastRow(slotRangeUpTo(series, epoch));
     }
-    for (const epoch of seen) {
-      const filled = await this.#lastRow(filledSlotRangeUpTo(series, epoch, counter));
+    // An epoch can have fills without a slot row.
+    const fills = filledSlotRange(series);
+    newest = await this.#lastRow(fills);
+    for (let epochs = 0; newest !== undefined && epochs < EPOCHS_MAX; epochs++) {
+      const upToCounter = filledSlotRangeUpTo(series, epochOfRow(newest.key), counter);
+      const filled = await this.#lastRow(upToCounter);
       if (filled !== undefined) entries.add(StoredSlotIndex.decode(filled.value).index);
+      newest = await this.#lastRow({ gte: fills.gte, lt: upToCounter.gte });
     }
     return [...entries].sort((one, other) => one - other);
   }
