@@ -75,7 +75,8 @@ export class Run {
     if (closing === true) {
       const arrived = Promise.all(this.#clientProxies.map((proxy) => proxy.reached(Number(times))));
       // Calls that have ended will never arrive.
-      await Promise.race([arrived, Promise.all(under)]);
+      const haveArrived = await Promise.race([arrived.then(() => true), Promise.all(under).then(() => false)]);
+      this.#t.ok(haveArrived, "all calls came through before they ended");
       await driver.run("close", {});
     }
     const outcomes = await Promise.all(under);
