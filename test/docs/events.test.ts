@@ -1,5 +1,5 @@
 import pg from "pg";
-import t from "tap";
+import t, { type Test } from "tap";
 import { FolioError } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { startClientLoad } from "../cluster/harness/client-load.js";
@@ -11,15 +11,16 @@ import { exampleOf, programOf } from "./page.js";
 type CopyNumbers = (signal: AbortSignal) => Promise<void>;
 
 /** Reserves two numbers briefly, confirms the first and returns its counter. On a busy machine that may need a longer time. */
-async function confirmOneOfTwo(folio: FolioClient, ttlSeconds = 1): Promise<number> {
+async function confirmOneOfTwo(t: Test, folio: FolioClient, ttlSeconds = 1): Promise<number> {
   const { reservationId, counter } = await folio.reserve("HELD", { count: 2, ttlSeconds });
   try {
-    await folio.confirm(reservationId, { counter: Number(counter) });
+    const kept = await folio.confirm(reservationId, { counter: Number(counter) });
+    t.equal(kept.state, "confirmed");
     return Number(counter);
   } catch (error) {
     const hasExpired = error instanceof FolioError && error.code === "CONFLICT" && error.field === "reservation_id";
     if (!hasExpired || ttlSeconds >= 32) throw error;
-    return confirmOneOfTwo(folio, ttlSeconds * 2);
+    return confirmOneOfTwo(t, folio, ttlSeconds * 2);
   }
 }
 
@@ -59,7 +60,7 @@ t.test(
       });
       t.equal(response.status, 200, await response.text());
     }
-    const confirmed = await confirmOneOfTwo(folio);
+    const confirmed = await confirmOneOfTwo(t, folio);
     const load = startClientLoad("LOAD", addresses);
     await until(async () => (await copied()) > 2530);
     // The copying program loses its database midway, and then the cluster loses its leader.
@@ -96,7 +97,8 @@ t.test(
         (row: { readonly state_now: string }) => row.state_now,
       );
     await until(async () => (await stateNow())[confirmed] === "released");
-    t.same((await stateNow()).slice(confirmed - 1), ["confirmed", "released"], "time released it");
+    const tooLate = Array.from({ length: confirmed - 1 }, () => "released");
+    t.same(await stateNow(), [...tooLate, "confirmed", "released"], "time released it");
     const states = await db.query(
       "SELECT period, document_ref, state, count(*)::integer FROM numbers WHERE prefix = 'YEAR' GROUP BY 1, 2, 3 ORDER BY 3",
     );
