@@ -1,7 +1,7 @@
 import type { NumberRange, Series } from "../state/series.js";
 import { indexFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { runFrom, runOf } from "./slots.js";
+import { hasSlot, runFrom, runOf } from "./slots.js";
 
 /** From this level on an import may fill skipped slots. */
 export const FILL_LEVEL = 6;
@@ -32,7 +32,7 @@ export function splitIntoParts(state: SequenceState, series: Series, range: Slot
     const isKnown = run !== undefined && run.first <= first;
     let until = run === undefined ? end : run.first - 1;
     if (isKnown) {
-      const isOnRun = run.step === step && (level < ON_RUN_LEVEL || (first - run.first) % step === 0);
+      const isOnRun = run.step === step && (level < ON_RUN_LEVEL || hasSlot(run, first));
       until = isOnRun ? run.last : first;
     }
     const last = within(range, { first, last: Math.min(end, until) })?.last ?? first;

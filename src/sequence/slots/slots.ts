@@ -37,7 +37,7 @@ export function runOf(state: Runs, series: Series, counter: number, level = OFF_
   return hasSlot(hidden, counter) ? hidden : undefined;
 }
 
-function hasSlot(run: Segment | undefined, counter: number): boolean {
+export function hasSlot(run: Segment | undefined, counter: number): boolean {
   return run !== undefined && counter >= run.first && (counter - run.first) % run.step === 0;
 }
 
