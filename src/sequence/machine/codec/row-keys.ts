@@ -127,7 +127,7 @@ export function slotRangeUpTo(series: SeriesPlace, epoch: number, counter?: numb
   return { gte, lt: `${gte}${fixed(epoch)}/${counter === undefined ? "" : `${fixed(counter)}!`}` };
 }
 
-/** The epoch in the key of a slot row or a run. */
+/** The epoch in the key of a slot row, a filled slot or a run. */
 export function epochOfRow(key: string): number {
   return Number(key.slice(-2 * WIDTH - 1, -WIDTH - 1));
 }
