@@ -69,7 +69,8 @@ async function run(file: string): Promise<FileReport> {
 }
 
 function send(message: WorkerMessage): void {
-  if (process.connected) process.send?.(message);
+  // The runner may have disconnected unnoticed. Without a callback, that would throw.
+  if (process.connected) process.send?.(message, () => undefined);
 }
 
 // Nodes have their own process groups. The runner needs their ids to stop them if this process crashes or hangs.
