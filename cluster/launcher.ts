@@ -1,7 +1,7 @@
 import { existsSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { fileStamp } from "../src/node/data-dir/timestamp.js";
+import { fileStamp } from "../src/node/data-dir/markers.js";
 import { majority } from "../src/raft/core/quorum.js";
 import { makeFolders } from "../src/raft/storage/durable-directory.js";
 import { checkMembership, isOut } from "./belonging.js";

@@ -1,4 +1,4 @@
-import { exportRpc } from "./audit/export-rpc.js";
+import { exportRpc } from "./audit/export.js";
 import { LIST_RECORDS_RPC } from "./audit/list-rpc.js";
 import type { Backend, CheckpointSigner } from "./backend.js";
 import { createDependencies } from "./endpoint/context.js";

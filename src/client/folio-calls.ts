@@ -1,10 +1,12 @@
+import type * as wire from "../generated/sequentialid/sequential_id.js";
 import { checkList, checkObject, checkValue } from "./arguments.js";
+import { FolioError } from "./error.js";
+import { optionalInt64 } from "./fields.js";
 import { PlainCalls } from "./generated/calls.js";
 import type { ExportOptions, ImportOptions, OldNumber } from "./generated/options.js";
-import type { FolioEvent, ImportedNumbers } from "./generated/records.js";
+import { type FolioEvent, type ImportedNumbers, type ImportedSeries, importedNumbersOf } from "./generated/records.js";
 import { eventsRequest, exportRecordsRequest } from "./generated/requests.js";
 import { shapes } from "./generated/shapes.js";
-import { importInCalls } from "./imports.js";
 import { type EventsOptions, exportedRecords, followEvents } from "./streams.js";
 import type { Transport } from "./transport.js";
 
@@ -52,4 +54,54 @@ export class FolioCalls extends PlainCalls {
   close(): void {
     this.caller.close();
   }
+}
+
+/** The most that a node accepts in one call. */
+const NUMBERS_PER_CALL = 1000;
+
+/** Sends a list of any length in consecutive calls. */
+async function importInCalls(
+  prefix: string,
+  numbers: readonly OldNumber[],
+  { reason, dryRun = false, clientId = "", correlationId = "", generatedBy = "" }: ImportOptions,
+  send: (request: wire.ImportNumbersRequest) => Promise<wire.ImportNumbersResponse>,
+): Promise<ImportedNumbers> {
+  const series = new Map<string, ImportedSeries>();
+  const counts = { takenOver: 0, repeated: 0 };
+  let from = 0;
+  do {
+    const listed = numbers.slice(from, from + NUMBERS_PER_CALL).map(numberOf);
+    const behind = dryRun ? [...series.values()].map(({ lastFullNumber }) => lastFullNumber) : [];
+    const request = { prefix, numbers: listed, reason, dryRun, behind, clientId, correlationId, generatedBy };
+    const response = await send(request).catch((error: unknown) => Promise.reject(inWholeList(from, dryRun, error)));
+    const imported = importedNumbersOf(response);
+    counts.takenOver += imported.takenOver;
+    counts.repeated += imported.repeated;
+    for (const one of imported.series) {
+      const key = `${one.period}/${one.scopeKey}`;
+      series.set(key, joined(series.get(key), one));
+    }
+    from += NUMBERS_PER_CALL;
+  } while (from < numbers.length);
+  return { ...counts, series: [...series.values()] };
+}
+
+function numberOf({ fullNumber, count, documentRef = "", documentDate = "" }: OldNumber): wire.OldNumber {
+  return { fullNumber, count: optionalInt64(count, "count"), documentRef, documentDate };
+}
+
+function joined(before: ImportedSeries | undefined, next: ImportedSeries): ImportedSeries {
+  if (before === undefined) return next;
+  const { firstFullNumber, count, missing } = before;
+  return { ...next, firstFullNumber, count: count + next.count, missing: missing + next.missing };
+}
+
+/** Turns an index within one call into the index within the whole list, and says what the earlier calls did. */
+function inWholeList(from: number, dryRun: boolean, error: unknown): unknown {
+  if (!(error instanceof FolioError) || from === 0) return error;
+  const inList = (text: string) => text.replace(/^numbers\/(\d+)/, (_, place) => `numbers/${from + Number(place)}`);
+  const { code, requestId, retryAfterMs, isUnreached, isUnanswered } = error;
+  const done = dryRun ? "" : ` (the first ${from} entries are imported, and are skipped if you send the list again)`;
+  const details = { requestId, retryAfterMs, isUnreached, isUnanswered, field: inList(error.field), cause: error };
+  return new FolioError(code, inList(error.message) + done, details);
 }

@@ -6,10 +6,35 @@ import "./style/forms.css";
 import "./style/table.css";
 import "./style/report.css";
 import { render } from "preact";
-import { Connection } from "./api/connection.js";
+import { Connection, isLocal } from "./api/connection.js";
 import { App } from "./app.js";
 import { showHiddenCharacters } from "./escape-invisible.js";
-import { keepKeyForTab } from "./session-key.js";
+
+/** Clusters behind one proxy share an origin, and must not get each other's keys. */
+const ITEM = `folio-key ${location.pathname}`;
+
+/** The key survives a reload and ends with the tab. */
+function keepKeyForTab(connection: Connection): void {
+  try {
+    connection.setKey(sessionStorage.getItem(ITEM) ?? "");
+    connection.onKey((key) => (key === "" ? sessionStorage.removeItem(ITEM) : sessionStorage.setItem(ITEM, key)));
+  } catch {
+    // The browser blocks storage, so the key stays in memory.
+  }
+  takeKeyFromLink(connection);
+  addEventListener("hashchange", () => takeKeyFromLink(connection));
+}
+
+/** `npm start` prints a link with the demo key. Only a local console accepts one, because links end up in histories and chats. */
+function takeKeyFromLink(connection: Connection): void {
+  const [path = "", search] = location.hash.split("?");
+  const query = new URLSearchParams(search);
+  const key = query.get("key");
+  if (key === null) return;
+  query.delete("key");
+  history.replaceState(null, "", String(query) === "" ? path : `${path}?${query}`);
+  if (isLocal()) connection.setKey(key);
+}
 
 showHiddenCharacters();
 // The page is at …/console/ and the API is next to it, under whatever path a proxy mounts the node.

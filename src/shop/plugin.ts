@@ -7,8 +7,7 @@ import { StockBackend } from "./backend/stock-backend.js";
 import { InventoryQueries } from "./domain/inventory/machine/queries.js";
 import { AuditTrail } from "./domain/orders/machine/audit-trail.js";
 import { OrdersQueries } from "./domain/orders/machine/queries.js";
-import { servicePorts, userDirectoryOf } from "./node/service-ports.js";
-import { inventoryPorts, openStore } from "./node/stock-ports.js";
+import { inventoryPorts, openStore, servicePorts, userDirectoryOf } from "./node/ports.js";
 import type { ShopConfig } from "./settings/settings.js";
 import { shopMachines } from "./state-machines.js";
 

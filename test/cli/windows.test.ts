@@ -3,7 +3,7 @@ import t from "tap";
 import { send } from "../../cluster/node-process.js";
 import { shellQuote } from "../../src/cli/base/program-name.js";
 import { exitWithSignal } from "../../src/cli/base/signals.js";
-import { lineDescriptor } from "../../src/node/telemetry/log-writer.js";
+import { lineDescriptor } from "../../src/node/telemetry/logger.js";
 import { syncDirectory } from "../../src/raft/storage/durable-directory.js";
 import { openExclusively } from "../../src/raft/storage/leveldb/lock.js";
 

@@ -2,8 +2,8 @@ import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { Authority, type Issued } from "../../src/lib/tls/certificate-authority.js";
 import { CertificateWatcher } from "../../src/lib/tls/certificate-watcher.js";
+import { Authority, type Issued } from "../../src/lib/tls/issue-certificates.js";
 import { nodeName } from "../../src/lib/tls/node-names.js";
 
 /** Creates a certificate authority for one test. */

@@ -10,7 +10,7 @@ import { freePorts } from "../../cluster/free-ports.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { StockServiceClient } from "../../src/generated/stock/stock.js";
 import { loadConfig } from "../../src/node/config/config.js";
-import { MemoryState } from "../../src/node/embedded/memory-state.js";
+import { MemoryState } from "../../src/node/embedded/memory-node.js";
 import { requirePorts } from "../../src/node/join/port-check.js";
 import { startNode } from "../../src/node/node.js";
 import type { Plugin } from "../../src/node/plugins/plugin.js";

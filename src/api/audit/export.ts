@@ -1,18 +1,106 @@
 import { Readable } from "node:stream";
+import { setImmediate as turn } from "node:timers/promises";
 import type { Logger } from "pino";
 import { Type } from "typebox";
+import type { ExportRecordsResponse } from "../../generated/sequentialid/sequential_id.js";
+import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import type { Backend } from "../backend.js";
+import { requestReader } from "../endpoint/messages.js";
+import type { StreamingRpcNamed } from "../endpoint/rpc.js";
 import { primeStream } from "../rest/primed-stream.js";
 import { abortOnDisconnect } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
-import { closedPeriodField, exportFormatField, instantField } from "../schema/fields.js";
+import { closedPeriodField, exportFormatField, instantField, prefixField } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 import { noExtraProperties, prefixParams } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
-import { EXPORT_TYPES, exportWriter } from "./export-formats.js";
-import { documentFilter, RecordExports, timesOfPeriod } from "./export-pages.js";
+import { AUDIT_COLUMNS } from "./export-columns.js";
+import { documentFilter, type ExportPlace, RecordExports, type RecordPage, timesOfPeriod } from "./export-pages.js";
 import { auditFilter } from "./filter.js";
+import { timesOf } from "./record-messages.js";
 import { resolvePeriod } from "./resolve-period.js";
+
+const PLACE = /^([1-9][0-9]{0,14})-([1-9][0-9]{0,14})$/;
+const exportRequest = requestReader({
+  prefix: prefixField,
+  from_time: Type.Optional(instantField),
+  to_time: Type.Optional(instantField),
+  period: Type.Optional(closedPeriodField),
+  after: Type.Optional(Type.String({ pattern: PLACE.source, description: "the `next` of an earlier answer" })),
+});
+
+export function exportRpc(backend: Backend): StreamingRpcNamed<"exportRecords"> {
+  const exports = new RecordExports(backend);
+  return {
+    access: "reader",
+    stream: async function* (request, signal): AsyncGenerator<ExportRecordsResponse, void, undefined> {
+      const { prefix, from_time: from = "", to_time: to = "", period, after } = exportRequest(request);
+      if (period !== undefined && from + to !== "") {
+        throw invalidField("period", "a period, or from_time and to_time, but not both");
+      }
+      const times = period === undefined ? timesOf(from, to) : await timesOfPeriod(backend, prefix, period);
+      const asked = { prefix, ...times, ...placeOf(after) };
+      const whileReading = { isAborted: () => signal.aborted };
+      yield* exports.pages(asked, whileReading, ({ lines, next }) => ({
+        records: [...lines],
+        next: next === undefined ? "" : `${next.after}-${next.until}`,
+      }));
+    },
+  };
+}
+
+function placeOf(text: string | undefined): { readonly place?: ExportPlace } {
+  const [, after, until] = PLACE.exec(text ?? "") ?? [];
+  return after === undefined ? {} : { place: { after: Number(after), until: Number(until) } };
+}
+
+/** Only NDJSON can be verified: its lines are what is signed. The others are tables for spreadsheets. */
+const EXPORT_TYPES = {
+  ndjson: "application/x-ndjson",
+  csv: "text/csv",
+  xlsx: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+} as const;
+
+/** An export covers one sequence, so it needs no column for the prefix. */
+const COLUMNS = ["record", ...AUDIT_COLUMNS.filter((name) => name !== "prefix")];
+/** The rows that are compressed without a pause: a few milliseconds. */
+const ROWS_PER_SLICE = 100;
+
+type PageWriter = (page: RecordPage) => Promise<string | Uint8Array>;
+
+/** Creates a writer for one export. Pass it the pages in order. */
+async function exportWriter(format: keyof typeof EXPORT_TYPES): Promise<PageWriter> {
+  if (format === "ndjson") return async ({ lines }) => lines.map((line) => `${line}\n`).join("");
+  return format === "csv" ? csvWriter() : workbookWriter();
+}
+
+function csvWriter(): PageWriter {
+  let head = BYTE_ORDER_MARK + csvLine(COLUMNS);
+  return async ({ lines }) => {
+    const text = head + lines.map((line) => csvLine(rowOf(line))).join("");
+    head = "";
+    return text;
+  };
+}
+
+async function workbookWriter(): Promise<PageWriter> {
+  // Loaded on demand, because most nodes never need the library.
+  const { WorkbookWriter } = await import("../../lib/xlsx-writer.js");
+  const workbook = new WorkbookWriter(COLUMNS);
+  return async ({ lines, next }) => {
+    for (const [place, line] of lines.entries()) {
+      if (place % ROWS_PER_SLICE === 0) await turn();
+      workbook.add(rowOf(line));
+    }
+    if (next === undefined) workbook.end();
+    return workbook.take();
+  };
+}
+
+function rowOf(line: string): readonly unknown[] {
+  const record: Readonly<Record<string, unknown>> = JSON.parse(line);
+  return COLUMNS.map((name) => record[name]);
+}
 
 const querystring = Type.Object(
   {

@@ -1,24 +1,27 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
-import { type Static, type TProperties, Type } from "typebox";
+import { type Static, type TProperties, type TSchema, Type } from "typebox";
+import type { Provenance } from "../../sequence/command.js";
+import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { defaultDefinition } from "../../sequence/definition/definition.js";
-import type { AuditRecord } from "../../sequence/query.js";
+import type { ScopeValues } from "../../sequence/definition/template/template.js";
+import type { AuditRecord, FoundNumber } from "../../sequence/query.js";
+import { normalForms, normalizedScope } from "../../sequence/state/normalize.js";
+import { scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/state/series-identity.js";
 import type { Backend, ProposeOptions } from "../backend.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { expectAnswer, expectResult } from "../endpoint/results.js";
+import { isEqual } from "../numbers/resolve-number.js";
 import { abortOnDisconnect, readDeadline, readIdempotencyKey, requestCaller } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
 import { strayValidator, withoutBody } from "../rest/validator.js";
 import { provenance } from "../schema/caller.js";
 import { FULL_NUMBERS_MAX, nameField, pageLimitField, prefixField, reasonField } from "../schema/fields.js";
-import { toProblem } from "../schema/problem.js";
+import { invalidField, Problem, toProblem } from "../schema/problem.js";
 import { idempotencyHeaders } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
-import { strayLog } from "../schema/unknown-fields.js";
+import { strayLog, withUnknownFields } from "../schema/unknown-fields.js";
 import { drawExample, RESPONSE_EXAMPLES, releaseExample } from "./site-examples.js";
-import { emptyBody, open } from "./site-fields.js";
-import { SiteNumbers } from "./site-numbers.js";
-import { releaseForSite } from "./site-release.js";
-import { attempt, send, sendOlderError } from "./site-replies.js";
+import { fieldName, SiteNumbers } from "./site-numbers.js";
 import {
   type ServingNode,
   SITE_AUDIT_KINDS,
@@ -30,8 +33,196 @@ import {
   withScopeOfDraw,
   withSites,
 } from "./site-responses.js";
-import { type FoundSeries, findEverySeries, findSeries, type SeriesSelector } from "./site-series.js";
 import { SiteCalls, SiteStatistics, siteFigures } from "./site-statistics.js";
+
+export interface SiteRelease {
+  readonly prefix: string;
+  readonly counter: number;
+  /** The site and partition that release the number. */
+  readonly scope: ScopeValues;
+  readonly reason: string;
+  /** Tells a retry from a new release, if the site has drawn the same number again; "": none. */
+  readonly idempotencyKey: string;
+}
+
+/** How often to try if the number changes hands between the lookup and the release. */
+const ATTEMPTS_MAX = 3;
+
+/**
+ * Releases a number on behalf of the site and partition that hold it.
+ * @returns false if they had already released it, even if another site has drawn it since
+ * @throws Problem if it was never theirs
+ */
+async function releaseForSite(
+  backend: Backend,
+  { prefix, counter, scope, ...details }: SiteRelease,
+  provenance: Provenance,
+  options: ProposeOptions | undefined,
+): Promise<boolean> {
+  for (let attempt = 1; ; attempt++) {
+    const query = { kind: "counter", prefix, counter, period: "", scope } as const;
+    const readDraws = async (drawsMost?: number) => {
+      const limited = drawsMost === undefined ? query : { ...query, drawsMost };
+      return expectAnswer((await backend.query(limited, "linearizable", options)).answer, "number", prefix).numbers;
+    };
+    const [holder] = await readDraws(1);
+    if (holder === undefined) throw new Problem("NOT_FOUND", `number ${counter} of ${prefix} was never drawn`);
+    if (!belongsTo(holder, scope)) {
+      if ((await readDraws()).some((draw) => belongsTo(draw, scope))) return false;
+      const { site = "", partition = "" } = holder.draw;
+      const whose = site === "" ? "to no site" : `to ${site}, ${partition}`;
+      const message = `number ${counter} of ${prefix} belongs ${whose}, and not to ${scope.site}, ${scope.partition}`;
+      throw new Problem("CONFLICT", message);
+    }
+    const { period, scopeKey, fullNumber } = holder;
+    const date = formatCivilDate(holder.date);
+    const named = { prefix, period, scopeKey, counter, fullNumber, date, messageId: holder.draw.messageId };
+    const result = await backend.propose(
+      { kind: "release", ...named, ...details, reservation: "", provenance },
+      options,
+    );
+    // Another draw has taken the number since the lookup.
+    const changedHands = result.kind === "refused" && result.field === "messageId";
+    if (!changedHands || attempt === ATTEMPTS_MAX) return !expectResult(result, "released", fieldName).repeated;
+  }
+}
+
+function belongsTo({ draw }: FoundNumber, { site, partition }: ScopeValues): boolean {
+  return isEqual(draw.site ?? "", site) && isEqual(draw.partition ?? "", partition);
+}
+
+/** Reads cover at most this many series of a sequence. A reset of more is refused. */
+const SERIES_MAX = 1000;
+
+/** The series that a request names. */
+export interface SeriesSelector {
+  readonly prefix: string;
+  /** Selects a series, if the sequence has a counter for each site, partition or type. */
+  readonly scopeValues: ScopeValues;
+}
+
+export interface FoundSeries {
+  /** The scope of each series. */
+  readonly series: readonly ScopeValues[];
+  /** The key of the one series that was named; undefined: the whole sequence. */
+  readonly scopeKey: string | undefined;
+}
+
+/** Finds the series that a request names, or all series that were drawn from if it names none. */
+async function findSeries(
+  backend: Backend,
+  { prefix, scopeValues }: SeriesSelector,
+  statistics: SiteStatistics,
+): Promise<FoundSeries> {
+  const { answer } = await backend.query({ kind: "definition", prefix }, "local");
+  if (answer.kind === "absent") return { series: [scopeValues], scopeKey: undefined };
+  const { scope } = expectAnswer(answer, "definition", prefix).definition;
+  if (scope === "global") return { series: [scopeValues], scopeKey: undefined };
+  if (seriesFields(scope).every((field) => scopeValues[field] !== "")) {
+    const { level } = backend.cluster();
+    return {
+      series: [scopeValues],
+      scopeKey: scopeKeyOf(scope, normalizedScope({ scope: scopeValues, ...normalForms(scopeValues, "") }, level)),
+    };
+  }
+  await statistics.read();
+  const series = [...statistics.scopeKeys].slice(0, SERIES_MAX).flatMap((key) => scopeValuesOf(scope, key) ?? []);
+  return { series, scopeKey: undefined };
+}
+
+/** Like `findSeries`, but leaves none out. @throws Problem if there are too many */
+async function findEverySeries(
+  backend: Backend,
+  selector: SeriesSelector,
+  statistics: SiteStatistics,
+): Promise<readonly ScopeValues[]> {
+  for (;;) {
+    const { series } = await findSeries(backend, selector, statistics);
+    if (series[0] === selector.scopeValues) return series;
+    if (statistics.scopeKeys.size > SERIES_MAX) {
+      throw invalidField("siteId, partitionId or invoiceType", `given for a sequence with over ${SERIES_MAX} counters`);
+    }
+    if (!statistics.isBehind) return series;
+  }
+}
+
+/** Reports a failure in the shape of the normal response. */
+async function attempt(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  echo: object,
+  work: () => Promise<object>,
+): Promise<string> {
+  try {
+    return send(reply, await work());
+  } catch (error) {
+    const problem = toProblem(error);
+    // Rethrow unexpected errors, so that they are logged.
+    if (problem.code === "INTERNAL_ERROR") throw error;
+    request.problem = problem;
+    const { retryAfterSeconds } = problem;
+    if (retryAfterSeconds !== undefined) reply.header("retry-after", retryAfterSeconds);
+    const failure = { success: false, ...echo, error: problem.message, message: problem.message };
+    return send(reply.status(problem.status >= 500 ? 500 : 400), { ...failure, timestamp: utcSeconds(Date.now()) });
+  }
+}
+
+function send(reply: FastifyReply, body: object): string {
+  reply.header("cache-control", "no-store").type("application/json; charset=utf-8");
+  return JSON.stringify(body, undefined, 2);
+}
+
+/** Reports an invalid request in the older service's format. */
+function sendOlderError(problem: Problem, request: FastifyRequest, reply: FastifyReply): FastifyReply {
+  request.problem = problem;
+  const [path = ""] = request.url.split("?");
+  const { message } = problem;
+  const body = { timestamp: `${utcMillis(Date.now())}+00:00`, status: 400, error: "Bad Request", message, path };
+  return reply.status(400).send(send(reply, body));
+}
+
+const DOCUMENT =
+  "use POST /api/v1/next to get one number for each document; here, an Idempotency-Key makes a call safe to retry";
+const KEY = "send the header Idempotency-Key";
+
+/** Field names from other routes and systems, each with what to send here instead. */
+const INSTEAD: Readonly<Record<string, string>> = {
+  site: "siteId",
+  partition: "partitionId",
+  type: "invoiceType",
+  document_type: "invoiceType",
+  sequence: "prefix",
+  quantity: "count",
+  amount: "count",
+  number: "sequenceNumber",
+  counter: "sequenceNumber",
+  full_number: "sequenceNumber",
+  idempotency_key: KEY,
+  document_ref: DOCUMENT,
+};
+
+/** Fields that the older service accepted and ignored. */
+const WITHOUT_EFFECT = ["requestTime", "metadata"];
+
+/** A schema that accepts unknown fields, because callers of the older service send some. */
+function open<Fields extends TProperties>(fields: Fields, examples: readonly object[] = []) {
+  const names = Object.keys(fields);
+  const instead = Object.entries(INSTEAD).map(([name, suggestion]) => {
+    const isTaken = suggestion.includes(" ") || names.includes(suggestion);
+    return [name, isTaken ? suggestion : "this call does not take it"] as const;
+  });
+  const options = { additionalProperties: true, ...(examples.length === 0 ? {} : { examples: [...examples] }) };
+  return withUnknownFields(Type.Object(fields, options), {
+    older: { instead: Object.fromEntries(instead) },
+    sentBack: WITHOUT_EFFECT,
+  });
+}
+
+/** The body of a route that takes all its input from the query. */
+function emptyBody(query: TProperties): TSchema {
+  const instead = Object.fromEntries(Object.keys(query).map((name) => [name, "send it in the query"]));
+  return withUnknownFields(Type.Object({}, { additionalProperties: true, examples: [{}] }), { older: { instead } });
+}
 
 const GET_COUNT_MAX = 100;
 const GAPS_MAX = 10_000;

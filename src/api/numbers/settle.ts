@@ -1,13 +1,21 @@
 import { type Static, type TProperties, Type } from "typebox";
 import { invariant } from "../../lib/assert.js";
-import type { CommandResult } from "../../sequence/command.js";
+import type { CommandResult, Provenance } from "../../sequence/command.js";
+import { formatCivilDate } from "../../sequence/definition/civil-date.js";
+import { declaresUnused } from "../../sequence/definition-checks/profiles.js";
+import { placeReader } from "../../sequence/draws/locate-number.js";
+import { FILL_LEVEL } from "../../sequence/slots/fills.js";
+import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import type { Backend, ProposeOptions } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { toMessage } from "../endpoint/messages.js";
 import type { NumberFormatter } from "../endpoint/number-formatter.js";
 import { reservedPrefix } from "../endpoint/restricted-keys.js";
+import { expectAnswer, expectResult } from "../endpoint/results.js";
 import type { RpcResponse } from "../endpoint/rpc.js";
-import { requestProvenance } from "../schema/caller.js";
+import { toImportCommands } from "../import/parse-numbers.js";
+import { requestProvenance, requestScope } from "../schema/caller.js";
 import {
   counterField,
   fullNumberField,
@@ -22,8 +30,56 @@ import { Problem, snakeCase } from "../schema/problem.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { nullableInteger, nullableText } from "../schema/responses.js";
 import { fieldsValidator } from "../schema/validator.js";
-import { importUnused } from "./import-unused.js";
 import { type NumberFields, resolveNumber } from "./resolve-number.js";
+
+/**
+ * Where unused numbers have to be declared, a gap of an imported list can be released or voided like a drawn number. That takes
+ * importing it first. If the call fails in between, its retry finds the number and completes.
+ *
+ * @returns false if the number is no such gap
+ */
+async function importUnused(
+  request: NumberFields,
+  backend: Backend,
+  provenance: Provenance,
+  options: ProposeOptions | undefined,
+): Promise<boolean> {
+  const { prefix = "", reason = "", period = "", message_id: messageId = "" } = request;
+  // Such a gap has neither a period nor a draw.
+  if (period !== "" || messageId !== "" || backend.cluster().level < FILL_LEVEL) return false;
+  const { answer: known } = await backend.query({ kind: "definition", prefix }, "local");
+  if (known.kind !== "definition" || !declaresUnused(known.definition)) return false;
+  const { definition } = known;
+  const read = placeReader(definition)(request.full_number ?? "");
+  const counter = read?.counter ?? request.counter;
+  if (counter === undefined) return false;
+  const scopeKey = read?.place.scopeKey ?? scopeKeyOf(definition.scope, requestScope(request));
+  const gapAt = async (epoch: number) => {
+    const after = { period, scopeKey, epoch, counter: counter - 1 };
+    const { answer } = await backend.query(
+      { kind: "gaps", prefix, after, limit: 1, states: ["skipped"] },
+      "linearizable",
+    );
+    return expectAnswer(answer, "gaps", prefix).gaps[0];
+  };
+  let gap = await gapAt(0);
+  if (gap !== undefined && gap.epoch > 0) gap = await gapAt(gap.epoch);
+  if (gap?.first !== counter || gap.scopeKey !== scopeKey) return false;
+  if (gap.listedOn === undefined || gap.numbers === undefined) return false;
+  const listed = {
+    full_number: request.full_number ?? gap.numbers.first,
+    document_date: formatCivilDate(gap.listedOn),
+  };
+  const field = () => (read === undefined ? "counter" : "full_number");
+  for (const number of toImportCommands(definition, [listed], field)) {
+    expectResult(
+      await backend.propose({ kind: "takeOver", prefix, reason, provenance, ...number }, options),
+      "takenOver",
+      field,
+    );
+  }
+  return true;
+}
 
 /** Confirm, release and void: each settles one drawn number, and the first two also a reservation. */
 

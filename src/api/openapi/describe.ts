@@ -1,5 +1,5 @@
+import { DEFINITION_SETTINGS, publicSettingName, SETTING_NAMES } from "../../sequence/definition/definition.js";
 import { EXAMPLE_PARAMETERS } from "../schema/examples.js";
-import { FIELD_PURPOSES, OPERATION_PURPOSES } from "./field-descriptions.js";
 
 /**
  * The schemas of requests say what a field may hold, since that is what an error quotes. The documentation should first say what a
@@ -96,3 +96,124 @@ function mapValues<Value, Result>(
 ): Readonly<Record<string, Result>> {
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, change(value, name)]));
 }
+
+/**
+ * The purpose of each request field, by name. The documentation shows it before the allowed values. A test fails for a
+ * field that is missing here.
+ */
+export const FIELD_PURPOSES: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(SETTING_NAMES.map((name) => [publicSettingName(name), DEFINITION_SETTINGS[name].purpose])),
+
+  prefix: "The sequence",
+  id: "The node",
+  "idempotency-key": "Makes the call safe to retry: the same key returns the same response and draws nothing",
+  "if-match": "Only if this is still the current version",
+  "if-none-match": "Only if there is something newer",
+  document_period: "Only records of documents dated in this period; `period` selects by when records were written",
+  preview: "Only preview the settings; readers may do this",
+  "last-event-id": "Same as `after`; browsers send it when they reconnect",
+  ticket: "Replaces the key, for browsers that can't send one",
+
+  client_id: "The calling program, for the audit trail",
+  generated_by: "The person that the call is made for, for the audit trail",
+  correlation_id: "Your id for the transaction, for the audit trail",
+  reason: "Why, for the audit trail",
+  admin_user: "The person that the call is made for, for the audit trail",
+  site: "The site, if the sequence has a counter for each",
+  partition: "The partition, if the sequence has a counter for each",
+  document_type: "The type of document, if the sequence has a counter for each",
+  document_date: "Selects the period; today if omitted",
+  document_ref: "Your id for the document: the same document always gets the same number",
+
+  count: "How many numbers",
+  expand: "List every single number",
+  contiguous: "One range without holes",
+  full_number: "The number as it was drawn",
+  counter: "The number's counter, instead of full_number",
+  period: "The period of the counter; the current one if omitted",
+  message_id: "Only if the number still belongs to this draw",
+  state: "Only numbers in this state",
+  numbers: "The numbers that another system issued",
+  drawn_before: "Only numbers drawn before this time. Leave out the last minutes, whose documents may be committing",
+  drawn_since: "Only numbers drawn at or after this time, such as when your system began to confirm them",
+  dry_run: "Report what would happen, and change nothing",
+  behind: "Where the previous calls ended",
+  ttl_seconds: "How long the numbers stay reserved",
+  binding: "early: the numbers now; late: a ticket now, the numbers when it is confirmed",
+
+  new_value: "The counter afterwards: the next number follows it",
+  set_to: "Same as new_value",
+  force: "Proceed even if issued numbers could be issued again",
+  expected_version: "Only if this is still the definition's version",
+  create_if_not_exists: "Create the sequence if it doesn't exist",
+  mode: "soft: only administrators can draw; hard: no caller, permanently; open: all callers can draw again",
+
+  allow_overlap: "Accept it even if another sequence could produce the same numbers",
+  sequences: "The sequences and their settings",
+
+  consistency: "linearizable: up to date with the cluster; local: this node's state, which may be stale",
+  after: "The `next` of the previous page",
+  limit: "The page size",
+  with_status: "Include each sequence's status",
+  starts_with: "Only sequences whose prefix starts with this",
+  order: "The sort order",
+  kind: "Only this kind of record",
+  from: "Only from this time on",
+  to: "Only before this time",
+  wait_seconds: "How long to wait for the first event",
+  format: "ndjson can be verified; csv is for spreadsheets",
+
+  name: "The caller",
+  new_name: "The caller's new name",
+  role: "What the caller may do",
+  prefixes: "The sequences that the caller may change; all if there are none",
+  sites: "The sites whose numbers the caller may change; all if there are none",
+  calls_per_minute: "How often the caller may call each node",
+  overlap_seconds: "How long older keys stay valid",
+
+  address: "Where the other nodes reach it",
+  voter: "It becomes a voter once it has caught up",
+
+  siteId: "The site",
+  partitionId: "The partition",
+  invoiceType: "The type of invoice",
+  requestId: "Your id for the request, for the audit trail",
+  sequenceNumber: "The number",
+  threads: "How many callers at once",
+  requestsPerThread: "How many calls each caller makes",
+  totalRequests: "How many calls in all",
+  concurrentThreads: "How many callers at once",
+};
+
+const FILTERS = {
+  client_id: "Only what this program did",
+  generated_by: "Only what was done on this person's behalf",
+  correlation_id: "Only this transaction",
+  document_ref: "Only this document",
+  site: "Only this site",
+};
+
+/** Purposes that differ in one operation. */
+export const OPERATION_PURPOSES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  listRecords: FILTERS,
+  listAllRecords: FILTERS,
+  listEvents: { ...FILTERS, prefix: "Only this sequence", expand: "List every number of an event" },
+  validateNumbers: {
+    prefix: "Only this sequence",
+    issued_twice: "Only series that issued a number twice without a release in between",
+  },
+  listCheckpoints: { prefix: "Only this sequence" },
+  findNumbers: {
+    counter: "Instead of full_number: finds it in the 50 most recently used series that reached it",
+    document_ref: "Your id of the document, instead of full_number; needs prefix",
+  },
+  confirmReservation: { id: "The reservation", document_ref: "The document that gets the numbers" },
+  releaseReservation: { id: "The reservation" },
+  closePeriod: { period: "Documents dated in it take no more numbers" },
+  listKeys: { with_keyless: "Also count the recent draws that came without a key" },
+  reportPeriod: { period: "Numbers of documents dated in it" },
+  exportRecords: { period: "Only this period, instead of from and to" },
+  takeNumbersOver: { count: "How many numbers follow each other from this one on" },
+  noteBackup: { index: "Where in the log the backup ends", bytes: "Its size" },
+  transferLeadership: { id: "The new leader; by default the voter with the most complete log" },
+};

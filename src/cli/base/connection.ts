@@ -7,7 +7,7 @@ import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { FolioError } from "../../client/error.js";
 import { defaultRetryLimits } from "../../client/failover.js";
 import { FolioRestClient } from "../../client/rest/client.js";
-import { plainList, plainText } from "../../node/config/unquote.js";
+import { plainList, plainText } from "../../node/config/parsers.js";
 import { addOutputOption, type OutputFormat } from "../output/output.js";
 import { CLUSTER_FOLDER, localServers } from "./local-cluster.js";
 import { milliseconds } from "./option-values.js";

@@ -4,8 +4,7 @@ import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { isStoreName } from "../../node/data-dir/identity.js";
 import { ownNames, SET_ASIDE } from "../../node/data-dir/known-files.js";
-import { MARKS } from "../../node/data-dir/markers.js";
-import { fileStamp } from "../../node/data-dir/timestamp.js";
+import { fileStamp, MARKS } from "../../node/data-dir/markers.js";
 import { syncDirectory } from "../../raft/storage/durable-directory.js";
 import { isLevelLocked } from "../../raft/storage/leveldb/lock.js";
 

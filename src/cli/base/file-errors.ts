@@ -3,7 +3,7 @@ import { exitCode } from "../../admin/exit-code.js";
 import { RecoveryRefused } from "../../node/recovery/stores.js";
 import { FolderFailure } from "../../raft/storage/durable-directory.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
-import { SnapshotDamaged } from "../../raft/storage/snapshot/errors.js";
+import { SnapshotDamaged } from "../../raft/storage/snapshot/header.js";
 
 /** Turns an error from reading a user's file into a failure that names the file. */
 export function explainFileError(path: string, error: unknown): unknown {

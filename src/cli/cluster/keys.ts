@@ -4,7 +4,7 @@ import { exitCodeHelp } from "../../admin/exit-code.js";
 import type { Body } from "../../admin/responses.js";
 import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
 import type { RestCall } from "../../client/rest/client.js";
-import { plainList } from "../../node/config/unquote.js";
+import { plainList } from "../../node/config/parsers.js";
 import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
 import { counter, overlapHours } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";

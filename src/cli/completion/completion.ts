@@ -1,6 +1,5 @@
 import { Argument, Command } from "commander";
-import { collectWords } from "./command-tree.js";
-import { COMPLETION_SCRIPTS } from "./scripts.js";
+import { type CommandWords, collectWords } from "./command-tree.js";
 
 export function completionCommand(): Command {
   return new Command("completion")
@@ -20,4 +19,138 @@ For this bash only:
       if (command.parent === null) throw new Error("it is a command of folio");
       process.stdout.write(COMPLETION_SCRIPTS[shell](collectWords(command.parent)));
     });
+}
+
+/** Each shell gets a script that knows all words, so that no process starts when the user presses Tab. */
+
+const COMPLETION_SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
+
+type Words = readonly CommandWords[];
+
+/** A `case` pattern that matches every subcommand. */
+function paths(words: Words): string {
+  return words
+    .filter(({ path }) => path.includes(" "))
+    .map(({ path }) => quoted(path))
+    .join(" | ");
+}
+
+/** The choices of each option that has any, with a `case` pattern such as `folio next --output`. */
+function choices(words: Words): readonly (readonly [patterns: string, choices: readonly string[]])[] {
+  return words.flatMap(({ path, options }) =>
+    options
+      .filter((option) => option.choices.length > 0)
+      .map(
+        (option) => [option.names.map((name) => quoted(`${path} ${name}`)).join(" | "), named(option.choices)] as const,
+      ),
+  );
+}
+
+/** Drops the empty choice, which a shell can't display. */
+function named(values: readonly string[]): readonly string[] {
+  return values.filter((value) => value !== "");
+}
+
+/** If nothing matches, bash falls back to file names. */
+function bashScript(words: Words): string {
+  const all = words.map(({ path, commands, options, choices }) => {
+    const names = [
+      ...commands.map(({ name }) => name),
+      ...named(choices),
+      ...options.flatMap((option) => option.names),
+    ];
+    return `    ${quoted(path)}) words=${quoted(names.join(" "))} ;;`;
+  });
+  return `# bash completion for folio
+_folio() {
+  local word words= command=folio
+  for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+    case "$command $word" in
+    ${paths(words)}) command="$command $word" ;;
+    esac
+  done
+  case "$command" in
+${all.join("\n")}
+  esac
+  case "$command \${COMP_WORDS[COMP_CWORD-1]}" in
+${choices(words)
+  .map(([patterns, values]) => `    ${patterns}) words=${quoted(values.join(" "))} ;;`)
+  .join("\n")}
+  esac
+  COMPREPLY=($(compgen -W "$words" -- "\${COMP_WORDS[COMP_CWORD]}"))
+}
+complete -o default -F _folio folio
+`;
+}
+
+function zshScript(words: Words): string {
+  const all = words.map(({ path, commands, options, choices }) => {
+    const described = [
+      ...commands.map(({ name, description }) => [name, description] as const),
+      ...named(choices).map((name) => [name, ""] as const),
+      ...options.flatMap(({ names, description }) => names.map((name) => [name, description] as const)),
+    ];
+    const entries = described.map(([name, description]) => quoted(`${name}:${description}`));
+    return `    ${quoted(path)}) words_of=(${entries.join(" ")}) ;;`;
+  });
+  return `#compdef folio
+_folio() {
+  local word command=folio
+  local -a words_of
+  for word in "\${(@)words[2,CURRENT-1]}"; do
+    case "$command $word" in
+    ${paths(words)}) command="$command $word" ;;
+    esac
+  done
+  case "$command" in
+${all.join("\n")}
+  esac
+  case "$command \${words[CURRENT-1]}" in
+${choices(words)
+  .map(([patterns, values]) => `    ${patterns}) words_of=(${values.map(quoted).join(" ")}) ;;`)
+  .join("\n")}
+  esac
+  _describe folio words_of || _files
+}
+if [[ "\${funcstack[1]}" == _folio ]]; then _folio "$@"; else compdef _folio folio; fi
+`;
+}
+
+function fishScript(words: Words): string {
+  const lines = words.flatMap(({ path, commands, options, choices }) => {
+    const here = `complete -c folio -n 'test (__folio_command) = "${path}"'`;
+    return [
+      ...commands.map(
+        ({ name, description }) => `${here} -f -a ${quotedForFish(name)} -d ${quotedForFish(description)}`,
+      ),
+      ...named(choices).map((name) => `${here} -f -a ${quotedForFish(name)}`),
+      ...options.map(({ names, description, takesValue, choices: values }) => {
+        const flags = names.map((name) => (name.startsWith("--") ? `-l ${name.slice(2)}` : `-s ${name.slice(1)}`));
+        const value = values.length > 0 ? ` -x -a ${quotedForFish(named(values).join(" "))}` : takesValue ? " -r" : "";
+        return `${here} ${flags.join(" ")}${value} -d ${quotedForFish(description)}`;
+      }),
+    ];
+  });
+  return `# fish completion for folio
+function __folio_command
+  set -l command folio
+  for word in (commandline -opc)[2..-1]
+    if contains -- "$command $word" ${paths(words).replaceAll(" | ", " ")}
+      set command "$command $word"
+    end
+  end
+  echo $command
+end
+${lines.join("\n")}
+`;
+}
+
+/** Quotes text for a POSIX shell. */
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+/** Quotes text for fish, where a backslash also escapes inside single quotes. */
+function quotedForFish(text: string): string {
+  return `'${text.replace(/[\\']/g, "\\$&")}'`;
 }

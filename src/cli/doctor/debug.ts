@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
-import { fileStamp } from "../../node/data-dir/timestamp.js";
+import { fileStamp } from "../../node/data-dir/markers.js";
 import { addServerOptions } from "../base/connection.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { writeRecord } from "../output/output.js";

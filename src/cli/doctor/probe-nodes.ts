@@ -3,7 +3,7 @@ import type { NodeReport } from "../../admin/doctor/node-report.js";
 import type { Cluster } from "../../admin/responses.js";
 import { originOf } from "../../client/rest/client.js";
 import { trustedFetch } from "../../client/rest/fetch.js";
-import { plainText } from "../../node/config/unquote.js";
+import { plainText } from "../../node/config/parsers.js";
 import { type ConnectionOptions, resolveServers } from "../base/connection.js";
 
 export interface ProbeOptions extends ConnectionOptions {

@@ -1,9 +1,10 @@
 import { Command, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
-import { exitCode } from "../../admin/exit-code.js";
+import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
 import { readFormats } from "../../admin/format-history.js";
+import type { SeriesList } from "../../admin/import/group-by-series.js";
 import { findCorrections, isForbidden, usesDocuments } from "../../admin/import/issued-numbers.js";
-import { findProblem, type ImportPlan, planImport } from "../../admin/import/plan.js";
+import { findProblem, type ImportPlan, type ImportRun, planImport } from "../../admin/import/plan.js";
 import {
   correctionLines,
   documentLines,
@@ -12,13 +13,19 @@ import {
   undatedLines,
 } from "../../admin/import/preview.js";
 import { fileNames, hasDocumentIds, type ReadOptions } from "../../admin/import/read-files.js";
+import type { Finding } from "../../admin/import/reconcile.js";
+import { type Counts, sendCorrections, sendRuns, sendVoids } from "../../admin/import/send.js";
 import { localDayReader } from "../../admin/number-lists/date-column.js";
-import { CLOSING_MODES, type ClosingMode } from "../../sequence/definition/closed-periods.js";
+import type { NumberList } from "../../admin/number-lists/number-list.js";
+import { FolioError } from "../../client/error.js";
+import type { FolioRestClient } from "../../client/rest/client.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { CLOSING_MODES, type ClosingMode, daysOfPeriod, dayText } from "../../sequence/definition/closed-periods.js";
+import type { Definition } from "../../sequence/definition/definition.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
-import { writeLine, writeListing } from "../output/output.js";
+import { type Listing, writeLine, writeListing } from "../output/output.js";
+import { Progress } from "../output/progress.js";
 import { addListOptions, readList, withFileName } from "./list-options.js";
-import { type Outcome, SERIES, summarize, toJson } from "./report.js";
-import { closePeriods, correctDates, pastPeriods, sendImport } from "./requests.js";
 
 interface ImportOptions extends ConnectionOptions, ReadOptions {
   readonly write?: true;
@@ -96,4 +103,189 @@ function findMisfits({ series, misfits }: ImportPlan, { skipOthers }: ImportOpti
     return `${subject} belong to the sequence: correct the list, or leave them out with --skip-others`;
   }
   return series.length === 0 ? "it has no numbers" : undefined;
+}
+
+/** The part of the report that -o csv prints. */
+const SERIES: Listing = {
+  list: "series",
+  columns: [],
+  names: ["period", "scope_key", "count", "first_full_number", "last_full_number", "missing", "twice", "disputed"],
+};
+
+export interface Outcome {
+  readonly isWritten: boolean;
+  /** In a dry run, what would be imported; undefined if the cluster wasn't asked. */
+  readonly counts: Counts | undefined;
+  readonly corrections: readonly Finding[];
+  /** The names of the periods that are closed along with the import. */
+  readonly closed: readonly string[];
+}
+
+function summarize({ isWritten, counts, corrections, closed }: Outcome, voids: number): string {
+  if (counts === undefined) {
+    return "Nothing was written: --write takes the numbers over. With an operator's key in FOLIO_API_KEY, this command also checks whether the sequence accepts them.";
+  }
+  const { takenOver, repeated } = counts;
+  const unless = (isNone: boolean, text: string) => (isNone ? "" : text);
+  const dates = `${corrections.length} ${corrections.length === 1 ? "date" : "dates"}`;
+  const parts = isWritten
+    ? [
+        `${takenOver} numbers were taken over${unless(repeated === 0, `; ${repeated} were there already`)}.`,
+        unless(voids === 0, ` Void: ${voids}.`),
+        unless(corrections.length === 0, ` Corrected: ${dates}.`),
+        unless(closed.length === 0, ` Closed: ${closed.join(", ")}.`),
+      ]
+    : [
+        `Nothing was written: --write takes ${takenOver} numbers over`,
+        unless(voids === 0, ` and voids ${voids}`),
+        unless(corrections.length === 0, ` and corrects ${dates}`),
+        unless(repeated === 0, `; ${repeated} are there already`),
+        `${unless(closed.length === 0, `, and closes ${closed.join(", ")}`)}.`,
+      ];
+  return parts.join("");
+}
+
+function toJson(
+  { series, voids, misfits, scattered, emptyLines, similarScopes }: ImportPlan,
+  { columns, examples, alternatives, sheets, assumedEncoding, dateFault }: NumberList,
+  { isWritten, counts, corrections, closed }: Outcome,
+): object {
+  const { takenOver = 0, repeated = 0 } = counts ?? {};
+  return {
+    written: isWritten,
+    taken_over: isWritten ? takenOver : 0,
+    repeated: isWritten ? repeated : 0,
+    voided: isWritten ? voids.length : 0,
+    corrected: isWritten ? corrections.length : 0,
+    closed: isWritten ? closed : [],
+    // What --write would do.
+    dry_run:
+      isWritten || counts === undefined
+        ? null
+        : { taken_over: takenOver, repeated, voided: voids.length, corrected: corrections.length, closed },
+    columns,
+    examples,
+    alternatives,
+    corrections: corrections.map(({ firstFullNumber, date, listedDates }) => ({
+      full_number: firstFullNumber,
+      old_document_date: date,
+      document_date: listedDates[0],
+    })),
+    sheets: sheets.map(({ name, isRead, isHidden }) => ({ name, read: isRead, hidden: isHidden })),
+    assumed_encoding: assumedEncoding ?? null,
+    date_fault: dateFault ?? null,
+    series: series.map(({ period, scopeKey, numbers, twice, disputed, dateConflicts, missing, missingCounters }) => ({
+      period,
+      scope_key: scopeKey,
+      count: numbers.length,
+      first_full_number: numbers[0]?.fullNumber,
+      last_full_number: numbers.at(-1)?.fullNumber,
+      twice: twice.map(repeatedToJson),
+      disputed: disputed.map(repeatedToJson),
+      date_conflicts: dateConflicts.map(repeatedToJson),
+      missing,
+      first_missing_counters: missingCounters,
+    })),
+    misfits,
+    scattered_documents: scattered.map(({ documentRef, fullNumbers }) => ({
+      document_ref: documentRef,
+      full_numbers: fullNumbers,
+    })),
+    lines_without_number: emptyLines,
+    similar_scopes: similarScopes,
+  };
+}
+
+function repeatedToJson({ fullNumber, lines }: SeriesList["twice"][number]): object {
+  return { full_number: fullNumber, lines };
+}
+
+/** The sequence, and who changes it and why. */
+interface Author {
+  readonly prefix: string;
+  readonly reason: string;
+  readonly clientId?: string | undefined;
+}
+
+/** @param isDryRun makes the same calls and gets the same errors, but writes nothing */
+async function sendImport(
+  client: FolioRestClient,
+  { runs, voids }: ImportPlan,
+  { prefix, reason, clientId, isDryRun }: Author & { readonly isDryRun: boolean },
+): Promise<Counts> {
+  const numbersTotal = runs.reduce((sum, { count }) => sum + count, 0);
+  const progress = new Progress({ title: isDryRun ? "checking" : "importing", numbersTotal });
+  let isBegun = false;
+  const counts = await sendRuns(runs, isDryRun, async (fields, batch) => {
+    const body = { ...fields, reason, client_id: clientId };
+    try {
+      const path = `/import/${segment(prefix)}`;
+      const response = await client.call({ method: "POST", path, body, repeatability: "read" });
+      progress.numbers(batch.reduce((sum, { count }) => sum + count, 0));
+      isBegun = true;
+      return response;
+    } catch (error) {
+      if (!(error instanceof FolioError) || (isDryRun && isForbidden(error))) throw error;
+      throw new CommandFailure(exitCodeOf(error.code), explainFailure(error, batch, prefix, isBegun && !isDryRun));
+    }
+  });
+  await sendVoids(isDryRun ? [] : voids, (fields) => {
+    const body = { ...fields, prefix, reason, client_id: clientId };
+    return client.call({ method: "POST", path: "/void", body, repeatability: "read" });
+  }).catch((error: unknown) => {
+    if (!(error instanceof FolioError)) throw error;
+    throw new CommandFailure(
+      exitCodeOf(error.code),
+      `the numbers are imported, but not all are voided: ${error.message}`,
+    );
+  });
+  progress.done({ isResult: false });
+  return counts;
+}
+
+async function correctDates(
+  client: FolioRestClient,
+  corrections: readonly Finding[],
+  { prefix, reason, clientId }: Author,
+): Promise<void> {
+  const rejected = await sendCorrections(corrections, (fields) => {
+    const body = { ...fields, reason, client_id: clientId };
+    return client.call({ method: "POST", path: `/dates/${segment(prefix)}`, body, repeatability: "read" });
+  }).catch((error: unknown) => {
+    if (!(error instanceof FolioError)) throw error;
+    const message = `the numbers are imported, but not all dates are corrected: ${error.message}`;
+    throw new CommandFailure(exitCodeOf(error.code), message);
+  });
+  if (rejected !== undefined) throw new CommandFailure(exitCode.conflict, rejected);
+}
+
+function explainFailure(error: FolioError, batch: readonly ImportRun[], prefix: string, isPart: boolean): string {
+  const sentence = `${batch.at(0)?.fullNumber} to ${batch.at(-1)?.fullNumber}: ${error.message}`;
+  if (error.code !== "CONFLICT") {
+    return isPart ? `${sentence}; the numbers before those are imported: run the command again to continue` : sentence;
+  }
+  // Retrying won't help, so say what will.
+  if (error.field.endsWith("document_ref"))
+    return `${sentence}. If the list names documents differently than your draws do, use --no-documents`;
+  if (!error.message.includes("by itself")) return sentence;
+  return `${sentence}. If ${prefix} has drawn numbers for tests only: folio config delete ${prefix} --force --reason tests, define it again, and import the list`;
+}
+
+/** The list's periods that ended before today. */
+function pastPeriods(definition: Definition, { series }: ImportPlan, today: string): readonly string[] {
+  return [...new Set(series.map(({ period }) => period))].filter((period) => {
+    const days = daysOfPeriod(definition, period);
+    return days !== undefined && dayText(days.last) < today;
+  });
+}
+
+async function closePeriods(
+  client: FolioRestClient,
+  periods: readonly string[],
+  { prefix, mode, reason, clientId }: Author & { readonly mode: ClosingMode },
+): Promise<void> {
+  for (const period of periods) {
+    const body = { period, mode, reason, client_id: clientId };
+    await client.call({ method: "POST", path: `/periods/${segment(prefix)}/close`, body, repeatability: "once" });
+  }
 }

@@ -1,6 +1,8 @@
 import { Command, Option } from "commander";
+import { allSequences } from "../../admin/audit-reader.js";
 import { exitCodeHelp } from "../../admin/exit-code.js";
 import { property } from "../../admin/json.js";
+import type { Definition } from "../../admin/responses.js";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
 import { FolioError } from "../../client/error.js";
 import { segment } from "../../client/rest/path-segment.js";
@@ -8,8 +10,8 @@ import { DEFINITION_SETTINGS, SETTING_NAMES, type SettingName } from "../../sequ
 import { PROFILE_NAMES } from "../../sequence/definition/profile-names.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { counter, version } from "../base/option-values.js";
-import { type Listing, writePages, writeRecord } from "../output/output.js";
-import { refreshZonesCommand } from "./refresh-zones.js";
+import { type Listing, writeLine, writeListing, writePages, writeRecord } from "../output/output.js";
+import { writeRows } from "../output/tables.js";
 
 interface SetOptions extends ConnectionOptions {
   readonly allowOverlap?: true;
@@ -159,6 +161,49 @@ function deleteCommand(): Command {
         repeatability: "once",
       });
       writeRecord(options.output, body);
+    },
+  );
+}
+
+const RENEWED: Listing = {
+  list: "renewed",
+  columns: [
+    ["RENEWED", "prefix"],
+    ["TIME ZONE", "time_zone"],
+    ["VERSION", "version"],
+  ],
+};
+
+interface RefreshOptions extends ConnectionOptions {
+  readonly clientId?: string;
+}
+
+/** `folio config refresh-zones`: sets each definition's time zone again, which stores that zone's current rules. */
+function refreshZonesCommand(): Command {
+  const command = new Command("refresh-zones")
+    .description("update the time zone rules of all sequences (administrators), once all nodes run a newer Node.js")
+    .option("--client-id <text>", "who updates them, for the audit trail");
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(
+    async (options: RefreshOptions) => {
+      const client = connect(options);
+      const renewed: Definition[] = [];
+      for await (const definition of allSequences(client)) {
+        if (definition.time_zone === "UTC") continue;
+        const { version } = definition;
+        const body = (await client.call({
+          method: "POST",
+          path: `/config/${segment(definition.prefix)}`,
+          body: { time_zone: definition.time_zone, client_id: options.clientId },
+          // Don't overwrite a zone that another operator has just changed.
+          headers: { "if-match": `"${version}"` },
+          repeatability: "once",
+        })) as Definition;
+        if (body.version !== version) renewed.push(body);
+      }
+      writeListing(options.output, { renewed }, RENEWED, (rows) => {
+        if (rows.length > 0) writeRows(rows, RENEWED.columns);
+        else writeLine("all sequences have the newest time-zone data that the nodes know");
+      });
     },
   );
 }

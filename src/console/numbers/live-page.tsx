@@ -1,10 +1,11 @@
+import { useEffect, useState } from "preact/hooks";
+import type { AuditEntry, Body } from "../../admin/responses.js";
+import { CallFailure, type Connection } from "../api/connection.js";
 import { Chart } from "../components/chart.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Records } from "../components/records.js";
 import { count } from "../format.js";
 import { useShared } from "../state.js";
-import { useRecentDraws } from "./recent-draws.js";
-import { type Point, useThroughput } from "./throughput.js";
 
 const PLACES_MAX = 12;
 
@@ -67,4 +68,177 @@ function Places({ places, isSample }: { readonly places: ReadonlyMap<string, num
       </ul>
     </section>
   );
+}
+
+/** The long poll must end before the connection's read timeout. */
+const WAIT_SECONDS = 2;
+const PAGE = 500;
+const SHOWN_MAX = 40;
+const RETRY_MS = 1000;
+
+export interface RecentDraws {
+  /** Every draw from now on will show up. */
+  readonly isFollowing: boolean;
+  /** Newest first. */
+  readonly draws: readonly AuditEntry[];
+  /** How many numbers each site and partition has drawn since the page was opened. */
+  readonly places: ReadonlyMap<string, number>;
+  /** The page fell behind the draws, so `places` is only a sample. */
+  readonly isSample: boolean;
+  readonly error: Error | undefined;
+}
+
+const NOTHING: RecentDraws = { isFollowing: false, draws: [], places: new Map(), isSample: false, error: undefined };
+
+/** Follows draws as they happen. The cursor is valid on every node, so none is missed when a node dies. */
+function useRecentDraws(connection: Connection): RecentDraws {
+  const [recent, setRecent] = useState(NOTHING);
+  useEffect(() => {
+    const controller = new AbortController();
+    const { signal } = controller;
+    const follow = async (): Promise<void> => {
+      let after = "latest";
+      while (!signal.aborted) {
+        try {
+          const { events, next } = await eventsAfter(after, connection, signal);
+          // After falling behind, skip to the newest events.
+          const isBehind = events.length === PAGE;
+          after = isBehind ? "latest" : next;
+          setRecent((before) => withMore(before, events, isBehind));
+        } catch (error) {
+          if (signal.aborted) return;
+          after = cursorAfterError(error, after);
+          setRecent((before) => ({ ...before, error: error instanceof Error ? error : new Error(String(error)) }));
+          await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+        }
+      }
+    };
+    void follow();
+    return () => controller.abort();
+  }, [connection]);
+  return recent;
+}
+
+function eventsAfter(after: string, connection: Connection, signal: AbortSignal): Promise<Body<"listEvents">> {
+  // The call with `latest` only fetches the cursor to start from, so it needn't wait.
+  const wait = after === "latest" ? {} : { wait_seconds: WAIT_SECONDS };
+  const query = { kind: "drawn", after, limit: PAGE, ...wait };
+  return connection.get<Body<"listEvents">>("api/v1/events", { query, signal });
+}
+
+/** A cluster that has since been restored may reject the cursor. */
+function cursorAfterError(error: unknown, after: string): string {
+  return error instanceof CallFailure && error.status === 400 ? "latest" : after;
+}
+
+function withMore(before: RecentDraws, events: readonly AuditEntry[], isBehind: boolean): RecentDraws {
+  const isSample = before.isSample || isBehind;
+  const following = { isFollowing: true, isSample, error: undefined };
+  if (events.length === 0) return { ...before, ...following };
+  const places = new Map(before.places);
+  for (const event of events) {
+    const place = [event.site, event.partition].filter(Boolean).join(" / ") || "no site";
+    places.set(place, (places.get(place) ?? 0) + (event.count ?? 1));
+  }
+  return { ...following, draws: [...events.toReversed(), ...before.draws].slice(0, SHOWN_MAX), places };
+}
+
+const EVERY_MS = 1000;
+const POINTS = 120;
+
+/** One sample of all nodes. */
+export interface Point {
+  /** Seconds since 1970. */
+  readonly time: number;
+  /** null: no node reported metrics. */
+  readonly numbersPerSecond: number | null;
+  /** The average latency of a draw; null if there were none. */
+  readonly latencyMs: number | null;
+}
+
+/** How fast the cluster draws, from the metrics of its nodes. */
+function useThroughput(connection: Connection): readonly Point[] {
+  const [points, setPoints] = useState<readonly Point[]>([]);
+  useEffect(() => {
+    const seen = new Map<string, DrawnSoFar>();
+    let last = 0;
+    let timer: ReturnType<typeof setTimeout>;
+    let isOver = false;
+    const poll = async (): Promise<void> => {
+      const changes = document.hidden
+        ? []
+        : await Promise.all(connection.bases.map((base) => sampleNode(connection, base, seen)));
+      const now = Date.now() / 1000;
+      const point = toPoint(changes, now, now - last);
+      if (last > 0) setPoints((before) => [...before, point].slice(-POINTS));
+      last = now;
+      if (!isOver) timer = setTimeout(() => void poll(), EVERY_MS);
+    };
+    void poll();
+    return () => {
+      isOver = true;
+      clearTimeout(timer);
+    };
+  }, [connection]);
+  return points;
+}
+
+async function sampleNode(
+  connection: Connection,
+  base: string,
+  seen: Map<string, DrawnSoFar>,
+): Promise<DrawnSoFar | undefined> {
+  try {
+    const now = drawnSoFar(await connection.fetchTextFrom(base, "metrics"));
+    const before = seen.get(base);
+    seen.set(base, now);
+    return before === undefined ? undefined : drawnSince(before, now);
+  } catch {
+    // The node is down, or MONITORING_KEYS hide its metrics.
+    return undefined;
+  }
+}
+
+function toPoint(changes: readonly (DrawnSoFar | undefined)[], time: number, seconds: number): Point {
+  const sum = { numbers: 0, calls: 0, seconds: 0 };
+  for (const change of changes) {
+    sum.numbers += change?.numbers ?? 0;
+    sum.calls += change?.calls ?? 0;
+    sum.seconds += change?.seconds ?? 0;
+  }
+  const latencyMs = sum.calls === 0 ? null : (sum.seconds / sum.calls) * 1000;
+  const isMeasured = changes.some((change) => change !== undefined);
+  return { time, numbersPerSecond: isMeasured ? sum.numbers / seconds : null, latencyMs };
+}
+
+/** How much a node has drawn since it started, read from its metrics. */
+interface DrawnSoFar {
+  readonly numbers: number;
+  /** The number of draw calls; `seconds` is their total duration. */
+  readonly calls: number;
+  readonly seconds: number;
+}
+
+const LINE = /^(\w+)\{([^}]*)\} (\S+)/;
+
+/** Parses just enough of the Prometheus text format to add up the draws of all sequences. */
+function drawnSoFar(text: string): DrawnSoFar {
+  const sums = { numbers: 0, calls: 0, seconds: 0 };
+  for (const line of text.split("\n")) {
+    const [, name, labels = "", value] = LINE.exec(line) ?? [];
+    if (name === "sequential_ids_generated_total" && labels.includes('status="success"')) sums.numbers += Number(value);
+    if (name === "sequential_id_generation_duration_seconds_count") sums.calls += Number(value);
+    if (name === "sequential_id_generation_duration_seconds_sum") sums.seconds += Number(value);
+  }
+  return sums;
+}
+
+/** The difference between two samples of one node. After a restart its counters begin at zero. */
+function drawnSince(before: DrawnSoFar, now: DrawnSoFar): DrawnSoFar {
+  if (now.calls < before.calls || now.numbers < before.numbers) return now;
+  return {
+    numbers: now.numbers - before.numbers,
+    calls: now.calls - before.calls,
+    seconds: now.seconds - before.seconds,
+  };
 }

@@ -2,8 +2,8 @@ import { useState } from "preact/hooks";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
+import { saveAs } from "../page.js";
 import { linkTo } from "../router.js";
-import { saveAs } from "../save-as.js";
 import { useLoaded, useShared } from "../state.js";
 import { loadAuditorFile, loadReport, type Report } from "./report.js";
 

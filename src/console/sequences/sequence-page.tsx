@@ -2,21 +2,76 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Body, Definition, Status } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
-import { Failure } from "../components/feedback.js";
+import { Empty, Failure } from "../components/feedback.js";
 import { ChoiceField, Field, ScopeFields } from "../components/field.js";
-import { count, fieldLabel, instant, span } from "../format.js";
+import { type Column, Table } from "../components/table.js";
+import { capitalised, count, fieldLabel, instant, span } from "../format.js";
 import { CompareList } from "../import/compare-list.js";
 import { ImportList } from "../import/import-list.js";
+import { saveAs } from "../page.js";
 import { linkTo } from "../router.js";
-import { saveAs } from "../save-as.js";
 import { useLoaded, useShared } from "../state.js";
 import { Closings } from "./closings.js";
 import { Draw } from "./draw.js";
 import { Gaps } from "./gaps.js";
 import { NextNumber } from "./next-number.js";
-import { NextNumbers } from "./next-numbers.js";
 import { SequenceForm } from "./sequence-form.js";
 import { Snippets } from "./snippets.js";
+
+/** Limits for the series searched and the counters shown. Beyond them, the user looks one up by name. */
+const SERIES_MAX = 1000;
+const SHOWN_MAX = 50;
+
+interface Counter {
+  readonly name: string;
+  readonly next: string | null;
+}
+
+interface NextNumbersProps {
+  readonly prefix: string;
+  /** The field that the sequence counts by: site, partition or document_type. */
+  readonly scope: string;
+  /** The total drawn so far. A change reloads the list. */
+  readonly drawn: number;
+}
+
+/** The next number of each site, or of whatever else has its own counter. */
+function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded(async (signal) => {
+    const { series } = await connection.get<Body<"validateNumbers">>("api/v1/validate", {
+      query: { prefix, limit: SERIES_MAX },
+      signal,
+    });
+    const begin = `${scope}=`;
+    const keys = series.map(({ scope_key: key }) => key).filter((key) => key.startsWith(begin));
+    const names = [...new Set(keys)].map((key) => key.slice(begin.length)).sort();
+    const path = `api/v1/status/${encodeURIComponent(prefix)}`;
+    const shown = names.slice(0, SHOWN_MAX).map(async (name) => {
+      const { next_full_number: next } = await connection.get<Status>(path, { query: { [scope]: name }, signal });
+      return { name, next };
+    });
+    return { counters: await Promise.all(shown), more: names.length - shown.length };
+  }, `${prefix} ${scope} ${drawn}`);
+  const columns: readonly Column<Counter>[] = [
+    { title: capitalised(fieldLabel(scope)), cell: ({ name }) => name, sortKey: ({ name }) => name },
+    { title: "Next number", cell: ({ next }) => next ?? "none left", class: "full-number" },
+  ];
+  if (value === undefined) return <Failure error={error} onRetry={reload} />;
+  if (value.counters.length === 0) return <Empty>No {fieldLabel(scope)} has drawn a number yet.</Empty>;
+  return (
+    <section class="card">
+      <h2>Next number of each {fieldLabel(scope)}</h2>
+      <Table
+        label={`Next number of each ${fieldLabel(scope)}`}
+        rows={value.counters}
+        columns={columns}
+        keyOf={({ name }) => name}
+      />
+      {value.more > 0 && <p class="aside">And {value.more} more.</p>}
+    </section>
+  );
+}
 
 const EVERY_MS = 1500;
 

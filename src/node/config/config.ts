@@ -1,12 +1,10 @@
+import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import { type Static, type TSchema, Type } from "typebox";
 import { Check } from "typebox/schema";
 import type { NamedKey } from "../../api/auth/caller-name.js";
 import type { TokenSettings } from "../../api/auth/jwt.js";
 import { type ShopConfig, shopSettings } from "../../shop/settings/settings.js";
-import { requireTogether, wildcards } from "./cross-checks.js";
-import { tokenConfig, tokenVariables } from "./jwt-variables.js";
-import { parseOrigins, parseProxies } from "./origins-and-proxies.js";
 import {
   ConfigError,
   type Founder,
@@ -17,12 +15,134 @@ import {
   parseJoin,
   parseKeys,
   parsePeers,
+  plainEnvironment,
+  plainList,
   quoted,
 } from "./parsers.js";
 import { presetPeers, requireAlone } from "./single-node-check.js";
 import { findMisspelt, type Misspelt } from "./unknown-variables.js";
-import { plainEnvironment } from "./unquote.js";
 import { type Described, described, flag, integer, optional, port } from "./variable-schemas.js";
+
+/** @throws ConfigError if the text is not origins, comma-separated, or "*"; "" is none at all */
+function parseOrigins(value: string): readonly string[] {
+  return plainList(value).map((text) => {
+    const origin = text === "*" ? text : originOf(text);
+    if (origin !== undefined) return origin;
+    throw new ConfigError(
+      "ALLOWED_ORIGINS",
+      `ALLOWED_ORIGINS holds ${quoted(text)}; expected origins without a path, comma-separated, such as https://erp.example, or *.`,
+    );
+  });
+}
+
+/** Normalizes an origin as browsers do: lower case, without the default port. */
+function originOf(text: string): string | undefined {
+  if (!URL.canParse(text)) return undefined;
+  const { protocol, host, pathname, search, hash, username, password } = new URL(text);
+  const isBare = ["", "/"].includes(pathname) && `${search}${hash}${username}${password}` === "";
+  return isBare && host !== "" ? `${protocol}//${host}` : undefined;
+}
+
+const network = /^(?<address>[^/]+)(?:\/(?<bits>\d{1,3}))?$/;
+
+/** @throws ConfigError if the text is not addresses and networks, comma-separated; "" is none at all */
+function parseProxies(value: string): readonly string[] {
+  return plainList(value).map((text) => {
+    const { address = "", bits = "0" } = network.exec(text)?.groups ?? {};
+    const family = address.includes("%") ? 0 : isIP(address);
+    if (family !== 0 && Number(bits) <= (family === 4 ? 32 : 128)) return text;
+    throw new ConfigError(
+      "TRUSTED_PROXIES",
+      `TRUSTED_PROXIES holds ${quoted(text)}; expected addresses and networks, comma-separated, such as 10.0.0.5,172.16.0.0/12.`,
+    );
+  });
+}
+
+const text = (what: string) => described(Type.String({ default: "", pattern: "^[\\x21-\\x7e]{0,500}$" }), what);
+
+/** The variables for an identity provider whose tokens clients may send. */
+const tokenVariables = {
+  JWT_ISSUER: text("what the tokens' `iss` says"),
+  JWT_AUDIENCE: text("what the tokens' `aud` holds"),
+  JWT_KEYS_URL: described(
+    Type.String({ default: "", pattern: "^(https?://[\\x21-\\x7e]+)?$" }),
+    "a URL of a JSON Web Key Set",
+  ),
+  JWT_ROLES_CLAIM: described(
+    Type.String({ default: "roles", pattern: "^[\\x21-\\x7e]{1,100}$" }),
+    "the name of a claim",
+  ),
+  TOKEN_SECRET: described(
+    Type.String({ default: "", pattern: "^(.{32,1000})?$" }),
+    "a secret of at least 32 characters",
+  ),
+};
+
+const together = Type.Object(tokenVariables);
+
+/** undefined: no identity provider is configured. */
+function tokenConfig(variables: Static<typeof together>): TokenSettings | undefined {
+  const { JWT_ISSUER: issuer, JWT_AUDIENCE: audience, JWT_KEYS_URL: keysUrl, JWT_ROLES_CLAIM: rolesClaim } = variables;
+  const needed = { JWT_ISSUER: issuer, JWT_AUDIENCE: audience, JWT_KEYS_URL: keysUrl };
+  const absent = Object.entries(needed).flatMap(([name, value]) => (value === "" ? [name] : []));
+  const [first] = absent;
+  if (first === undefined) return { issuer, audience, keysUrl, rolesClaim };
+  if (absent.length === Object.keys(needed).length) return undefined;
+  throw new ConfigError(first, `${first} is empty; expected all of ${Object.keys(needed).join(", ")}, or none.`);
+}
+
+/** The settings that can contradict each other. */
+interface Related {
+  readonly advertiseAddress: string;
+  readonly heartbeatMs: number;
+  readonly electionTimeoutMs: number;
+  readonly logTailEntries: number;
+  readonly logEntriesMax: number;
+  readonly port: number;
+  readonly grpcPort: number;
+  readonly peerPort: number;
+}
+
+/** Wildcard addresses can be bound to, but not advertised. */
+const wildcards: readonly string[] = ["0.0.0.0", "::"];
+
+/** Checks settings that are valid alone but may contradict each other. @throws ConfigError */
+function requireTogether(config: Related, pluginPorts: Readonly<Record<string, number | undefined>>): void {
+  if (wildcards.includes(config.advertiseAddress)) {
+    throw new ConfigError(
+      "ADVERTISE_ADDRESS",
+      `ADVERTISE_ADDRESS is ${config.advertiseAddress}, or HOST is; expected the address that other nodes can reach, or auto.`,
+    );
+  }
+  if (config.heartbeatMs * 3 > config.electionTimeoutMs) {
+    throw new ConfigError(
+      "HEARTBEAT_MS",
+      `HEARTBEAT_MS is ${config.heartbeatMs}; expected at most a third of ELECTION_TIMEOUT_MS (${config.electionTimeoutMs}), ` +
+        "so that a single lost heartbeat doesn't start an election.",
+    );
+  }
+  if (config.logTailEntries >= config.logEntriesMax) {
+    throw new ConfigError(
+      "LOG_TAIL_ENTRIES",
+      `LOG_TAIL_ENTRIES is ${config.logTailEntries}; expected less than LOG_ENTRIES_MAX (${config.logEntriesMax}), ` +
+        "so that entries can be removed.",
+    );
+  }
+  const ports = {
+    PORT: config.port,
+    GRPC_PORT: config.grpcPort,
+    PEER_PORT: config.peerPort,
+    ...pluginPorts,
+  };
+  const taken = new Map<number, string>();
+  for (const [name, value = 0] of Object.entries(ports)) {
+    const other = taken.get(value);
+    if (value !== 0 && other !== undefined) {
+      throw new ConfigError(name, `${name} is ${value}, like ${other}; expected a different port.`);
+    }
+    taken.set(value, name);
+  }
+}
 
 /** Configuration of one node, by environment variables (docs/configuration.md). */
 export interface Config extends ShopConfig {

@@ -1,7 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
 import { variableNames } from "./config.js";
-import { ConfigError, quoted } from "./parsers.js";
-import { plainText } from "./unquote.js";
+import { ConfigError, plainText, quoted } from "./parsers.js";
 
 /** Variables that hold secrets. Selected by name, so that new ones are covered too. */
 export const secretVariables: readonly string[] = variableNames.filter((name) => /(KEYS?|SECRET|PASSWORD)$/.test(name));

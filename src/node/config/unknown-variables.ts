@@ -1,5 +1,5 @@
 import { isOneEditAway } from "../../lib/similar-names.js";
-import { SERVICE_ADDRESS } from "./unquote.js";
+import { SERVICE_ADDRESS } from "./parsers.js";
 
 /** An unknown variable, and the one that was probably meant. */
 export interface Misspelt {

@@ -114,3 +114,8 @@ async function removeMark(dataDir: string, name: string): Promise<void> {
   await rm(join(dataDir, name), { force: true });
   await syncDirectory(dataDir);
 }
+
+/** A UTC timestamp for file names. It sorts chronologically and has no colon, which some file systems reject. */
+export function fileStamp(now: Date): string {
+  return now.toISOString().replaceAll(":", "-");
+}

@@ -1,10 +1,93 @@
 import type { Backend, ClusterView, QueryResult } from "../../api/backend.js";
+import { Batch, Group, SessionCommand } from "../../generated/folio/log/v1/log.js";
+import { OperatingFailure } from "../../lib/errors.js";
+import type { ProposedCommand } from "../../raft/replica/requests/proposals.js";
+import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
+import { ReplicatedState, SESSION_MACHINE_ID } from "../../raft/state-machine/replicated-state.js";
+import { MemoryDisk } from "../../raft/storage/memory/disk.js";
+import { openMemoryStateStore } from "../../raft/storage/memory/state-store.js";
+import type { StateStore } from "../../raft/storage/state-store.js";
 import type { Command, CommandResult } from "../../sequence/command.js";
 import { encodeCommand } from "../../sequence/machine/codec/commands.js";
 import { SequenceQueries } from "../../sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import type { Query } from "../../sequence/query.js";
-import { MemoryState } from "./memory-state.js";
+import { mountMachines } from "../state-machines.js";
+
+const NONCE = "memory";
+
+export interface MemoryStateOptions {
+  /** Of each entry, ms since the epoch. */
+  readonly now: () => number;
+  /** Which the cluster has reached; default: the newest. */
+  readonly level?: number;
+  readonly defer: (callback: () => void) => void;
+}
+
+/** The state of a node that is alone, in memory: each command is an entry of its own, applied at once. */
+export class MemoryState {
+  static readonly NODE_ID = 1;
+  static readonly STORE_ID = "0".repeat(32);
+
+  readonly state: StateStore;
+  readonly machines: ReturnType<typeof mountMachines>;
+  readonly #now: () => number;
+  readonly #replicated: ReplicatedState;
+  #session = 0;
+  #request = 0;
+
+  constructor({ now, level = NEWEST_LEVEL, defer }: MemoryStateOptions) {
+    const { NODE_ID: nodeId, STORE_ID: storeId } = MemoryState;
+    this.#now = now;
+    this.state = openMemoryStateStore({ disk: new MemoryDisk(), nodeId, storeId, defer });
+    this.machines = mountMachines(this.state);
+    this.#replicated = new ReplicatedState(this.state, Object.values(this.machines));
+    this.#applyOwn({ $case: "register", value: { nodeId, storeId, nonce: NONCE } });
+    if (level > 1) this.#applyOwn({ $case: "raiseLevel", value: { level } });
+  }
+
+  get appliedIndex(): number {
+    return this.#replicated.applied.index;
+  }
+
+  get level(): number {
+    return this.#replicated.level;
+  }
+
+  get setBackMs(): number {
+    return this.#replicated.setBackMs;
+  }
+
+  /** @returns what the command came to */
+  apply({ joined = [], ...part }: ProposedCommand): unknown {
+    const request = ++this.#request;
+    const commands = [{ request, ...part }, ...joined.map((other) => ({ request, ...other, joined: true }))];
+    return this.#applyGroup({ session: this.#session, lowWater: request, commands });
+  }
+
+  #applyOwn(body: NonNullable<SessionCommand["body"]>): void {
+    const payload = SessionCommand.encode({ body }).finish();
+    this.#applyGroup({ session: 0, lowWater: 0, commands: [{ request: 0, machine: SESSION_MACHINE_ID, payload }] });
+  }
+
+  #applyGroup(group: Parameters<typeof Group.encode>[0]): unknown {
+    const payload = Batch.encode({ time: this.#now(), groups: [Group.encode(group).finish()] }).finish();
+    let outcome: unknown;
+    const own = {
+      session: this.#session,
+      nonce: NONCE,
+      registered: (session: number) => {
+        this.#session = session;
+      },
+      settled: (_request: number, result: unknown) => {
+        outcome = result;
+      },
+    };
+    this.#replicated.apply({ index: this.appliedIndex + 1, term: 1, body: { kind: "command", payload } }, own);
+    if (outcome instanceof OperatingFailure) throw outcome;
+    return outcome;
+  }
+}
 
 const { NODE_ID: ID, STORE_ID } = MemoryState;
 

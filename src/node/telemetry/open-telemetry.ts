@@ -1,23 +1,42 @@
 import { connect } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import {
+  type Attributes,
   type Context,
+  type HrTime,
   ROOT_CONTEXT,
   SpanKind,
   SpanStatusCode,
   TraceFlags,
   type Tracer,
   trace,
+  ValueType,
 } from "@opentelemetry/api";
 import { OTLPMetricExporter } from "@opentelemetry/exporter-metrics-otlp-http";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-http";
-import { detectResources, envDetector, resourceFromAttributes } from "@opentelemetry/resources";
-import { MeterProvider, PeriodicExportingMetricReader } from "@opentelemetry/sdk-metrics";
-import { BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
-import type { Registry } from "prom-client";
+import { detectResources, envDetector, type Resource, resourceFromAttributes } from "@opentelemetry/resources";
+import {
+  AggregationTemporality,
+  type CollectionResult,
+  type DataPoint,
+  DataPointType,
+  type Histogram,
+  MeterProvider,
+  type MetricData,
+  type MetricProducer,
+  PeriodicExportingMetricReader,
+} from "@opentelemetry/sdk-metrics";
+import {
+  AlwaysOffSampler,
+  AlwaysOnSampler,
+  BatchSpanProcessor,
+  ParentBasedSampler,
+  type Sampler,
+  TraceIdRatioBasedSampler,
+  TracerProvider,
+} from "@opentelemetry/sdk-trace";
+import type { MetricObjectWithValues, MetricValue, MetricValueWithName, Registry } from "prom-client";
 import type { CallSpan, FinishedSpan, Tracing } from "../../api/observability/spans.js";
-import { openTelemetrySettings } from "./open-telemetry-settings.js";
-import { RegistryProducer } from "./otel-metrics-bridge.js";
 
 /** W3C Trace Context, version 00. */
 const TRACEPARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/;
@@ -108,4 +127,148 @@ function contextOf(parent: string | undefined): Context {
   if (traceId === undefined || spanId === undefined || flags === undefined) return ROOT_CONTEXT;
   const traceFlags = Number.parseInt(flags, 16);
   return trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId, traceFlags, isRemote: true });
+}
+
+/**
+ * Variables that OpenTelemetry specifies but its Node libraries leave to the application:
+ * https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/
+ */
+export interface OpenTelemetrySettings {
+  readonly sampler: Sampler;
+  readonly sendsTraces: boolean;
+  readonly sendsMetrics: boolean;
+  readonly spans: {
+    readonly scheduledDelayMillis: number;
+    readonly exportTimeoutMillis: number;
+    readonly maxQueueSize: number;
+    readonly maxExportBatchSize: number;
+  };
+  readonly metrics: { readonly exportIntervalMillis: number; readonly exportTimeoutMillis: number };
+}
+
+/** @param warn called for each invalid value, which is ignored: the specification doesn't let it stop the program */
+export function openTelemetrySettings(env: NodeJS.ProcessEnv, warn: (sentence: string) => void): OpenTelemetrySettings {
+  const number = (name: string, preset: number, most = Number.MAX_SAFE_INTEGER): number => {
+    const text = env[name]?.trim() ?? "";
+    const value = Number(text);
+    if (text === "" || (value > 0 && value <= most)) return text === "" ? preset : value;
+    warn(`${name} must be a number above 0, not "${text}": ${preset} counts`);
+    return preset;
+  };
+  const sends = (name: string): boolean => {
+    const chosen = env[name]?.trim().toLowerCase() ?? "";
+    if (!["", "otlp", "none"].includes(chosen)) warn(`${name} may be otlp or none, not "${chosen}": otlp counts`);
+    return chosen !== "none";
+  };
+  const exportIntervalMillis = number("OTEL_METRIC_EXPORT_INTERVAL", 60_000);
+  const maxQueueSize = number("OTEL_BSP_MAX_QUEUE_SIZE", 2048);
+  return {
+    sampler: samplerOf(env, warn),
+    sendsTraces: sends("OTEL_TRACES_EXPORTER"),
+    sendsMetrics: sends("OTEL_METRICS_EXPORTER"),
+    spans: {
+      scheduledDelayMillis: number("OTEL_BSP_SCHEDULE_DELAY", 5000),
+      exportTimeoutMillis: number("OTEL_BSP_EXPORT_TIMEOUT", 30_000),
+      maxQueueSize,
+      maxExportBatchSize: Math.min(number("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", 512), maxQueueSize),
+    },
+    metrics: {
+      exportIntervalMillis,
+      exportTimeoutMillis: Math.min(number("OTEL_METRIC_EXPORT_TIMEOUT", 30_000), exportIntervalMillis),
+    },
+  };
+}
+
+const PARENT_BASED = "parentbased_";
+
+function samplerOf(env: NodeJS.ProcessEnv, warn: (sentence: string) => void): Sampler {
+  const name = env["OTEL_TRACES_SAMPLER"]?.trim().toLowerCase() || "parentbased_always_on";
+  const root = rootSampler(name.replace(PARENT_BASED, ""), env, warn);
+  if (root !== undefined) return name.startsWith(PARENT_BASED) ? new ParentBasedSampler({ root }) : root;
+  warn(`OTEL_TRACES_SAMPLER "${name}" is not known here: parentbased_always_on counts`);
+  return new ParentBasedSampler({ root: new AlwaysOnSampler() });
+}
+
+function rootSampler(name: string, env: NodeJS.ProcessEnv, warn: (sentence: string) => void): Sampler | undefined {
+  if (name === "always_on") return new AlwaysOnSampler();
+  if (name === "always_off") return new AlwaysOffSampler();
+  if (name !== "traceidratio") return undefined;
+  const text = env["OTEL_TRACES_SAMPLER_ARG"]?.trim() || "1";
+  const ratio = Number(text);
+  if (ratio >= 0 && ratio <= 1) return new TraceIdRatioBasedSampler(ratio);
+  warn(`OTEL_TRACES_SAMPLER_ARG must be a number from 0 to 1, not "${text}": 1 counts`);
+  return new AlwaysOnSampler();
+}
+
+type Metric = MetricObjectWithValues<MetricValue<string> | MetricValueWithName<string>>;
+type Sample = MetricValueWithName<string>;
+
+/** Converts the metrics of /metrics to OpenTelemetry's format. */
+class RegistryProducer implements MetricProducer {
+  readonly #registry: Registry;
+  readonly #resource: Resource;
+  readonly #startTime: HrTime = timeOf(Date.now());
+
+  constructor(registry: Registry, resource: Resource) {
+    this.#registry = registry;
+    this.#resource = resource;
+  }
+
+  async collect(): Promise<CollectionResult> {
+    const metrics = (await this.#registry.getMetricsAsJSON()) as Metric[];
+    const endTime = timeOf(Date.now());
+    const converted = metrics.flatMap((metric) => this.#convert(metric, endTime) ?? []);
+    const scopeMetrics = [{ scope: { name: "folio" }, metrics: converted }];
+    return { resourceMetrics: { resource: this.#resource, scopeMetrics }, errors: [] };
+  }
+
+  #convert({ name, help, type, values }: Metric, endTime: HrTime): MetricData | undefined {
+    const shared = {
+      descriptor: { name, description: help, unit: "", valueType: ValueType.DOUBLE },
+      aggregationTemporality: AggregationTemporality.CUMULATIVE,
+    };
+    const point = <Value>(labels: Attributes, value: Value): DataPoint<Value> => {
+      return { startTime: this.#startTime, endTime, attributes: labels, value };
+    };
+    // At runtime prom-client's types are lower-case strings, despite its type declarations.
+    switch (String(type)) {
+      case "counter": {
+        const dataPoints = values.map(({ labels, value }) => point(labels as Attributes, value));
+        return { ...shared, dataPointType: DataPointType.SUM, isMonotonic: true, dataPoints };
+      }
+      case "gauge": {
+        const dataPoints = values.map(({ labels, value }) => point(labels as Attributes, value));
+        return { ...shared, dataPointType: DataPointType.GAUGE, dataPoints };
+      }
+      case "histogram": {
+        const dataPoints = histograms(name, values as Sample[]).map(({ labels, value }) => point(labels, value));
+        return { ...shared, dataPointType: DataPointType.HISTOGRAM, dataPoints };
+      }
+      default:
+        return undefined;
+    }
+  }
+}
+
+/** One histogram per label set. Prometheus's buckets are cumulative, OpenTelemetry's are not. */
+function histograms(name: string, samples: readonly Sample[]): { labels: Attributes; value: Histogram }[] {
+  const found = new Map<string, { labels: Attributes; below: [number, number][]; sum: number; count: number }>();
+  for (const { metricName, labels, value } of samples) {
+    const { le, ...rest } = labels as Readonly<Record<string, string | number>>;
+    const key = JSON.stringify(rest);
+    const one = found.get(key) ?? { labels: rest, below: [], sum: 0, count: 0 };
+    found.set(key, one);
+    if (metricName === `${name}_sum`) one.sum = value;
+    else if (metricName === `${name}_count`) one.count = value;
+    else if (le !== "+Inf") one.below.push([Number(le), value]);
+  }
+  return [...found.values()].map(({ labels, below, sum, count }) => {
+    const totals = [...below.map(([, total]) => total), count];
+    const counts = totals.map((total, place) => total - (totals[place - 1] ?? 0));
+    return { labels, value: { buckets: { boundaries: below.map(([bound]) => bound), counts }, sum, count } };
+  });
+}
+
+function timeOf(ms: number): HrTime {
+  return [Math.floor(ms / 1000), (ms % 1000) * 1e6];
 }

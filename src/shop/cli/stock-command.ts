@@ -1,19 +1,152 @@
 import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
+import { readListFile } from "../../admin/spreadsheet/read-file.js";
 import { BackupTarget } from "../../cli/base/atomic-file.js";
 import type { ConnectionOptions } from "../../cli/base/connection.js";
 import { asCommandFailure } from "../../cli/base/file-errors.js";
-import { writeLine } from "../../cli/output/output.js";
+import { counter } from "../../cli/base/option-values.js";
+import { withFileName } from "../../cli/import/list-options.js";
+import { addOutputOption, type OutputFormat, writeLine, writeListing } from "../../cli/output/output.js";
+import type { Column } from "../../cli/output/tables.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { workbookOf } from "../../lib/xlsx-writer.js";
-import type { ProductResponse } from "../domain/inventory/product-fields.js";
-import { LIST_FIELDS, type ListedProduct } from "../lists/product-list.js";
-import { allotCommand, allotmentsCommand } from "./allotment-commands.js";
+import { changeOf, type ProductResponse } from "../domain/inventory/product-fields.js";
+import { LIST_FIELDS, type ListedProduct, readProductList } from "../lists/product-list.js";
+import { callStock, type StockConnection, withInventoryPort } from "./stock-calls.js";
 import { stockChangeCommands } from "./stock-change-commands.js";
 import { callList, connectToStock, eachListed, withStockServer } from "./stock-connection.js";
-import { readStockFile, stockFileOf } from "./stock-file.js";
-import { SAMPLE_PRODUCTS } from "./stock-samples.js";
+
+/** Pieces, version and price of SKU-001 to SKU-100, which the old system began with. */
+const SAMPLES = `
+  440/28/899.99 35/20/1299.99 76/23/349.99 15/7/599.99 8/3/1499.99
+  0/18/499.99 15/9/2499.99 34/11/399.99 89/7/179.99 19/5/449.99
+  67/3/129.99 124/6/89.99 45/4/79.99 28/2/149.99 156/8/89.99
+  73/5/159.99 22/3/299.99 31/7/249.99 198/4/39.99 87/6/59.99
+  234/2/29.99 145/5/24.99 189/3/19.99 76/4/49.99 92/6/69.99
+  54/8/199.99 18/2/399.99 12/3/299.99 167/4/39.99 43/5/79.99
+  29/7/189.99 8/12/799.99 15/9/349.99 21/6/229.99 34/4/159.99
+  26/3/119.99 42/11/349.99 7/15/499.99 13/8/649.99 89/6/59.99
+  156/4/59.99 203/7/49.99 178/9/69.99 67/12/249.99 134/5/49.99
+  245/3/24.99 78/6/89.99 45/4/199.99 23/8/599.99 31/5/399.99
+  19/3/449.99 56/7/179.99 28/4/299.99 6/2/2299.99 11/6/899.99
+  14/3/649.99 9/5/1199.99 7/4/1899.99 33/6/549.99 87/2/79.99
+  112/8/149.99 64/4/99.99 8/3/1299.99 5/7/2495.99 23/5/349.99
+  156/2/89.99 98/6/59.99 234/4/49.99 345/1/16.99 278/2/14.99
+  89/9/139.99 45/11/329.99 167/3/79.99 34/5/199.99 123/7/154.99
+  78/4/129.99 56/6/189.99 43/3/345.99 189/5/28.99 267/2/12.99
+  234/4/29.99 156/6/89.99 89/8/149.99 67/3/99.99 198/2/39.99
+  345/1/14.99 123/5/49.99 87/7/69.99 45/9/199.99 78/4/89.99
+  134/3/79.99 92/11/199.99 56/6/295.99 167/2/129.99 89/5/149.99
+  112/3/89.99 145/7/79.99 203/4/39.99 289/2/24.99 67/8/199.99
+`;
+
+/** The samples' names. Each gets its number appended. */
+const KINDS = [
+  "Televisor",
+  "Portátil",
+  "Teléfono",
+  "Cafetera",
+  "Lámpara",
+  "Silla",
+  "Mochila",
+  "Reloj",
+  "Altavoz",
+  "Cámara",
+];
+
+const SAMPLE_PRODUCTS: readonly ListedProduct[] = SAMPLES.trim()
+  .split(/\s+/)
+  .map((sample, place) => {
+    const [available = 0, version = 1, price = 0] = sample.split("/").map(Number);
+    const number = String(place + 1).padStart(3, "0");
+    return { product_id: `SKU-${number}`, name: `${KINDS[place % KINDS.length]} ${number}`, available, version, price };
+  });
+
+/** Reads products from a file. @throws CommandFailure that names the line, the product and the field */
+async function readStockFile(
+  path: string,
+  options: Parameters<typeof readProductList>[1],
+): Promise<readonly ListedProduct[]> {
+  return withFileName(path, async () => {
+    const file = await readListFile(path);
+    const products = productsOfOldSystem(file);
+    const onHint = (hint: string) => process.stderr.write(`${hint}\n`);
+    if (products === undefined) return readProductList(file, { ...options, onHint });
+    return products.length === 0 ? [] : readProductList(Buffer.from(JSON.stringify(products)));
+  });
+}
+
+/** Reads the old system's JSON file, which has products by id; undefined for any other list. */
+function productsOfOldSystem(file: Buffer): readonly unknown[] | undefined {
+  if (!file.subarray(0, 100).toString().trimStart().startsWith("{")) return undefined;
+  try {
+    const { products } = JSON.parse(file.toString()) as { readonly products?: unknown };
+    return typeof products === "object" && products !== null ? Object.values(products) : undefined;
+  } catch {
+    // It may be JSON Lines; if not, the list reader says what is wrong.
+    return undefined;
+  }
+}
+
+/** Writes products in the old system's JSON format. @param nextOffset the next event's offset */
+function stockFileOf(products: readonly ProductResponse[], nextOffset: number): string {
+  const byId = products.map((product) => {
+    const { product_id: id, updated_at: lastUpdated, set_aside: setAside } = product;
+    return [id, { ...changeOf(product), lastUpdated, setAside }];
+  });
+  const lastUpdated = products.map((product) => product.updated_at).sort();
+  const metadata = {
+    lastOffset: Math.max(0, nextOffset - 1),
+    totalProducts: products.length,
+    lastUpdated: lastUpdated.at(-1) ?? "",
+  };
+  return `${JSON.stringify({ products: Object.fromEntries(byId), metadata }, undefined, 2)}\n`;
+}
+
+const columns: readonly Column[] = [
+  ["STORE", "storeId"],
+  ["PRODUCT", "productId"],
+  ["LEFT", "quantity"],
+];
+
+function allotmentsCommand(): Command {
+  const command = new Command("allotments")
+    .description("show the stock reserved for stores (administrators)")
+    .option("--store <id>", "only this store");
+  return withInventoryPort(addOutputOption(command), ["FOLIO_API_KEY=admin-demo folio stock allotments"]).action(
+    async ({ store = "", output, ...connection }: StockConnection & { store?: string; output: OutputFormat }) => {
+      const body = await callStock(connection, `admin/allotments?${new URLSearchParams({ storeId: store })}`);
+      writeListing(output, body, { list: "allotments", columns });
+    },
+  );
+}
+
+function allotCommand(): Command {
+  const command = new Command("allot")
+    .description("reserve stock that a store can sell even while offline (administrators)")
+    .argument("<store>", "its STORE_ID")
+    .argument("<product>", "the product's id")
+    .argument("<quantity>", "the store's new share", counter)
+    .option("--force", "allow a smaller share, even if the store may have sold some of it in the meantime");
+  return withInventoryPort(command, ["FOLIO_API_KEY=admin-demo folio stock allot s1 SKU-001 5"]).action(allot);
+}
+
+async function allot(
+  storeId: string,
+  productId: string,
+  quantity: number,
+  { force = false, ...connection }: StockConnection & { readonly force?: boolean },
+): Promise<void> {
+  const { results } = await callStock<{
+    readonly results: readonly { readonly errorType?: string; readonly errorMessage?: string }[];
+  }>(connection, "admin/allotments/set", { allotments: [{ storeId, productId, quantity, force }] }, "PUT");
+  for (const { errorType, errorMessage = "nothing was done" } of results) {
+    if (errorType === undefined) continue;
+    throw new CommandFailure(errorType === "not_found" ? exitCode.notFound : exitCode.conflict, errorMessage);
+  }
+  writeLine(`${quantity} of ${productId} are set aside for ${storeId}`);
+}
 
 const PRODUCTS_PER_CALL = 100;
 const SHOWN_MAX = 10;

@@ -1,6 +1,64 @@
-import type { PluginSettings } from "../../node/config/variable-schemas.js";
+import { type Static, Type } from "typebox";
+import { described, integer, optionalPort, type PluginSettings, port } from "../../node/config/variable-schemas.js";
 import { type OrdersConfig, ordersConfig, orderVariables } from "./order-variables.js";
-import { type StockConfig, type StoreConfig, stockConfig, stockVariables, storeConfig } from "./stock-variables.js";
+
+const LIMIT_TYPES = ["ip", "global", "both"] as const;
+
+/** The variables of the older inventory system's ports. All but the first keep their old names. */
+const stockVariables = {
+  INVENTORY_PORT: optionalPort(),
+  INVENTORY_METRICS_PORT: optionalPort(),
+  STORE_ID: described(
+    Type.String({ default: "", pattern: "^[A-Za-z0-9_-]{0,50}$" }),
+    "at most 50 letters, digits, hyphens and underscores",
+  ),
+  STORE_PORT: port(8083),
+  STORE_PAGE_PORT: optionalPort(),
+  RATE_LIMIT_TYPE: described(Type.Enum(LIMIT_TYPES, { default: "ip" }), `one of ${LIMIT_TYPES.join(", ")}`),
+  RATE_LIMIT_REQUESTS_PER_MINUTE: integer(1, 1_000_000_000, 100),
+  RATE_LIMIT_ADMIN_REQUESTS_PER_MINUTE: integer(1, 1_000_000_000, 50),
+  RATE_LIMIT_WINDOW_MINUTES: integer(1, 1440, 1),
+};
+
+export interface StockConfig {
+  readonly port: number;
+  /** The port for the old system's metric names; undefined if there is none. */
+  readonly metricsPort: number | undefined;
+  /** The limits per window, for clients and for administrators. */
+  readonly calls: number;
+  readonly administratorCalls: number;
+  readonly type: (typeof LIMIT_TYPES)[number];
+  readonly windowMinutes: number;
+}
+
+export interface StoreConfig {
+  readonly id: string;
+  readonly port: number;
+  /** undefined if the store has no page. */
+  readonly pagePort: number | undefined;
+}
+
+const together = Type.Object(stockVariables);
+
+/** Reads the inventory port's settings; undefined if it is not configured. */
+function stockConfig(variables: Static<typeof together>): StockConfig | undefined {
+  const { INVENTORY_PORT: port } = variables;
+  if (port === undefined) return undefined;
+  return {
+    port,
+    metricsPort: variables.INVENTORY_METRICS_PORT,
+    calls: variables.RATE_LIMIT_REQUESTS_PER_MINUTE,
+    administratorCalls: variables.RATE_LIMIT_ADMIN_REQUESTS_PER_MINUTE,
+    type: variables.RATE_LIMIT_TYPE,
+    windowMinutes: variables.RATE_LIMIT_WINDOW_MINUTES,
+  };
+}
+
+/** Reads the store's settings; undefined unless this node is a store. */
+function storeConfig(variables: Static<typeof together>): StoreConfig | undefined {
+  const { STORE_ID: id, STORE_PORT, STORE_PAGE_PORT: pagePort } = variables;
+  return id === "" ? undefined : { id, port: STORE_PORT, pagePort };
+}
 
 export interface ShopConfig {
   /** The inventory port; undefined if this node has none. */

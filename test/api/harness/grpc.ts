@@ -5,7 +5,7 @@ import type { Test } from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import type { GrpcServer } from "../../../src/api/grpc/server.js";
 import { buildGrpcServer, type GrpcServerOptions } from "../../../src/api/grpc-server.js";
-import { readStatusDetails, type StatusDetails } from "../../../src/client/grpc/status-details.js";
+import { readStatusDetails, type StatusDetails } from "../../../src/client/grpc/errors.js";
 import { SequentialIDServiceClient } from "../../../src/generated/sequentialid/sequential_id.js";
 import type { InvariantViolation } from "../../../src/lib/assert.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";

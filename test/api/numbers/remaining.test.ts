@@ -4,7 +4,7 @@ import t from "tap";
 import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
 import { MeasuredBackend } from "../../../src/api/observability/measured-backend.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
-import { watchRanges } from "../../../src/node/tasks/range-warning.js";
+import { watchRanges } from "../../../src/node/tasks/warnings.js";
 import { RangeMetrics } from "../../../src/node/telemetry/metrics/ranges.js";
 import { rangeUse } from "../../../src/sequence/draws/remaining.js";
 import { draw, World } from "../../sequence/world.js";

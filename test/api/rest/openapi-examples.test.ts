@@ -1,7 +1,7 @@
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import type { Backend } from "../../../src/api/backend.js";
-import { FIELD_PURPOSES, OPERATION_PURPOSES } from "../../../src/api/openapi/field-descriptions.js";
+import { FIELD_PURPOSES, OPERATION_PURPOSES } from "../../../src/api/openapi/describe.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { fitColumns } from "../../../src/cli/output/column-widths.js";
+import { fitColumns } from "../../../src/cli/output/tables.js";
 
 function fitted(natural: readonly number[], available: number, empty: readonly number[] = []) {
   const { widths, leftOut } = fitColumns(

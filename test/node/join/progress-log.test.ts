@@ -1,5 +1,5 @@
 import t from "tap";
-import { withReminders } from "../../../src/node/join/progress-log.js";
+import { withReminders } from "../../../src/node/join/membership.js";
 
 t.test(
   "a node that waits outside says so again and again, with JOIN and the last reason, and then no more",

@@ -5,9 +5,8 @@ import type { Configuration, Entry } from "../../../src/raft/core/types.js";
 import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
 import type { LogStore } from "../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
-import { MemoryStateDisks } from "../../../src/raft/storage/memory/generations.js";
 import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
-import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 

@@ -6,8 +6,8 @@ import type { SkippedSeries } from "../../../src/node/recovery/safety-distance.j
 import { RecoveryRefused } from "../../../src/node/recovery/stores.js";
 import type { Entry } from "../../../src/raft/core/types.js";
 import { readJournal } from "../../../src/raft/state-machine/journal.js";
-import { SnapshotDamaged } from "../../../src/raft/storage/snapshot/errors.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
+import { SnapshotDamaged } from "../../../src/raft/storage/snapshot/header.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow } from "../../../src/raft/storage/state-store.js";
 import type { Command } from "../../../src/sequence/command.js";

@@ -1,7 +1,7 @@
 import { pino } from "pino";
 import t from "tap";
 import { expandZone } from "../../../src/api/sequences/zone-transitions.js";
-import { warnOfYearEnd } from "../../../src/node/tasks/year-end-warning.js";
+import { warnOfYearEnd } from "../../../src/node/tasks/warnings.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { zoneWarning } from "../../../src/sequence/definition/warnings.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";

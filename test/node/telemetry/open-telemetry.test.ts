@@ -4,8 +4,7 @@ import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { RequestLog } from "../../../src/api/observability/request-log.js";
-import { startOpenTelemetry } from "../../../src/node/telemetry/open-telemetry.js";
-import { openTelemetrySettings } from "../../../src/node/telemetry/open-telemetry-settings.js";
+import { openTelemetrySettings, startOpenTelemetry } from "../../../src/node/telemetry/open-telemetry.js";
 import { until } from "../../cluster/harness/wait.js";
 import { collector } from "./collector.js";
 

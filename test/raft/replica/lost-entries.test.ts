@@ -1,6 +1,6 @@
 import t from "tap";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
-import { MemoryStateDisks } from "../../../src/raft/storage/memory/generations.js";
+import { MemoryStateDisks } from "../../../src/raft/storage/memory/state-store.js";
 import { clusterOf, SMALL } from "./harness/lagging-node.js";
 import { VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 

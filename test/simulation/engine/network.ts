@@ -1,5 +1,5 @@
 import type { NodeId, RaftMessage } from "../../../src/raft/core/types.js";
-import { MemorySnapshots } from "../../../src/raft/transport/memory/snapshots.js";
+import { MemorySnapshots } from "../../../src/raft/transport/memory/transport.js";
 import type { PeerAddress, PeerMessage, Transport, TransportEvents } from "../../../src/raft/transport/transport.js";
 import type { EventQueue } from "./event-queue.js";
 import type { NodeTime } from "./node-time.js";

@@ -6,7 +6,7 @@ import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js"
 import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import { StorageFailure } from "../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
-import { MemoryStateDisks } from "../../../src/raft/storage/memory/generations.js";
+import { MemoryStateDisks } from "../../../src/raft/storage/memory/state-store.js";
 import type { PeerAddress } from "../../../src/raft/transport/transport.js";
 import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";

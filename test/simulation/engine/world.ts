@@ -2,7 +2,7 @@ import type { Configuration } from "../../../src/raft/core/types.js";
 import type { Replica } from "../../../src/raft/replica/replica.js";
 import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import type { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
-import type { MemoryStateDisks } from "../../../src/raft/storage/memory/generations.js";
+import type { MemoryStateDisks } from "../../../src/raft/storage/memory/state-store.js";
 import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import type { CommittedLog } from "../checkers/committed-log.js";

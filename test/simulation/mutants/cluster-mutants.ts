@@ -77,7 +77,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a snapshot comes without the rows of idempotency keys",
     patches: [
       {
-        file: "src/raft/storage/state/builder.js",
+        file: "src/raft/storage/state/store.js",
         find: "for (const { key, value } of rows) {",
         replace: 'for (const { key, value } of rows.filter((row) => !row.key.startsWith("m1/k/"))) {',
       },

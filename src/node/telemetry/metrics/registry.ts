@@ -1,8 +1,8 @@
+import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
 import { Counter, collectDefaultMetrics, Gauge, Registry } from "prom-client";
 import { DrawMetrics } from "../../../api/observability/draw-metrics.js";
 import { DrawOrigins } from "../../../api/observability/draw-origins.js";
 import { RequestMetrics } from "../../../api/observability/request-metrics.js";
-import { measureEventLoopLag } from "./event-loop-lag.js";
 import { RangeMetrics } from "./ranges.js";
 import { ReplicaMetrics } from "./replica.js";
 
@@ -60,4 +60,52 @@ class StorageMetrics {
     this.#scrubbedBytes.inc(bytes);
     this.#scrubbedAt.setToCurrentTime();
   }
+}
+
+const RESOLUTION_MS = 100;
+const NS_PER_MS = 1e6;
+
+/** prom-client's names and descriptions. A delay includes the timer's own interval, which isn't lag. */
+const GAUGES: readonly (readonly [name: string, help: string, ms: (delays: IntervalHistogram) => number])[] = [
+  ["nodejs_eventloop_lag_seconds", "Lag of event loop in seconds.", lateBy(({ mean }) => mean)],
+  ["nodejs_eventloop_lag_min_seconds", "The minimum recorded event loop delay.", lateBy(({ min }) => min)],
+  ["nodejs_eventloop_lag_max_seconds", "The maximum recorded event loop delay.", lateBy(({ max }) => max)],
+  ["nodejs_eventloop_lag_mean_seconds", "The mean of the recorded event loop delays.", lateBy(({ mean }) => mean)],
+  [
+    "nodejs_eventloop_lag_stddev_seconds",
+    "The standard deviation of the recorded event loop delays.",
+    ({ stddev }) => stddev / NS_PER_MS,
+  ],
+  ...([50, 90, 99] as const).map(
+    (percent) =>
+      [
+        `nodejs_eventloop_lag_p${percent}_seconds`,
+        `The ${percent}th percentile of the recorded event loop delays.`,
+        lateBy((delays) => delays.percentile(percent)),
+      ] as const,
+  ),
+];
+
+function lateBy(ns: (delays: IntervalHistogram) => number): (delays: IntervalHistogram) => number {
+  return (delays) => Math.max(0, ns(delays) / NS_PER_MS - RESOLUTION_MS);
+}
+
+/**
+ * Measures the event loop's lag since the last scrape. Replaces prom-client's gauges, whose hundred samples a second
+ * cause most of an idle node's wakeups.
+ */
+function measureEventLoopLag(registry: Registry): void {
+  const delays = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
+  delays.enable();
+  const setAll = () => {
+    if (delays.count === 0) return;
+    for (const { gauge, ms } of gauges) gauge.set(ms(delays) / 1000);
+    delays.reset();
+  };
+  const gauges = GAUGES.map(([name, help, ms], place) => {
+    registry.removeSingleMetric(name);
+    // The first gauge is collected first, and sets them all.
+    const gauge = new Gauge({ name, help, registers: [registry], ...(place === 0 ? { collect: setAll } : {}) });
+    return { gauge, ms };
+  });
 }

@@ -1,5 +1,5 @@
 import { RaftCore } from "../../core/raft.js";
-import type { Configuration, LogIndex, NodeId } from "../../core/types.js";
+import type { Configuration, LogIndex, Member, NodeId } from "../../core/types.js";
 import type { Description, Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
 import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "../options.js";
 import type { PeerStatuses } from "../status/peer-status.js";
@@ -7,8 +7,6 @@ import { Bootstrap } from "./bootstrap.js";
 import type { ClusterLevel } from "./cluster-level.js";
 import { ForeignClusters, type Service, type ServiceState } from "./foreign-clusters.js";
 import { Identities } from "./identities.js";
-import { PeerAddresses } from "./peer-addresses.js";
-import { MemberSilence } from "./silence.js";
 
 /** This node's membership: whether it is a member, its core once it is, and the peers it connects to. */
 export class Membership {
@@ -300,4 +298,100 @@ function openCore(
     { hardState, log: { base, baseConfiguration, terms, sizes, configurations }, commitIndex: appliedIndex },
     clock.monotonic(),
   );
+}
+
+interface Place {
+  /** The peer's addresses, most likely first; never empty. */
+  readonly addresses: readonly string[];
+  /** The index of the address being dialled. */
+  tried: number;
+  /** Since when that address has failed, in monotonic ms. */
+  since: number;
+}
+
+/**
+ * Chooses the address to dial for each peer. PEERS comes first, because this node's operator set it and it may lead
+ * through a proxy. It alternates with the address in the configuration, since either can be out of date after a move.
+ */
+class PeerAddresses {
+  readonly #patienceMs: number;
+  readonly #known: readonly PeerAddress[];
+  readonly #places = new Map<NodeId, Place>();
+
+  /** @param options.known from PEERS, or from the leader that let this node in */
+  constructor(options: { readonly patienceMs: number; readonly known: readonly PeerAddress[] }) {
+    this.#patienceMs = options.patienceMs;
+    this.#known = options.known;
+  }
+
+  /** Adopts the members' addresses. Former members keep theirs. */
+  adopt({ members }: Configuration, now: number): void {
+    for (const { id, address } of members) {
+      const named = this.#known.find((peer) => peer.id === id)?.address ?? address;
+      const addresses = named === address ? [address] : [named, address];
+      if (this.#places.get(id)?.addresses.join() !== addresses.join()) {
+        this.#places.set(id, { addresses, tried: 0, since: now });
+      }
+    }
+  }
+
+  /** Tries another address for each peer that has been unreachable for too long. */
+  rotate(now: number, isConnected: (peer: NodeId) => boolean): void {
+    for (const [peer, place] of this.#places) {
+      if (isConnected(peer)) place.since = now;
+      else if (place.addresses.length > 1 && now - place.since >= this.#patienceMs) {
+        place.tried = (place.tried + 1) % place.addresses.length;
+        place.since = now;
+      }
+    }
+  }
+
+  /** The current addresses of these peers, where known. */
+  of(peers: Iterable<NodeId>): PeerAddress[] {
+    const addresses: PeerAddress[] = [];
+    for (const id of peers) {
+      const place = this.#places.get(id);
+      const address = place?.addresses[place.tried];
+      if (address !== undefined) addresses.push({ id, address });
+    }
+    return addresses;
+  }
+}
+
+/** A longer gap between two checks means that this process was stalled, which explains everyone's silence. */
+const STALL_MS = 3 * LIMITS.idleHousekeepingMs;
+
+/**
+ * Measures how long the leader has had no stream to each member's store. The count starts over with each term in office
+ * and after a stall, so a leader never blames a member for its own absence.
+ */
+class MemberSilence {
+  /** The store id of the member at the other end of a stream; undefined if there is none, or it holds another store. */
+  readonly #connectedStore: (peer: NodeId) => string | undefined;
+  /** By store id, in monotonic ms. */
+  #heardAt = new Map<string, number>();
+  #checkedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(connectedStore: (peer: NodeId) => string | undefined) {
+    this.#connectedStore = connectedStore;
+  }
+
+  /** Called periodically. */
+  check(core: RaftCore, now: number): void {
+    const isCounting = core.roleName === "leader" && now - this.#checkedAt < STALL_MS;
+    const heardAt = ({ id, storeId }: Member) =>
+      !isCounting || id === core.id || this.#connectedStore(id) === storeId ? now : (this.#heardAt.get(storeId) ?? now);
+    this.#heardAt = new Map(core.configuration.members.map((member) => [member.storeId, heardAt(member)]));
+    this.#checkedAt = now;
+  }
+
+  /** Records a hello. Two processes with one id take the stream from each other, so a check alone could miss the member. */
+  heard(storeId: string): void {
+    this.#heardAt.delete(storeId);
+  }
+
+  /** The member's silence up to the last check, in ms. */
+  durationMs({ storeId }: Member): number {
+    return this.#checkedAt - (this.#heardAt.get(storeId) ?? this.#checkedAt);
+  }
 }

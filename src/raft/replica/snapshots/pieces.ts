@@ -1,4 +1,4 @@
-import { SnapshotDamaged } from "../../storage/snapshot/errors.js";
+import { SnapshotDamaged } from "../../storage/snapshot/header.js";
 
 /**
  * A snapshot's chunk can hold a row of a mebibyte or more, and a receiver only sees progress when a message is complete.

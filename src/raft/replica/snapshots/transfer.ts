@@ -1,8 +1,8 @@
 import type { LogIndex, NodeId } from "../../core/types.js";
 import { levelTooOldMessage } from "../../state-machine/feature-levels.js";
 import { scanProgress } from "../../state-machine/journal.js";
-import { SnapshotDamaged } from "../../storage/snapshot/errors.js";
 import type { SnapshotHeader } from "../../storage/snapshot/header.js";
+import { SnapshotDamaged } from "../../storage/snapshot/header.js";
 import { SnapshotDecoder, type SnapshotPart } from "../../storage/snapshot/stream.js";
 import type { StateBuilder, StateRow } from "../../storage/state-store.js";
 import type { SnapshotFetch, SnapshotSink, Transport } from "../../transport/transport.js";

@@ -1,4 +1,4 @@
-import { SnapshotDamaged } from "./errors.js";
+import { SnapshotDamaged } from "./header.js";
 import { SnapshotDecoder, type SnapshotPart } from "./stream.js";
 
 /**

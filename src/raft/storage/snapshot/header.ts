@@ -1,6 +1,5 @@
 import { decodeConfiguration, encodeConfiguration } from "../../configuration-codec.js";
 import type { Configuration, NodeId, Position, Term } from "../../core/types.js";
-import { SnapshotDamaged } from "./errors.js";
 
 /** Describes the state that a snapshot contains. */
 export interface SnapshotHeader {
@@ -105,4 +104,9 @@ function configurationOf(text: string): Configuration {
   } catch (error) {
     throw new SnapshotDamaged("The header of the snapshot holds no configuration that can be read", { cause: error });
   }
+}
+
+/** A snapshot or backup is corrupt, and no part of it may be used. The message says what was found. */
+export class SnapshotDamaged extends Error {
+  override readonly name = "SnapshotDamaged";
 }

@@ -1,10 +1,9 @@
 import { createHash, type Hash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { invariant } from "../../../lib/assert.js";
-import { isStateKey } from "../state/keys.js";
+import { isStateKey } from "../state/overlay.js";
 import type { StateRow } from "../state-store.js";
-import { SnapshotDamaged } from "./errors.js";
-import { decodeHeader, encodeHeader, type SnapshotHeader } from "./header.js";
+import { decodeHeader, encodeHeader, SnapshotDamaged, type SnapshotHeader } from "./header.js";
 
 /**
  * A snapshot, on its way to another node or in a backup, is a sequence of chunks:

@@ -1,6 +1,6 @@
 import type { DiskOperation, DiskRange, DiskRow } from "../disk.js";
 import type { CheckpointMarkers } from "./checkpoint-markers.js";
-import { STATE_KEYS } from "./keys.js";
+import { STATE_KEYS } from "./overlay.js";
 
 /**
  * Versions that held LevelDB snapshots during writes left states in which `get` can return an overwritten value, now or

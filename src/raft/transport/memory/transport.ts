@@ -1,8 +1,19 @@
 import { invariant } from "../../../lib/assert.js";
-import type { NodeId } from "../../core/types.js";
-import type { PeerAddress, PeerCalls, PeerMessage, Transport, TransportEvents } from "../transport.js";
-import { MemoryCalls } from "./calls.js";
-import { MemorySnapshots } from "./snapshots.js";
+import type { LogIndex, NodeId } from "../../core/types.js";
+import { SNAPSHOT_IDLE_MS, SNAPSHOTS_SERVED_MAX, snapshotFailure, TOO_MANY_SNAPSHOTS } from "../snapshot-limits.js";
+import {
+  type ChangeMembersReply,
+  type Description,
+  type PeerAddress,
+  PeerCallFailure,
+  type PeerCalls,
+  type PeerMessage,
+  type SnapshotFetch,
+  type SnapshotSink,
+  type Transport,
+  type TransportEvents,
+} from "../transport.js";
+import { MemorySnapshot } from "./snapshot-transfer.js";
 
 /** After so long without a stream the node with the lower id dials, too. */
 const PATIENCE_MS = 2000;
@@ -274,4 +285,186 @@ function sideOf(endpoint: Endpoint, peer: NodeId): Side {
     endpoint.sides.set(peer, side);
   }
   return side;
+}
+
+/** The part of a node that calls need. */
+interface Called {
+  readonly id: NodeId;
+  readonly events: TransportEvents | undefined;
+}
+
+export interface MemoryCallsOptions {
+  /** Calls back later at `to`. */
+  readonly defer: (callback: () => void, from: NodeId, to: NodeId) => void;
+  /** Decides on arrival whether a request or response gets through. */
+  readonly reaches: (from: NodeId, to: NodeId) => boolean;
+  readonly listener: (address: string) => Called | undefined;
+  readonly timer: ((delayMs: number, callback: () => void) => () => void) | undefined;
+}
+
+/** A call that has reached its node and waits for the answer. */
+interface Waiting {
+  readonly caller: NodeId;
+  readonly called: NodeId;
+  readonly lost: () => void;
+}
+
+/** The calls in flight in an in-memory network. */
+class MemoryCalls {
+  readonly #options: MemoryCallsOptions;
+  readonly #waiting = new Set<Waiting>();
+
+  constructor(options: MemoryCallsOptions) {
+    this.#options = options;
+  }
+
+  of(caller: NodeId): PeerCalls {
+    return {
+      changeMembers: (address, request, deadlineMs) =>
+        this.#call<ChangeMembersReply>({ caller, address, deadlineMs }, (events, done) =>
+          events.membersChangeRequested(request, done),
+        ),
+      describe: (address, deadlineMs) =>
+        this.#call<Description>({ caller, address, deadlineMs }, (events, done) => done(events.describeRequested())),
+    };
+  }
+
+  /** Fails the waiting calls between the nodes that `isCut` selects. */
+  cut(isCut: (caller: NodeId, called: NodeId) => boolean): void {
+    for (const { caller, called, lost } of [...this.#waiting]) if (isCut(caller, called)) lost();
+  }
+
+  #call<Answer>(
+    { caller, address, deadlineMs }: { readonly caller: NodeId; readonly address: string; readonly deadlineMs: number },
+    ask: (events: TransportEvents, done: (answer: Answer) => void) => void,
+  ): Promise<Answer> {
+    const { defer, reaches, listener, timer } = this.#options;
+    const called = listener(address);
+    return new Promise<Answer>((resolve, reject) => {
+      const over = (): void => {
+        stopClock?.();
+        this.#waiting.delete(waiting);
+      };
+      const fail = (kind: PeerCallFailure["kind"], reason: string): void => {
+        over();
+        reject(new PeerCallFailure(kind, `${address} ${reason}`));
+      };
+      const stopClock = timer?.(deadlineMs, () => fail("unanswered", `did not answer within ${deadlineMs} ms`));
+      const lost = (): void =>
+        defer(() => fail("unanswered", "was lost before it answered"), called?.id ?? caller, caller);
+      const waiting: Waiting = { caller, called: called?.id ?? 0, lost };
+      defer(
+        () => {
+          const events = called !== undefined && listener(address) === called ? called.events : undefined;
+          if (events === undefined || called === undefined || !reaches(caller, called.id)) {
+            return fail("unreachable", "cannot be reached");
+          }
+          this.#waiting.add(waiting);
+          ask(events, (answer) =>
+            defer(
+              () => {
+                if (!reaches(called.id, caller)) return lost();
+                over();
+                resolve(answer);
+              },
+              called.id,
+              caller,
+            ),
+          );
+        },
+        caller,
+        called?.id ?? caller,
+      );
+    });
+  }
+}
+
+/** The part of a node that snapshot transfers need. */
+interface Party {
+  readonly id: NodeId;
+  readonly peers: ReadonlySet<NodeId>;
+  /** Undefined before it has started. */
+  readonly events: TransportEvents | undefined;
+}
+
+export interface MemorySnapshotsOptions {
+  /** Calls back later at `to`. */
+  readonly defer: (callback: () => void, from: NodeId, to: NodeId) => void;
+  /** Decides on arrival whether a step gets through. */
+  readonly reaches: (from: NodeId, to: NodeId) => boolean;
+  readonly listener: (id: NodeId) => Party | undefined;
+  readonly timer: ((delayMs: number, callback: () => void) => () => void) | undefined;
+}
+
+interface Transfer {
+  readonly sender: NodeId;
+  readonly receiver: NodeId;
+  readonly snapshot: MemorySnapshot;
+}
+
+export interface SnapshotRequest {
+  readonly from: NodeId;
+  readonly least: LogIndex;
+  readonly sink: SnapshotSink;
+}
+
+/** The snapshot transfers in flight in an in-memory network. */
+export class MemorySnapshots {
+  readonly #options: MemorySnapshotsOptions;
+  readonly #transfers = new Set<Transfer>();
+
+  constructor(options: MemorySnapshotsOptions) {
+    this.#options = options;
+  }
+
+  fetch(receiver: Party, { from, least, sink }: SnapshotRequest): SnapshotFetch {
+    if (this.#options.listener(receiver.id) !== receiver) return { cancel: () => {} };
+    const { defer, timer } = this.#options;
+    const step = (callback: () => void, origin: NodeId, target: NodeId): void => {
+      defer(
+        () => (this.#options.reaches(origin, target) ? callback() : snapshot.cut("the connection broke")),
+        origin,
+        target,
+      );
+    };
+    const failure = (reason: string): Error => snapshotFailure(from, reason);
+    const transfer = { sender: from, receiver: receiver.id };
+    const snapshot: MemorySnapshot = new MemorySnapshot({
+      sink,
+      failure,
+      request: (done) => {
+        const events = this.#options.listener(from)?.events;
+        if (!receiver.peers.has(from)) done({ refusal: "it is no peer, so its address is not known" });
+        else if (events === undefined) snapshot.cut("it cannot be reached");
+        else if (this.#servedBy(from) > SNAPSHOTS_SERVED_MAX) done({ refusal: TOO_MANY_SNAPSHOTS });
+        else events.snapshotRequested(receiver.id, least, done);
+      },
+      toSource: (callback) => step(callback, receiver.id, from),
+      toSink: (callback) => step(callback, from, receiver.id),
+      noticed: (callback) => defer(callback, from, receiver.id),
+      ...(timer === undefined ? {} : { awaiting: (tooLong: () => void) => timer(SNAPSHOT_IDLE_MS, tooLong) }),
+      over: () => this.#transfers.delete(entry),
+    });
+    const entry: Transfer = { ...transfer, snapshot };
+    this.#transfers.add(entry);
+    return snapshot;
+  }
+
+  cut(isCut: (sender: NodeId, receiver: NodeId) => boolean): void {
+    for (const { sender, receiver, snapshot } of [...this.#transfers]) {
+      if (isCut(sender, receiver)) snapshot.cut("the connection broke");
+    }
+  }
+
+  /** Ends all transfers from and to a node. */
+  gone(node: NodeId): void {
+    for (const { sender, receiver, snapshot } of [...this.#transfers]) {
+      if (receiver === node) snapshot.receiverGone();
+      else if (sender === node) snapshot.cut("the node is gone");
+    }
+  }
+
+  #servedBy(sender: NodeId): number {
+    return [...this.#transfers].filter((transfer) => transfer.sender === sender && transfer.snapshot.isServed).length;
+  }
 }

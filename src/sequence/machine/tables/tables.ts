@@ -1,10 +1,12 @@
 import {
   StoredBackup,
   StoredClock,
+  StoredCorrectedDate,
   StoredFormerSequence,
   StoredPrefix,
   Segment as StoredSegment,
   StoredSettings,
+  StoredSkippedDays,
   StoredSlotIndex,
 } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
@@ -23,12 +25,14 @@ import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import { newSeries, type Segment, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
+import type { CorrectedDate, SkippedDay, SlotDates } from "../../state/slot-mark.js";
 import type { DefinitionListener, LastBackup, SequenceState } from "../../state/state.js";
 import {
   auditKey,
   BACKUP_KEY,
   CLOCK_KEY,
   closingsKey,
+  correctedDateKey,
   definitionKey,
   documentKey,
   explanationKey,
@@ -43,6 +47,7 @@ import {
   reservationKey,
   SETTINGS_KEY,
   segmentKey,
+  skippedDaysKey,
   slotKey,
   versionKey,
 } from "../codec/row-keys.js";
@@ -67,7 +72,6 @@ import {
   encodePool,
   encodeReservation,
 } from "../codec/slot-rows.js";
-import { DateTable } from "./dates.js";
 import { FillTable } from "./fills.js";
 import { LaneTable } from "./lanes.js";
 import { SeriesTable } from "./series.js";
@@ -398,5 +402,63 @@ export class SequenceTables implements SequenceState {
     const closings = decodeClosings(this.#state.get(closingsKey(prefix)));
     const ledger = decodeLedger(prefix, ledgerBytes);
     return { definition, template: templateOf(definition), ledger, closings, series: undefined };
+  }
+}
+
+const SERIES_KEPT = 50;
+
+/** Stores the days that slots count for. Skipped days become rows in `flush`: an import changes the same row thousands of times. */
+class DateTable implements SlotDates {
+  #touched: (number | undefined)[] = [];
+  readonly #state: Pick<StateStore, "get" | "put">;
+  readonly #skipped: Table<SkippedDay[]>;
+
+  constructor(state: Pick<StateStore, "get" | "put">) {
+    this.#state = state;
+    this.#skipped = storedUnderKey<SkippedDay[]>(
+      state,
+      SERIES_KEPT,
+      (bytes) => StoredSkippedDays.decode(bytes).ranges.map((range) => ({ ...range, step: 1 })),
+      (ranges) => StoredSkippedDays.encode({ ranges }).finish(),
+    );
+  }
+
+  touch(day: number | undefined): void {
+    this.#touched.push(day);
+  }
+
+  /** Returns the days whose slots the current command changed, and forgets them. */
+  takeTouched(): readonly (number | undefined)[] {
+    const touched = this.#touched;
+    this.#touched = [];
+    return touched;
+  }
+
+  corrected(series: Series, counter: number): CorrectedDate | undefined {
+    const bytes = this.#state.get(correctedDateKey(series, counter));
+    if (bytes === undefined) return undefined;
+    const { day, index, ordinal } = StoredCorrectedDate.decode(bytes);
+    return { day, life: { index, ordinal } };
+  }
+
+  putCorrected(series: Series, counter: number, { day, life }: CorrectedDate): void {
+    this.#state.put(correctedDateKey(series, counter), StoredCorrectedDate.encode({ day, ...life }).finish());
+  }
+
+  skipped(series: Series): SkippedDay[] {
+    return this.#skipped.get(skippedDaysKey(series)) ?? [];
+  }
+
+  putSkipped(series: Series, ranges: SkippedDay[]): void {
+    this.#skipped.put(skippedDaysKey(series), ranges);
+  }
+
+  flush(): void {
+    this.#skipped.flush();
+  }
+
+  clear(): void {
+    this.#skipped.clear();
+    this.#touched = [];
   }
 }

@@ -1,5 +1,7 @@
+import type { IncomingHttpHeaders } from "node:http";
 import type { FastifyReply } from "fastify";
-import { versionTag } from "../../../api/rest/etag.js";
+import { Type } from "typebox";
+import { parseCondition, resolveExpectedVersion, versionTag } from "../../../api/rest/etag.js";
 import { Problem } from "../../../api/schema/problem.js";
 import type { Order } from "../../domain/orders/state.js";
 import type { UserLookup } from "../users/directory.js";
@@ -26,4 +28,20 @@ export async function existingOrder(orders: OrdersPort, id: number): Promise<Ord
   const order = await orders.order(id);
   if (order === undefined) throw new Problem("NOT_FOUND", `there is no order ${id}`);
   return order;
+}
+
+/**
+ * Users and orders have versions, like definitions of sequences: the ETag names the one that was read, and If-Match the
+ * one to change.
+ */
+
+export const versionHeaders = Type.Object({
+  "if-match": Type.Optional(
+    Type.String({ description: "The ETag that was read: 412 if there is another version now" }),
+  ),
+});
+
+/** The version that the request's conditions require; undefined for any. @throws Problem */
+export function seenVersion(headers: IncomingHttpHeaders, inForce: () => Promise<number>): Promise<number | undefined> {
+  return resolveExpectedVersion(parseCondition(headers), inForce);
 }

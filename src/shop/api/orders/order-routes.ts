@@ -1,12 +1,15 @@
 import { randomUUID } from "node:crypto";
-import { Type } from "typebox";
+import type { IncomingHttpHeaders } from "node:http";
+import { type Static, Type } from "typebox";
 import { timeOf } from "../../../api/audit/filter.js";
 import { requireIfMatch } from "../../../api/rest/etag.js";
 import type { RestApp } from "../../../api/rest/types.js";
-import { instantField } from "../../../api/schema/fields.js";
+import { instantField, reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
+import { type CartRequest, LINES_MAX } from "../../domain/orders/cart.js";
 import type { UserDirectory, UserLookup } from "../users/directory.js";
+import { sendData } from "../wire/envelope.js";
 import { accepted, badRequest } from "../wire/errors.js";
 import {
   described,
@@ -21,14 +24,57 @@ import {
 import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
 import { authorOf, routesOf } from "../wire/route-options.js";
 import type { OrdersPort } from "./backend.js";
-import { cartRequest, newCart, productId } from "./cart-fields.js";
 import type { Dialect } from "./dialects.js";
 import { invoiceRoutes } from "./invoice-routes.js";
-import { orderChangeRoutes } from "./order-change-routes.js";
-import { existingOrder, sendOrder } from "./order-response.js";
-import { requireStart, strayRules } from "./read-only-fields.js";
-import { orderResponses } from "./responses.js";
-import { versionHeaders } from "./versions.js";
+import { existingOrder, seenVersion, sendOrder, versionHeaders } from "./order-response.js";
+import { requireSentBack, requireStart, strayRules } from "./read-only-fields.js";
+import { orderResponses, RESPONSES } from "./responses.js";
+
+/** Registers the routes that change and delete an order. */
+function orderChangeRoutes(
+  app: RestApp,
+  { orders, dialect }: { readonly orders: OrdersPort; readonly dialect: Dialect },
+): void {
+  const route = routesOf("orders");
+  const one = { params: idParams, headers: versionHeaders };
+  const revisionMeant = (headers: IncomingHttpHeaders, id: number) =>
+    seenVersion(headers, async () => (await existingOrder(orders, id)).revision);
+  // The reason only applies to a cancellation.
+  const fields = { reason: Type.Optional(reasonField), ...dialectFields(dialect.fields.changedOrder) };
+  const changedOrder = withUnknownFields(Type.Object(fields), strayRules("order", dialect).changed);
+  const changing = route(
+    "changeOrder",
+    "Change an order's status: cancelling voids its number and puts its pieces back",
+    { ...one, body: changedOrder },
+    orderResponses(dialect).one,
+  );
+  app.put("/orders/:id", changing, async (request, reply) => {
+    const id = Number(request.params.id);
+    await requireSentBack("order", request.body, async () => dialect.order(await existingOrder(orders, id)));
+    const status = dialect.statusIn(request.body);
+    const revision = await revisionMeant(request.headers, id);
+    if (status === undefined) {
+      const order = await existingOrder(orders, id);
+      requireIfMatch(order.revision, request.headers);
+      return sendOrder(reply, 200, { order, dialect });
+    }
+    const { reason } = request.body;
+    const { order } = accepted(await orders.setStatus(id, { status, reason, revision }, authorOf(request)));
+    return sendOrder(reply, 200, { order, dialect });
+  });
+  const deleting = route(
+    "deleteOrder",
+    "Delete an order: its number stays taken. Cancel it first to put its pieces back",
+    one,
+    RESPONSES.message,
+  );
+  app.delete("/orders/:id", deleting, async (request, reply) => {
+    const id = Number(request.params.id);
+    const revision = await revisionMeant(request.headers, id);
+    accepted(await orders.change({ $case: "deleteOrder", value: { id, revision } }, authorOf(request)));
+    return sendData(reply, 200, { message: "Order deleted successfully" });
+  });
+}
 
 const newOrder = () =>
   Type.Object(
@@ -138,4 +184,69 @@ function requireActive(found: UserLookup, id: number): UserLookup {
   if (found.kind === "unknown") throw new Problem("NOT_FOUND", `there is no user ${id}`);
   if (found.kind === "known" && !found.user.active) throw badRequest(`user ${id} is not active`);
   return found;
+}
+
+/** Far more than a customer orders, and few enough that quantities of all lines are counted exactly. */
+const QUANTITY_MAX = 1_000_000_000;
+const HOLD_SECONDS_MAX = 366 * 86_400;
+
+const productId = () => described(Type.String({ minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
+const amount = () => described(Type.Number({ minimum: 0 }), "an amount from 0 on");
+
+const line = withUnknownFields(
+  Type.Object({
+    product_id: productId(),
+    quantity: described(Type.Integer({ minimum: 1, maximum: QUANTITY_MAX }), "a whole number from 1 to 1000000000"),
+    unit_price: Type.Optional(amount()),
+    discount: Type.Optional(amount()),
+    tax_rate: Type.Optional(described(Type.Number({ minimum: 0, maximum: 100 }), "a percentage from 0 to 100")),
+  }),
+  // A line may come back as it was read. Otherwise `amount` would be a price that is ignored.
+  { harmless: ["line", "name"], sentBack: ["amount"], readIf: ["line", "unit_price", "discount", "tax_rate"] },
+);
+
+/**
+ * The schema of an order with lines, whose prices are checked. Its first field distinguishes it from the older kind
+ * (envelope.ts).
+ */
+const newCart = () =>
+  Type.Object(
+    {
+      lines: described(Type.Array(line, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
+      user_id: positiveInteger(),
+      currency: described(Type.Enum([...Intl.supportedValuesOf("currency")]), "a currency of ISO 4217, such as EUR"),
+      taxes_included: Type.Optional(described(Type.Boolean(), "true or false")),
+      total_price: Type.Optional(amount()),
+      billing_address: Type.Optional(described(Type.String({ maxLength: 500 }), "a text of at most 500 characters")),
+      hold_seconds: Type.Optional(
+        described(
+          Type.Integer({ minimum: 1, maximum: HOLD_SECONDS_MAX }),
+          `a whole number from 1 to ${HOLD_SECONDS_MAX}`,
+        ),
+      ),
+      ...keyFields.body,
+    },
+    {
+      examples: [
+        {
+          ...{ user_id: 1, currency: "EUR", taxes_included: true, total_price: 104.3 },
+          lines: [
+            { product_id: "LAMP", quantity: 2, unit_price: 39.9, tax_rate: 19 },
+            { product_id: "TEAPOT", quantity: 1, unit_price: 24.5, tax_rate: 19 },
+          ],
+        },
+      ],
+    },
+  );
+
+type CartBody = Static<ReturnType<typeof newCart>>;
+
+/** Converts a request to a cart. Its hash identifies retries, so the conversion must never change. */
+function cartRequest(body: CartBody): CartRequest {
+  const { currency, taxes_included: taxesIncluded = false, billing_address: billingAddress = "" } = body;
+  const lines = body.lines.map((one) => {
+    const { product_id, quantity, unit_price: unitPrice, discount = 0, tax_rate: taxRate = 0 } = one;
+    return { productId: product_id, quantity, unitPrice, discount, taxRate };
+  });
+  return { lines, currency, taxesIncluded, billingAddress, totalPrice: body.total_price };
 }

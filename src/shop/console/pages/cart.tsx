@@ -3,11 +3,11 @@ import { Failure } from "../../../console/components/feedback.js";
 import { count, money } from "../../../console/format.js";
 import { linkTo } from "../../../console/router.js";
 import { newIdempotencyKey } from "../../../console/sequences/use-drawing.js";
-import { useLoaded, useShared } from "../../../console/state.js";
+import { useDebounced, useLoaded, useShared } from "../../../console/state.js";
 import { NoProducts } from "../parts/no-products.js";
 import { ProductForm } from "../parts/product-form.js";
-import { type Buyer, UserChoice, UserNumber } from "../parts/user-choice.js";
-import type { List, One, Order, Product } from "../shop.js";
+import { UserForm } from "../parts/user-form.js";
+import type { List, One, Order, Product, User } from "../shop.js";
 
 const PAGE = 20;
 const EVERY_MS = 3000;
@@ -211,4 +211,71 @@ function without({ lines }: Cart, { product }: Line): Cart {
 /** Adds up the lines, rounded so that 3 × 0.1 is 0.3. */
 function sumOf(lines: readonly Line[]): number {
   return Math.round(lines.reduce((sum, { product, quantity }) => sum + product.price * quantity, 0) * 1e4) / 1e4;
+}
+
+const SHOWN = 5;
+
+export type Buyer = Pick<User, "id"> & Partial<User>;
+
+interface UserChoiceProps {
+  readonly chosen: Buyer | undefined;
+  readonly onChoose: (user: Buyer) => void;
+}
+
+/** Asks for the customer's id, since an external user service offers no list. */
+function UserNumber({ onChoose }: { readonly onChoose: (user: Buyer | undefined) => void }) {
+  const choose = (typed: string) => onChoose(/^[1-9][0-9]{0,14}$/.test(typed) ? { id: Number(typed) } : undefined);
+  return (
+    <fieldset class="card choices">
+      <legend>Who orders?</legend>
+      <label>
+        Their number in the user service
+        <input type="text" inputMode="numeric" onInput={({ currentTarget }) => choose(currentTarget.value)} />
+      </label>
+    </fieldset>
+  );
+}
+
+/** Chooses an order's customer: an existing user or a new one. */
+function UserChoice({ chosen, onChoose }: UserChoiceProps) {
+  const { connection } = useShared();
+  const [search, setSearch] = useState("");
+  const [isAdding, setAdding] = useState(false);
+  const wanted = useDebounced(search.trim());
+  const { value, error, reload } = useLoaded<List<User>>(
+    (signal) => connection.get("api/v1/users", { query: { search: wanted, active: "true", page_size: SHOWN }, signal }),
+    wanted,
+  );
+  const found = value?.data ?? [];
+  const shown = chosen === undefined || found.some(({ id }) => id === chosen.id) ? found : [chosen, ...found];
+  return (
+    <fieldset class="card choices">
+      <legend>Who orders?</legend>
+      <div class="search">
+        <input
+          type="search"
+          aria-label="Find a customer"
+          placeholder="Name or e-mail"
+          value={search}
+          onInput={(event) => setSearch(event.currentTarget.value)}
+        />
+        <button type="button" onClick={() => setAdding(true)}>
+          New customer
+        </button>
+      </div>
+      <Failure error={error} onRetry={reload} />
+      {value !== undefined && shown.length === 0 && (
+        <p class="aside">{wanted === "" ? "There are no customers yet: add one." : "No user matches."}</p>
+      )}
+      {shown.map((user) => (
+        <label key={user.id} class="check">
+          <input type="radio" name="user" checked={user.id === chosen?.id} onChange={() => onChoose(user)} />
+          <span>
+            {user.name} <span class="aside">{user.email}</span>
+          </span>
+        </label>
+      ))}
+      {isAdding && <UserForm onClose={() => setAdding(false)} onSaved={onChoose} />}
+    </fieldset>
+  );
 }

@@ -7,9 +7,8 @@ import { Replica } from "../../../../src/raft/replica/replica.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Machine } from "../../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
-import { MemoryStateDisks } from "../../../../src/raft/storage/memory/generations.js";
 import { openMemoryLogStore } from "../../../../src/raft/storage/memory/log-store.js";
-import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
+import { MemoryStateDisks, openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import { MemoryNetwork, type NetworkEvent } from "../../../../src/raft/transport/memory/transport.js";
 import type {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { freeId } from "../../../../src/raft/replica/membership/member-messages.js";
+import { freeId } from "../../../../src/raft/replica/membership/member-changes.js";
 import { LIMITS } from "../../../../src/raft/replica/options.js";
 import { Load } from "../harness/load.js";
 import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { BatchWindow } from "../../../../src/raft/replica/requests/batch-window.js";
+import { BatchWindow } from "../../../../src/raft/replica/requests/dispatcher.js";
 
 t.test("callers that were just answered are waited for, and no longer than they take", (t) => {
   const gathering = new BatchWindow();

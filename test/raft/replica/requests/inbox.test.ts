@@ -1,5 +1,5 @@
 import t from "tap";
-import { type ForwardedGroup, Inbox } from "../../../../src/raft/replica/requests/inbox.js";
+import { type ForwardedGroup, Inbox } from "../../../../src/raft/replica/requests/dispatcher.js";
 
 const group = (from: number, text: string, registersSession = false): ForwardedGroup => ({
   from,

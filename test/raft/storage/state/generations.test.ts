@@ -2,8 +2,7 @@ import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
-import { MemoryStateDisks } from "../../../../src/raft/storage/memory/generations.js";
-import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
+import { MemoryStateDisks, openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
 import { noNotice, STORE_ID, temporaryDirectory } from "../fixtures.js";
 import { stateBuildContract } from "./build-contract.js";
 

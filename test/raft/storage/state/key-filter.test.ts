@@ -1,8 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
-import { MemoryStateDisks } from "../../../../src/raft/storage/memory/generations.js";
-import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
+import { MemoryStateDisks, openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
 import { KeyFilter } from "../../../../src/raft/storage/state/key-filter.js";
 import type { StateBuilder } from "../../../../src/raft/storage/state-store.js";
 import { documentKey } from "../../../../src/sequence/machine/codec/row-keys.js";

@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import type { RestApp } from "../../../../src/api/rest/types.js";
-import { MemoryState } from "../../../../src/node/embedded/memory-state.js";
+import { MemoryState } from "../../../../src/node/embedded/memory-node.js";
 import type { Replica } from "../../../../src/raft/replica/replica.js";
 import type { ProposedCommand, Waiter } from "../../../../src/raft/replica/requests/proposals.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";

@@ -1,4 +1,11 @@
-import { Command, Outcome } from "../../../../generated/folio/orders/v1/orders.js";
+import {
+  Command,
+  Order,
+  Outcome,
+  StoredCounts,
+  StoredPlace,
+  User,
+} from "../../../../generated/folio/orders/v1/orders.js";
 import { invariant } from "../../../../lib/assert.js";
 import type {
   Applied,
@@ -7,11 +14,13 @@ import type {
   PrepareResult,
   SenderCheck,
 } from "../../../../raft/state-machine/state-machine.js";
+import { Table } from "../../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
 import { applyCommand, decideCommand, type OrdersCommand } from "../command.js";
 import { INVOICES_LEVEL } from "../orders.js";
 import { type Decision, refuses } from "../outcome.js";
-import { OrdersTables } from "./orders-tables.js";
+import type { OrdersState } from "../state.js";
+import { COUNTS_KEY, emailKey, holdKey, orderKey, referenceKey, userKey } from "./keys.js";
 
 /** Tags commands for users and orders in the log. It must never change. */
 export const ORDERS_MACHINE_ID = 3;
@@ -78,4 +87,123 @@ function decodeCommand(payload: Uint8Array): OrdersCommand {
   const { author, body } = Command.decode(payload);
   invariant(body !== undefined, "a command has a kind that this node knows");
   return { author, body };
+}
+
+const ROWS_KEPT = 20_000;
+
+/** Is told about every changed user and order during apply. No result depends on it. */
+export interface OrdersObserver {
+  user(user: User): void;
+  order(order: Order): void;
+  /** The store's content was replaced. */
+  reloaded(): void;
+}
+
+/** The domain's state over a state store. Rows stay decoded in memory and are written in `flush`. */
+class OrdersTables implements OrdersState {
+  readonly #state: Pick<StateStore, "get" | "put" | "delete">;
+  readonly #users: Table<User>;
+  readonly #orders: Table<Order>;
+  #counts: StoredCounts;
+  /**
+   * The counts are only written once there is a user or an order, because nodes of earlier versions have no such row.
+   */
+  #countsAreDirty = false;
+  observer: OrdersObserver | undefined;
+
+  constructor(state: Pick<StateStore, "get" | "put" | "delete">) {
+    this.#state = state;
+    this.#users = new Table({
+      capacity: ROWS_KEPT,
+      load: (key) => decoded(state.get(key), User),
+      store: (key, user) => state.put(key, User.encode(user).finish()),
+    });
+    this.#orders = new Table({
+      capacity: ROWS_KEPT,
+      load: (key) => decoded(state.get(key), Order),
+      store: (key, order) => state.put(key, Order.encode(order).finish()),
+    });
+    this.#counts = this.#readCounts();
+  }
+
+  #readCounts(): StoredCounts {
+    return decoded(this.#state.get(COUNTS_KEY), StoredCounts) ?? { users: 0, orders: 0 };
+  }
+
+  get orderCount(): number {
+    return this.#counts.orders;
+  }
+
+  user(id: number): User | undefined {
+    return this.#users.get(userKey(id));
+  }
+
+  userWithEmail(email: string): number | undefined {
+    return decoded(this.#state.get(emailKey(email)), StoredPlace)?.id;
+  }
+
+  nextUserId(): number {
+    return this.#counts.users + 1;
+  }
+
+  putUser(user: User): void {
+    if (user.id > this.#counts.users) {
+      this.#counts.users = user.id;
+      this.#countsAreDirty = true;
+      this.#state.put(emailKey(user.email), StoredPlace.encode({ id: user.id }).finish());
+    }
+    this.#users.put(userKey(user.id), user);
+    this.observer?.user(user);
+  }
+
+  order(id: number): Order | undefined {
+    return this.#orders.get(orderKey(id));
+  }
+
+  orderWithReference(reference: string): number | undefined {
+    return decoded(this.#state.get(referenceKey(reference)), StoredPlace)?.id;
+  }
+
+  nextOrderId(): number {
+    return this.#counts.orders + 1;
+  }
+
+  putOrder(order: Order): void {
+    if (order.id > this.#counts.orders) {
+      this.#counts.orders = order.id;
+      this.#countsAreDirty = true;
+      this.#state.put(referenceKey(order.reference), StoredPlace.encode({ id: order.id }).finish());
+    }
+    this.#indexHold(order);
+    this.#orders.put(orderKey(order.id), order);
+    this.observer?.order(order);
+  }
+
+  #indexHold({ id, hold }: Order): void {
+    const before = this.order(id)?.hold;
+    if (before?.freeAt === hold?.freeAt) return;
+    if (before !== undefined) this.#state.delete(holdKey(before.freeAt, id));
+    if (hold !== undefined) this.#state.put(holdKey(hold.freeAt, id), StoredPlace.encode({ id }).finish());
+  }
+
+  flush(): void {
+    this.#users.flush();
+    this.#orders.flush();
+    if (!this.#countsAreDirty) return;
+    this.#countsAreDirty = false;
+    this.#state.put(COUNTS_KEY, StoredCounts.encode(this.#counts).finish());
+  }
+
+  /** Drops all caches, after the store's content was replaced. */
+  reload(): void {
+    this.#users.clear();
+    this.#orders.clear();
+    this.#counts = this.#readCounts();
+    this.#countsAreDirty = false;
+    this.observer?.reloaded();
+  }
+}
+
+function decoded<Row>(bytes: Uint8Array | undefined, message: { decode(bytes: Uint8Array): Row }): Row | undefined {
+  return bytes && message.decode(bytes);
 }

@@ -1,0 +1,115 @@
+import { setTimeout as wait } from "node:timers/promises";
+import type { Logger } from "pino";
+import type { Backend } from "../../api/backend.js";
+import { expiryWarning, zoneWarning } from "../../sequence/definition/warnings.js";
+import { rangeUse } from "../../sequence/draws/remaining.js";
+import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
+import type { Drawn } from "../../sequence/result.js";
+import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import type { RangeMetrics } from "../telemetry/metrics/ranges.js";
+import { definitionsOf } from "./time-zone-check.js";
+
+/** After this many counters the set is cleared, so a warning may repeat. */
+const REPORTED_MAX = 1000;
+
+/**
+ * Warns before a sequence runs out of numbers: once per counter in the log, and continuously in a metric.
+ * @returns the listener for draws
+ */
+export function watchRanges(metrics: Pick<RangeMetrics, "record">, logger: Logger): (drawn: Drawn) => void {
+  const reported = new Set<string>();
+  return ({ definition, ranges, prefix, period, scope, reused }) => {
+    const last = ranges.at(-1)?.last;
+    // A reused number says nothing about the counter's position.
+    const use = last === undefined || reused !== undefined ? undefined : rangeUse(definition, last);
+    if (use === undefined) return;
+    if (definition.explicit) metrics.record(prefix, use.usedShare);
+    if (!use.isEnding) return;
+    const counter = JSON.stringify([prefix, definition.version, period, scopeKeyOf(definition.scope, scope)]);
+    if (reported.has(counter)) return;
+    if (reported.size >= REPORTED_MAX) reported.clear();
+    reported.add(counter);
+    logger.warn(
+      { prefix, period, left: use.left, maximum: definition.maximum },
+      "a sequence is about to run out of numbers: raise its maximum, or have its next range ready",
+    );
+  };
+}
+
+/** One check covers at most this many new sequences, however many a caller creates. */
+const SUSPECTS_MAX = 100;
+/** The pause after the longest check. Shorter checks pause less. */
+const PAUSE_MS = 10_000;
+
+/**
+ * Logs a warning when a draw creates a sequence whose prefix resembles one in use.
+ * @returns the listener for draws
+ */
+export function watchTypos(backend: Pick<Backend, "query">, logger: Logger): (drawn: Drawn) => void {
+  const suspects: PrefixInUse[] = [];
+  let isChecking = false;
+  let nextCheckMs = 0;
+  const check = async (): Promise<void> => {
+    const pauseMs = nextCheckMs - performance.now();
+    if (pauseMs > 0) await wait(pauseMs, undefined, { ref: false });
+    const inUse: PrefixInUse[] = [];
+    for await (const definition of definitionsOf(backend)) if (inUse.push(definition) === PREFIXES_COMPARED_MAX) break;
+    nextCheckMs = performance.now() + (PAUSE_MS * inUse.length) / PREFIXES_COMPARED_MAX;
+    isChecking = false;
+    for (const typo of typosAmong(suspects.splice(0), inUse)) {
+      logger.warn(
+        typo,
+        `a draw created ${typo.prefix}, which looks like a typo for ${typo.meant}: ${typoRemedy(typo)}`,
+      );
+    }
+  };
+  return ({ created, definition }) => {
+    if (!created) return;
+    if (suspects.length < SUSPECTS_MAX) suspects.push(definition);
+    if (isChecking) return;
+    isChecking = true;
+    check().catch((error: unknown) => {
+      isChecking = false;
+      logger.debug({ err: error }, "new sequences could not be checked for typos");
+    });
+  };
+}
+
+const DAY_MS = 86_400_000;
+/** A warning names at most this many sequences, to stay readable. */
+const NAMED_MAX = 20;
+
+/** Warns each day in the month before a year ends in the default time zone, or before the last day of a range. */
+export async function watchYearEnd(
+  backend: Pick<Backend, "query">,
+  options: { readonly logger: Logger; readonly now: () => number; readonly signal: AbortSignal },
+): Promise<void> {
+  const { logger, now, signal } = options;
+  while (!signal.aborted) {
+    await warnOfYearEnd(backend, logger, now());
+    await wait(DAY_MS, undefined, { ref: false, signal }).catch(() => undefined);
+  }
+}
+
+/** Logs one day's warnings. @returns the sequences that it warned about */
+export async function warnOfYearEnd(
+  backend: Pick<Backend, "query">,
+  logger: Logger,
+  time: number,
+): Promise<readonly string[]> {
+  const doubtful: string[] = [];
+  const ending: string[] = [];
+  for await (const definition of definitionsOf(backend)) {
+    if (zoneWarning(definition, time) !== "") doubtful.push(definition.prefix);
+    if (expiryWarning(definition, time) !== "") ending.push(definition.prefix);
+  }
+  const warn = (sequences: readonly string[], text: string): void => {
+    if (sequences.length > 0) logger.warn({ sequences: sequences.slice(0, NAMED_MAX), count: sequences.length }, text);
+  };
+  warn(
+    doubtful,
+    "sequences end their year soon, at midnight in UTC, which is only the default: set their time_zone, to UTC if you mean it",
+  );
+  warn(ending, "the valid_until of sequences is near or over: have their next ranges ready, or change it");
+  return [...doubtful, ...ending];
+}
