@@ -9,7 +9,7 @@ export const FIRST_LEVEL = 1;
  * The highest level that this version supports; docs/upgrades.md lists what came with each. A released level never
  * changes, so the first change to apply after a release raises this number.
  */
-export const NEWEST_LEVEL = 8;
+export const NEWEST_LEVEL = 9;
 
 /** Explains that a node's version is too old. Callers add the full stop. */
 export function levelTooOldMessage(who: string, known: number, level: number): string {

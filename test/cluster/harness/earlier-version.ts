@@ -17,6 +17,7 @@ export const EARLIER_LEVELS = [
   { commit: "be911222", level: 5 },
   { commit: "65fb1376", level: 6 },
   { commit: "cbe1e90e", level: 7 },
+  { commit: "bbc889a5", level: 8 },
 ] as const;
 
 function inRoot(command: string, parameters: readonly string[]): void {
