@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { LocalCluster } from "../cluster/launcher.js";
+import type { LocalCluster } from "../src/cli/launcher/launcher.js";
 import type { Draws } from "./go-load.js";
 import { disagreement, type LoadOutcome } from "./load.js";
 import { generatedAt, leaderOf } from "./measured-cluster.js";

@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../cluster/launcher.js";
+import type { LocalCluster } from "../src/cli/launcher/launcher.js";
 import { withProcessorTime } from "./comparison.js";
 import { getNext, spread } from "./grpc-frame.js";
 import { callOn, runHttp2Load, sessionsTo } from "./http2-load.js";

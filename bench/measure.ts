@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../cluster/launcher.js";
+import type { LocalCluster } from "../src/cli/launcher/launcher.js";
 import { withProcessorTime } from "./comparison.js";
 import { EchoProcess } from "./echo-process.js";
 import { disagreement, type LoadGenerator, type LoadOutcome, type LoadPlan, warmUpInFlight } from "./load.js";

@@ -1,5 +1,5 @@
 import { credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
-import type { LocalCluster } from "../cluster/launcher.js";
+import type { LocalCluster } from "../src/cli/launcher/launcher.js";
 import {
   ChangeStockRequest,
   type CreateProductsRequest,

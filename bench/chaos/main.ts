@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { LaunchError } from "../../cluster/launch-error.js";
+import { LaunchError } from "../../src/cli/launcher/errors.js";
 import { isInstalled } from "../child.js";
 import { UsageError } from "../options.js";
 import { machine } from "../report.js";

@@ -1,6 +1,6 @@
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import { foundersOf } from "../../cluster/founding.js";
+import { foundersOf } from "../../src/cli/launcher/control.js";
 import { Callers } from "./callers.js";
 import type { Call, Violation } from "./history.js";
 import { type Leadership, LeaderWatch } from "./leaders.js";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../cluster/launcher.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { compareTally, drawFor, NOTHING, type Tally } from "./fill.js";
 import { type Footprint, measureFootprint } from "./footprint.js";
 import { largest } from "./pauses.js";

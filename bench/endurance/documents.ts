@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../../cluster/launcher.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { pidsOf } from "../measured-cluster.js";
 import { bytesWritten, processorSeconds } from "../processor-time.js";
 import { streamLoad } from "../stream-load.js";

@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../../cluster/launcher.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { autocannonLoad } from "../autocannon-load.js";
 import { isInstalled } from "../child.js";
 import { disagreement, type Guard } from "../load.js";

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../cluster/launcher.js";
-import { serves } from "../../cluster/readiness.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { serves } from "../../src/cli/launcher/readiness.js";
 import { seeded } from "../random.js";
 import { faultsOf, startCallers } from "./callers.js";
 import { fill } from "./fill.js";

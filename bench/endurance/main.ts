@@ -1,6 +1,6 @@
 import { cpus, loadavg } from "node:os";
 import Table from "cli-table3";
-import { LaunchError } from "../../cluster/launch-error.js";
+import { LaunchError } from "../../src/cli/launcher/errors.js";
 import { UsageError } from "../options.js";
 import { folioVersion } from "../version.js";
 import { backup } from "./backup.js";

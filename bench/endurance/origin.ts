@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import type { LocalCluster } from "../../cluster/launcher.js";
-import type { NodePorts } from "../../cluster/ports.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { NodePorts } from "../../src/cli/launcher/ports.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { backupTo, restoreFrom } from "./backup-commands.js";
 import { certified } from "./certified.js";

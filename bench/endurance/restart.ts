@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
-import type { LocalCluster } from "../../cluster/launcher.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { processorSeconds } from "../processor-time.js";
 import { fill } from "./fill.js";
 import { largest, median } from "./pauses.js";

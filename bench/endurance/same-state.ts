@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { LocalCluster } from "../../cluster/launcher.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { FolioRestClient } from "../../src/client/rest/client.js";
 import { readSnapshotFile } from "../../src/raft/storage/snapshot/file.js";
 import { readMetrics } from "../metrics.js";

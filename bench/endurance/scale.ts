@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../cluster/launcher.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { drawFromMany } from "../many-sequences.js";
 import { pidsOf } from "../measured-cluster.js";
 import { readMetrics } from "../metrics.js";

@@ -16,7 +16,7 @@ const lazyCommands: readonly LazyCommand[] = [
   {
     name: "cluster",
     description: "run a local cluster, one process per node, with sample sequences",
-    load: async () => (await import("./serve/cluster.js")).clusterCommand(),
+    load: async () => (await import("./launcher/command.js")).clusterCommand(),
   },
   {
     name: "doctor",

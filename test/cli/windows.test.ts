@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
-import { send } from "../../cluster/node-process.js";
 import { shellQuote } from "../../src/cli/base/program-name.js";
 import { exitWithSignal } from "../../src/cli/base/signals.js";
+import { send } from "../../src/cli/launcher/node-process.js";
 import { lineDescriptor } from "../../src/node/telemetry/logger.js";
 import { syncDirectory } from "../../src/raft/storage/durable-directory.js";
 import { openExclusively } from "../../src/raft/storage/leveldb/lock.js";

@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import type { LocalCluster } from "../../cluster/launcher.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { agreedLeader, realCluster, statusOf } from "../cluster/harness/real-cluster.js";
 import { go } from "./go.js";
 import { type Driver, type Fields, folderFor } from "./language.js";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { parse } from "yaml";
-import type { LocalCluster } from "../../cluster/launcher.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { inProcessCluster, realCluster } from "../cluster/harness/real-cluster.js";
 import { testAnyLanguage } from "./any-language.js";
 import type { Certificate } from "./faulty-proxy.js";

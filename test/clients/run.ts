@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Test } from "tap";
-import type { LocalCluster } from "../../cluster/launcher.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { deadAddress } from "../client/scripted-node.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
 import { type Certificate, type FaultyProxy, faultyProxyTo, type ProxyOptions } from "./faulty-proxy.js";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import { LocalCluster } from "../../cluster/launcher.js";
+import { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { folio } from "../cli/harness/command-line.js";
 import { startClientLoad } from "./harness/client-load.js";
 import { InProcessNode } from "./harness/in-process-node.js";

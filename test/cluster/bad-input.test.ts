@@ -1,7 +1,7 @@
 import { connect, constants } from "node:http2";
 import { connect as connectSocket } from "node:net";
 import t from "tap";
-import type { LocalCluster } from "../../cluster/launcher.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { faultsOf, startLoad } from "./harness/load.js";
 import { ADMIN_KEY, agreedLeader, inProcessCluster, statusOf } from "./harness/real-cluster.js";
 import { errorsOf, until } from "./harness/wait.js";

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import { foreignEnvironment } from "../../cluster/node-process.js";
+import { foreignEnvironment } from "../../src/cli/launcher/node-process.js";
 import { leave, soloNode } from "../cli/harness/single-node.js";
 import { startClientLoad } from "./harness/client-load.js";
 import { cliEntry, host } from "./harness/folio-cluster.js";

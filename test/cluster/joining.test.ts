@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import { NodeProcess } from "../../cluster/node-process.js";
-import type { NodePorts } from "../../cluster/ports.js";
-import { isVoter, poll, serves } from "../../cluster/readiness.js";
+import { NodeProcess } from "../../src/cli/launcher/node-process.js";
+import type { NodePorts } from "../../src/cli/launcher/ports.js";
+import { isVoter, poll, serves } from "../../src/cli/launcher/readiness.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { folio } from "../cli/harness/command-line.js";
 import { startClientLoad } from "./harness/client-load.js";

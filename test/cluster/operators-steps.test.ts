@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import type { NodePorts } from "../../cluster/ports.js";
+import type { NodePorts } from "../../src/cli/launcher/ports.js";
 import { folio } from "../cli/harness/command-line.js";
 import { InProcessNode } from "./harness/in-process-node.js";
 import { ADMIN_KEY, HOST as host } from "./harness/real-cluster.js";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import t from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import { NodeProcess } from "../../cluster/node-process.js";
-import { serves } from "../../cluster/readiness.js";
+import { NodeProcess } from "../../src/cli/launcher/node-process.js";
+import { serves } from "../../src/cli/launcher/readiness.js";
 import { cliEntry, host } from "./harness/folio-cluster.js";
 import { InProcessNode } from "./harness/in-process-node.js";
 import { realClusterIn } from "./harness/real-cluster.js";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import { NodeProcess } from "../../cluster/node-process.js";
+import { NodeProcess } from "../../src/cli/launcher/node-process.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { cliEntry } from "./harness/folio-cluster.js";
 import { serves, until } from "./harness/wait.js";

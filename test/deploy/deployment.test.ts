@@ -2,8 +2,8 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseEnv } from "node:util";
 import t from "tap";
-import { inventoryPorts, localPorts, storePorts } from "../../cluster/ports.js";
 import { backupCommand } from "../../src/cli/backup/backup.js";
+import { inventoryPorts, localPorts, storePorts } from "../../src/cli/launcher/ports.js";
 import { readSequencesFile } from "../../src/node/bootstrap/sequences-file.js";
 import { loadConfig, variableNames } from "../../src/node/config/config.js";
 import {

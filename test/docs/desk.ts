@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { parse } from "yaml";
-import { localPorts } from "../../cluster/ports.js";
+import { localPorts } from "../../src/cli/launcher/ports.js";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../api/harness/rest.js";

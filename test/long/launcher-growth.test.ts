@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { askLauncher } from "../../cluster/control.js";
-import { NodeProcess, nodeCommand } from "../../cluster/node-process.js";
-import { localPorts } from "../../cluster/ports.js";
-import { serves } from "../../cluster/readiness.js";
+import { askLauncher } from "../../src/cli/launcher/control.js";
+import { NodeProcess, nodeCommand } from "../../src/cli/launcher/node-process.js";
+import { localPorts } from "../../src/cli/launcher/ports.js";
+import { serves } from "../../src/cli/launcher/readiness.js";
 import { issueCertificates } from "../../src/lib/tls/issue-certificates.js";
 import { readClaim } from "../../src/node/data-dir/identity.js";
 import { damageLog } from "../cluster/harness/corrupt-log.js";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdirSync, openSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { localPorts } from "../../cluster/ports.js";
+import { localPorts } from "../../src/cli/launcher/ports.js";
 import { cliEntry, freeOffset, host, next } from "../cluster/harness/folio-cluster.js";
 import { until } from "../cluster/harness/wait.js";
 

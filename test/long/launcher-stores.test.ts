@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import t from "tap";
-import { inventoryPorts, localPorts, NODES_MOVE_BY, storePorts } from "../../cluster/ports.js";
+import { inventoryPorts, localPorts, NODES_MOVE_BY, storePorts } from "../../src/cli/launcher/ports.js";
 import { folio } from "../cli/harness/command-line.js";
 import { folioCluster, freeOffset, host, next } from "../cluster/harness/folio-cluster.js";
 import { until } from "../cluster/harness/wait.js";

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import t, { type Test } from "tap";
-import type { Members } from "../../cluster/founding.js";
 import { freePorts } from "../../cluster/free-ports.js";
-import { LocalCluster } from "../../cluster/launcher.js";
-import type { LocalClusterOptions } from "../../cluster/options.js";
+import type { Members } from "../../src/cli/launcher/control.js";
+import type { LocalClusterOptions } from "../../src/cli/launcher/launcher.js";
+import { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { next } from "../cluster/harness/folio-cluster.js";
 import { until } from "../cluster/harness/wait.js";
 

@@ -2,8 +2,13 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
-import type { LocalCluster } from "../../cluster/launcher.js";
-import { NodeProcess, type NodeProcessOptions, type NodeRun, nodeCommand } from "../../cluster/node-process.js";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import {
+  NodeProcess,
+  type NodeProcessOptions,
+  type NodeRun,
+  nodeCommand,
+} from "../../src/cli/launcher/node-process.js";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { folio } from "../cli/harness/command-line.js";
 import { startClientLoad } from "../cluster/harness/client-load.js";

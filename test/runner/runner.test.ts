@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import { whyPortIsTaken } from "../../cluster/ports.js";
+import { whyPortIsTaken } from "../../src/cli/launcher/ports.js";
 import { until } from "../cluster/harness/wait.js";
 import { compiledOf, testsAt } from "./files.js";
 import { slowestFirst } from "./slow-files.js";

@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { foundersOf } from "../../../cluster/founding.js";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { host } from "../../../cluster/node-environment.js";
+import { foundersOf } from "../../../src/cli/launcher/control.js";
+import { host } from "../../../src/cli/launcher/launcher.js";
 import { runProgram } from "../../child.js";
 import { callEtcd, type EtcdMember, etcdStatus, spawnEtcd } from "../../systems/etcd.js";
 import type { ServerProcess } from "../../systems/server-process.js";

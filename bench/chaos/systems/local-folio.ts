@@ -1,10 +1,9 @@
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { foundersOf } from "../../../cluster/founding.js";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { LocalCluster } from "../../../cluster/launcher.js";
-import { host } from "../../../cluster/node-environment.js";
-import { describeExit, nodeCommand } from "../../../cluster/node-process.js";
+import { foundersOf } from "../../../src/cli/launcher/control.js";
+import { host, LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import { describeExit, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { Network } from "../network.js";
 import { CLOCK_OFFSET_MS, SLOW_DISK_MS } from "../schedule.js";
 import { localInjectors, onEachNode, type System } from "../system.js";

@@ -8,8 +8,8 @@ import { FolioError } from "../../client/error.js";
 import { defaultRetryLimits } from "../../client/failover.js";
 import { FolioRestClient } from "../../client/rest/client.js";
 import { plainList, plainText } from "../../node/config/parsers.js";
+import { CLUSTER_FOLDER, localServers } from "../launcher/control.js";
 import { addOutputOption, type OutputFormat } from "../output/output.js";
-import { CLUSTER_FOLDER, localServers } from "./local-cluster.js";
 import { milliseconds } from "./option-values.js";
 
 /** The options of every command that talks to a node. */

@@ -1,12 +1,20 @@
-import { writeFile } from "node:fs/promises";
+import { constants } from "node:fs";
+import { open, readdir, stat, writeFile } from "node:fs/promises";
+import { arch, cpus, release, totalmem } from "node:os";
+import { join } from "node:path";
 import { Command } from "commander";
+import { strToU8, zipSync } from "fflate";
+import { diagnose, formatFinding } from "../../admin/doctor/diagnose.js";
+import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
+import { variableNames } from "../../node/config/config.js";
+import { ConfigError, plainList } from "../../node/config/parsers.js";
+import { secretVariables, withSecretFiles } from "../../node/config/secret-files.js";
 import { fileStamp } from "../../node/data-dir/markers.js";
 import { addServerOptions } from "../base/connection.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { writeRecord } from "../output/output.js";
-import { debugBundle } from "./debug-bundle.js";
 import { addMonitoringKeyOption, type ProbeOptions, probeNodes } from "./probe-nodes.js";
 
 interface BundleOptions extends ProbeOptions {
@@ -59,4 +67,146 @@ function readVariables(file: string): void {
   } catch (error) {
     throw new CommandFailure(exitCode.usage, `--env ${file} cannot be read: ${(error as Error).message}`);
   }
+}
+
+export interface BundleParts {
+  readonly version: string;
+  readonly reports: readonly NodeReport[];
+  readonly env: NodeJS.ProcessEnv;
+  /** Secrets to hide in addition to those in `env`. */
+  readonly secrets: readonly string[];
+  /** If undefined, the bundle has no file list and no logs. */
+  readonly dataDir: string | undefined;
+  readonly now: Date;
+}
+
+const LOG_BYTES_MAX = 2 * 1024 * 1024;
+const FILES_MAX = 10_000;
+
+/** Builds a ZIP archive for a bug report, without secrets or people's names. */
+async function debugBundle(parts: BundleParts): Promise<Uint8Array> {
+  const { version, reports, secrets, dataDir, now } = parts;
+  const env = withKnownSecrets(parts.env);
+  const keys = [...secretVariables, "FOLIO_API_KEY", "FOLIO_MONITORING_KEY"].flatMap((name) => keysIn(env[name] ?? ""));
+  const hide = redactor([...secrets, ...keys]);
+  const files: Record<string, string> = {
+    "findings.txt": diagnose(reports, now.getTime()).map(formatFinding).join("\n"),
+    "versions.json": json({ folio: version, node: process.version, ...machine(), made: now.toISOString() }),
+    "configuration.json": json(folioSettings(env)),
+    ...Object.assign({}, ...reports.map(nodeFiles)),
+    ...(dataDir === undefined ? {} : await folderFiles(dataDir)),
+  };
+  return zipSync(Object.fromEntries(Object.entries(files).map(([name, text]) => [name, strToU8(`${hide(text)}\n`)])));
+}
+
+/** Adds the secrets that are kept in files, if those are readable. */
+function withKnownSecrets(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  try {
+    return withSecretFiles(env);
+  } catch (error) {
+    if (error instanceof ConfigError) return env;
+    throw error;
+  }
+}
+
+function json(body: unknown): string {
+  return JSON.stringify(body, undefined, 2);
+}
+
+function machine(): object {
+  return {
+    platform: process.platform,
+    release: release(),
+    arch: arch(),
+    processors: cpus().length,
+    memory: totalmem(),
+  };
+}
+
+/** Only Folio's variables: the rest of the environment may be private. */
+function folioSettings(env: NodeJS.ProcessEnv): Readonly<Record<string, string>> {
+  const given = variableNames.flatMap((name) => {
+    const value = env[name];
+    if (value === undefined || value === "") return [];
+    return [[name, secretVariables.includes(name) ? HIDDEN : value] as const];
+  });
+  return Object.fromEntries(given);
+}
+
+function nodeFiles({ address, cluster, health, metrics, failure }: NodeReport): Readonly<Record<string, string>> {
+  const id = cluster?.node_id;
+  const folder = `nodes/${id === undefined ? address.replace(/[^\w.-]/g, "-") : `node-${id}`}`;
+  if (failure !== "") return { [`${folder}/failure.txt`]: `${address}: ${failure}` };
+  const impersonal = metrics.split("\n").filter((line) => !line.startsWith("numbers_drawn_by_person_total{"));
+  return {
+    [`${folder}/cluster.json`]: json(cluster),
+    [`${folder}/health.json`]: json(health),
+    [`${folder}/metrics.txt`]: impersonal.join("\n"),
+  };
+}
+
+/** Collects the names and sizes of all files and the end of each log, but none of the data. */
+async function folderFiles(dataDir: string): Promise<Readonly<Record<string, string>>> {
+  const names = await readdir(dataDir, { recursive: true }).catch((error: Error) => {
+    throw new CommandFailure(exitCode.usage, `--data-dir ${dataDir}: ${error.message}`);
+  });
+  const sizes: string[] = [];
+  const logs: Record<string, string> = {};
+  for (const name of names.sort().slice(0, FILES_MAX)) {
+    // LevelDB may delete a file at any time.
+    const found = await stat(join(dataDir, name)).catch(() => undefined);
+    if (found?.isFile() !== true) continue;
+    sizes.push(`${found.size}\t${name}`);
+    // Skip LevelDB's write-ahead logs, which have names like 000123.log.
+    if (/(^|[\\/])(?!\d+\.log$)[^\\/]+\.log$/.test(name)) {
+      logs[`logs/${name.replaceAll("\\", "/")}`] = await readTail(join(dataDir, name), found.size);
+    }
+  }
+  return { "files.txt": sizes.join("\n"), ...logs };
+}
+
+async function readTail(path: string, size: number): Promise<string> {
+  const file = await open(path, constants.O_RDONLY);
+  try {
+    const begin = Math.max(0, size - LOG_BYTES_MAX);
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(size - begin), 0, size - begin, begin);
+    const text = buffer.toString("utf8", 0, bytesRead);
+    // Drop the partial first line: a truncated secret would no longer match its pattern.
+    return begin === 0 ? text : text.slice(text.indexOf("\n") + 1);
+  } finally {
+    await file.close();
+  }
+}
+
+const HIDDEN = "[hidden]";
+
+/** A shorter secret would match ordinary text by chance. */
+const SECRET_LENGTH_MIN = 4;
+
+/** Patterns of secrets that other programs may have written. Folio's own log has none. */
+const SHAPES: readonly (readonly [RegExp, string])[] = [
+  [/-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g, HIDDEN],
+  [/\bfolio_[\w-]{20,}/g, HIDDEN],
+  [/\b(Bearer|Basic)\s+[\w.~+/=-]+/gi, `$1 ${HIDDEN}`],
+  [/((?:api[_-]?keys?|password|secret|token)["']?\s*[:=]\s*["']?)[^\s"',;&}[]+/gi, `$1${HIDDEN}`],
+  [/(:\/\/)[^/\s@"']+@/g, `$1${HIDDEN}@`],
+  // A query string may name a person. Only a space or an unescaped quote ends it, because callers can send any other
+  // byte.
+  [/(?<=\/[^ \t\r\n"?]*\?)(?:\\.|[^ \t\r\n"\\])+/g, HIDDEN],
+];
+
+/** Returns a function that hides secrets in text. @param secrets known values, hidden wherever they occur */
+export function redactor(secrets: readonly string[]): (text: string) => string {
+  const known = [...new Set(secrets)].filter(({ length }) => length >= SECRET_LENGTH_MIN);
+  // Replace longer secrets first, since one may contain another.
+  known.sort((left, right) => right.length - left.length);
+  return (text) => {
+    const without = known.reduce((rest, secret) => rest.replaceAll(secret, HIDDEN), text);
+    return SHAPES.reduce((rest, [shape, instead]) => rest.replace(shape, instead), without);
+  };
+}
+
+/** The keys in API_KEYS or ADMIN_API_KEYS, with and without the names before them. */
+function keysIn(variable: string): readonly string[] {
+  return plainList(variable).flatMap((part) => [part, part.replace(/^[^:]*:\s+/, "")]);
 }

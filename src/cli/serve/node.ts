@@ -1,14 +1,20 @@
+import { spawn } from "node:child_process";
+import { readdirSync } from "node:fs";
+import type { Writable } from "node:stream";
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import closeWithGrace from "close-with-grace";
 import { Command } from "commander";
 import type { Logger } from "pino";
 import { exitCode } from "../../admin/exit-code.js";
+import type { KeySettings } from "../../api/auth/api-keys.js";
+import type { ClusterView } from "../../api/backend.js";
 import { ListenFailure } from "../../lib/errors.js";
 import { type Config, loadConfig, misspeltVariables, nodeEnvironment } from "../../node/config/config.js";
 import { ConfigError, quoted } from "../../node/config/parsers.js";
 import { withSecretFiles } from "../../node/config/secret-files.js";
 import { founderDoubts } from "../../node/config/single-node-check.js";
 import { workerCount } from "../../node/config/worker-count.js";
+import { ownNames } from "../../node/data-dir/known-files.js";
 import { Interrupted } from "../../node/join/join.js";
 import { claimNodeIdentity } from "../../node/join/membership.js";
 import { type RunningNode, startNode } from "../../node/node.js";
@@ -17,10 +23,7 @@ import { createLogger, LineOutput, lineDescriptor, logDropped } from "../../node
 import { WORKER_MARKER } from "../../node/workers/messages.js";
 import { FolderFailure } from "../../raft/storage/durable-directory.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
-import { findDataDir } from "../base/find-data-dir.js";
 import { stopSignals } from "../base/signals.js";
-import { KeyFiles } from "./key-files.js";
-import { Systemd } from "./systemd.js";
 
 /** After a signal, calls in progress get this long to finish. */
 const GRACE_MS = 10_000;
@@ -213,5 +216,153 @@ function orExit<Value>(read: () => Value): Value {
     if (!(error instanceof ConfigError)) throw error;
     process.stderr.write(`${error.message}\n`);
     return process.exit(exitCode.usage);
+  }
+}
+
+const READY_POLL_MS = 100;
+/** Node has no Unix datagram sockets. One shell, started early, saves a large process a fork for each message. */
+const RELAY = 'while read -r line; do systemd-notify "$line"; done';
+
+/** Reports to systemd that the node is ready, alive or stopping (sd_notify(3)). Does nothing outside a unit of `Type=notify`. */
+class Systemd {
+  readonly #relay: Writable | undefined;
+  #starting: NodeJS.Timeout | undefined;
+
+  constructor(env: NodeJS.ProcessEnv, warn: (message: string) => void) {
+    const { NOTIFY_SOCKET, WATCHDOG_USEC, PATH } = env;
+    if (!NOTIFY_SOCKET) return;
+    const shell = spawn("/bin/sh", ["-c", RELAY], {
+      env: { NOTIFY_SOCKET, PATH },
+      stdio: ["pipe", "ignore", "inherit"],
+    });
+    const failed = ({ message }: Error) => warn(`systemd cannot be notified: ${message}`);
+    shell.on("error", failed).unref();
+    this.#relay = shell.stdin.on("error", failed);
+    // The watchdog only shows that the thread runs, not that the node is ready: a restart wouldn't bring back a lost
+    // majority.
+    const watchdogMs = Number(WATCHDOG_USEC) / 1000;
+    if (watchdogMs > 0) setInterval(() => this.#send("WATCHDOG=1"), watchdogMs / 3).unref();
+  }
+
+  /** Until the node is ready, `systemctl status` shows why it is not. */
+  watchStart(view: () => Pick<ClusterView, "ready" | "reason">): void {
+    if (this.#relay === undefined) return;
+    let shown = "";
+    this.#starting = setInterval(() => {
+      const { ready, reason } = view();
+      if (reason !== shown) this.#send(`STATUS=${reason.replaceAll(/\s/g, " ")}`);
+      shown = reason;
+      if (!ready) return;
+      clearInterval(this.#starting);
+      this.#send("READY=1");
+    }, READY_POLL_MS).unref();
+  }
+
+  /** @param withinMs how long stopping may take, even if the unit allows less */
+  stopping(withinMs: number): void {
+    clearInterval(this.#starting);
+    this.#send(`EXTEND_TIMEOUT_USEC=${withinMs * 1000}`);
+  }
+
+  #send(assignment: string): void {
+    if (this.#relay?.writableNeedDrain === false) this.#relay.write(`${assignment}\n`);
+  }
+}
+
+/** A changed key file takes effect within this time. */
+const REREAD_MS = 60_000;
+const VARIABLES = ["API_KEYS_FILE", "ADMIN_API_KEYS_FILE"] as const;
+
+interface Listener {
+  /** Called when the keys have changed. */
+  readonly onKeys: (keys: KeySettings) => void;
+  readonly notice: (level: "info" | "warn", message: string) => void;
+}
+
+/** Polls API_KEYS_FILE and ADMIN_API_KEYS_FILE, because mounts swap symlinks without triggering a file watcher. */
+export class KeyFiles {
+  readonly #env: NodeJS.ProcessEnv;
+  readonly #listener: Listener;
+  #known: string;
+  #fault = "";
+
+  /** @param env the node's environment at startup, without the files' contents */
+  constructor(env: NodeJS.ProcessEnv, listener: Listener) {
+    this.#env = env;
+    this.#listener = listener;
+    this.#known = JSON.stringify(keysIn(env));
+  }
+
+  /** Polls until the process exits. */
+  watch(): void {
+    if (VARIABLES.some((name) => (this.#env[name] ?? "") !== "")) setInterval(() => this.reread(), REREAD_MS).unref();
+  }
+
+  reread(): void {
+    const { onKeys, notice } = this.#listener;
+    try {
+      const keys = keysIn(this.#env);
+      const text = JSON.stringify(keys);
+      this.#fault = "";
+      if (text === this.#known) return;
+      this.#known = text;
+      onKeys(keys);
+      notice("info", "the keys in API_KEYS_FILE and ADMIN_API_KEYS_FILE were reloaded");
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error;
+      // Log each fault once, not every minute.
+      if (error.message !== this.#fault) notice("warn", `the previous keys stay in effect: ${error.message}`);
+      this.#fault = error.message;
+    }
+  }
+}
+
+function keysIn(env: NodeJS.ProcessEnv): KeySettings {
+  const { apiKeys: clients, adminApiKeys: admins } = loadConfig(withSecretFiles(env));
+  return { clients, admins };
+}
+
+/** Only a shell expands ~, $HOME and %APPDATA% or strips comments, and invisible characters are never intended. */
+const SHELL_SYNTAX = /^~|\$\{?\w|%\w+%|\s#|^["'“‘]|["'”’]$|\p{C}/u;
+
+/**
+ * Finds a node's data folder. A differently spelled folder with data wins over an empty one: Folio 0.1 treated quotes
+ * and spaces in DATA_DIR as part of the name, and a node that started empty would issue its numbers again.
+ *
+ * @param meant DATA_DIR without surrounding quotes and spaces
+ * @param written DATA_DIR exactly as set in the environment
+ * @throws ConfigError
+ */
+export function findDataDir(meant: string, written = meant): string {
+  if (written === meant && hasData(meant)) return meant;
+  const spellings = new Set([meant, written, ...commonSpellings(meant)]);
+  const [found, other] = [...spellings].filter(hasData);
+  if (found !== undefined && other !== undefined) {
+    throw new ConfigError(
+      "DATA_DIR",
+      `DATA_DIR is ${quoted(written)}, and both ${quoted(found)} and ${quoted(other)} contain a node's data; ` +
+        "expected one of them: move the folder with the older numbers away.",
+    );
+  }
+  if (found === undefined && SHELL_SYNTAX.test(meant)) {
+    throw new ConfigError(
+      "DATA_DIR",
+      `DATA_DIR is ${quoted(meant)}; expected a plain path, without ~, variables, quotes or comments.`,
+    );
+  }
+  return found ?? meant;
+}
+
+function commonSpellings(meant: string): readonly string[] {
+  const quotedOnes = [meant, `"${meant}"`, `'${meant}'`];
+  return [...quotedOnes.flatMap((text) => [text, `${text}\r`, `${text} `]), ` ${meant}`];
+}
+
+function hasData(folder: string): boolean {
+  try {
+    return ownNames(readdirSync(folder)).length > 0;
+  } catch {
+    // Missing or unreadable: opening it reports that.
+    return false;
   }
 }

@@ -6,7 +6,7 @@ import { diagnose, parseSamples } from "../../../src/admin/doctor/diagnose.js";
 import type { NodeReport } from "../../../src/admin/doctor/node-report.js";
 import { safetyLines, safetyText } from "../../../src/admin/doctor/security-report.js";
 import type { ClusterView, MemberView } from "../../../src/api/backend.js";
-import { redactor } from "../../../src/cli/doctor/debug-bundle.js";
+import { redactor } from "../../../src/cli/doctor/debug.js";
 import { variableNames } from "../../../src/node/config/config.js";
 import { folio, restNode } from "../harness/command-line.js";
 import { leave } from "../harness/single-node.js";

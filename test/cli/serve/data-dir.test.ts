@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { findDataDir } from "../../../src/cli/base/find-data-dir.js";
+import { findDataDir } from "../../../src/cli/serve/node.js";
 
 /** A folder in which these hold data of a node. */
 function withData(t: Test, ...names: readonly string[]): (name: string) => string {

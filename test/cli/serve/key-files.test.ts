@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { KeyFiles } from "../../../src/cli/serve/key-files.js";
+import { KeyFiles } from "../../../src/cli/serve/node.js";
 import { call, startTestServer } from "../../api/harness/rest.js";
 
 t.test("keys that are replaced in their file are in force after the next look, without a restart", async (t) => {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { NodeProcess } from "../../../cluster/node-process.js";
+import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
 import { folio } from "../harness/command-line.js";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import type { Test } from "tap";
 import { reservePorts } from "../../../cluster/free-ports.js";
-import { localPorts } from "../../../cluster/ports.js";
+import { localPorts } from "../../../src/cli/launcher/ports.js";
 import { trustedFetch } from "../../../src/client/rest/fetch.js";
 
 export const cliEntry = fileURLToPath(import.meta.resolve("#folio"));

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { appendFileSync } from "node:fs";
-import type { NodeExit, NodeProcessOptions, NodeRun } from "../../../cluster/node-process.js";
+import type { NodeExit, NodeProcessOptions, NodeRun } from "../../../src/cli/launcher/node-process.js";
 import { loadConfig, nodeEnvironment } from "../../../src/node/config/config.js";
 import { Interrupted } from "../../../src/node/join/join.js";
 import { claimNodeIdentity } from "../../../src/node/join/membership.js";

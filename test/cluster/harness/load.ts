@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { httpCall } from "../../../bench/chaos/http-call.js";
 import type { DrawAttempt } from "../../../bench/history/history.js";
 import { judge } from "../../../bench/history/judge.js";
-import type { LocalCluster } from "../../../cluster/launcher.js";
+import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 
 /** Longer than a node's deadline. */
 const TIMEOUT_MS = 30_000;

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { LocalCluster } from "../../../cluster/launcher.js";
-import { type NodeExit, nodeCommand } from "../../../cluster/node-process.js";
-import type { LocalClusterOptions } from "../../../cluster/options.js";
+import type { LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
+import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import { type NodeExit, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { InProcessNode } from "./in-process-node.js";
 
 export const HOST = "127.0.0.1";

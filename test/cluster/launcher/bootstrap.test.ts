@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { saveMembers, saveOrCheckFounding } from "../../../cluster/founding.js";
-import { LaunchError } from "../../../cluster/launch-error.js";
-import { localPorts } from "../../../cluster/ports.js";
+import { saveMembers, saveOrCheckFounding } from "../../../src/cli/launcher/control.js";
+import { LaunchError } from "../../../src/cli/launcher/errors.js";
+import { localPorts } from "../../../src/cli/launcher/ports.js";
 
 t.test("a folder is founded once, and the same shape may come back", (t) => {
   const folder = join(t.testdir(), "new");

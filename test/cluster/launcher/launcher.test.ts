@@ -3,12 +3,12 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
-import type { Members } from "../../../cluster/founding.js";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { LaunchError } from "../../../cluster/launch-error.js";
-import { LocalCluster } from "../../../cluster/launcher.js";
-import type { NodeExit } from "../../../cluster/node-process.js";
-import type { LocalClusterOptions } from "../../../cluster/options.js";
+import type { Members } from "../../../src/cli/launcher/control.js";
+import { LaunchError } from "../../../src/cli/launcher/errors.js";
+import type { LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
+import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import type { NodeExit } from "../../../src/cli/launcher/node-process.js";
 
 const fakeNode = fileURLToPath(new URL("../harness/fake-node.js", import.meta.url));
 const host = "127.0.0.1";

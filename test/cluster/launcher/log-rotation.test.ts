@@ -1,8 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { LOG_BYTES_MAX } from "../../../cluster/log-rotation.js";
-import { NodeProcess } from "../../../cluster/node-process.js";
+import { LOG_BYTES_MAX, NodeProcess } from "../../../src/cli/launcher/node-process.js";
 
 t.test("a full log replaces the earlier one, and the running node writes on from the start", async (t) => {
   const logPath = join(t.testdir({ "node.log": "earlier run\n", "node.log.1": "oldest\n" }), "node.log");

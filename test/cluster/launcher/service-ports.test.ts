@@ -1,6 +1,5 @@
 import t from "tap";
-import { localPorts } from "../../../cluster/ports.js";
-import { ServicePorts } from "../../../cluster/service-ports.js";
+import { localPorts, ServicePorts } from "../../../src/cli/launcher/ports.js";
 
 const IDS = [1, 2, 3, 4, 5];
 

@@ -1,7 +1,7 @@
 import t from "tap";
-import { findExitReason } from "../../../cluster/last-words.js";
-import { LaunchError } from "../../../cluster/launch-error.js";
-import { Supervisor } from "../../../cluster/supervisor.js";
+import { LaunchError } from "../../../src/cli/launcher/errors.js";
+import { findExitReason } from "../../../src/cli/launcher/node-process.js";
+import { Supervisor } from "../../../src/cli/launcher/supervisor.js";
 import { until } from "../harness/wait.js";
 
 /** Supervises a node 3 that exits at its next `endsAtStarts` starts, and records the messages. */

@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { localPorts, whyPortIsTaken } from "../../../cluster/ports.js";
+import { localPorts, whyPortIsTaken } from "../../../src/cli/launcher/ports.js";
 import { root } from "../../docs/page.js";
 
 /** The project's name in docker-compose.yml. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
-import { localPorts } from "../../../cluster/ports.js";
+import { localPorts } from "../../../src/cli/launcher/ports.js";
 import { serves } from "../../cluster/harness/wait.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 import { clonedFolder, imageOf, noteVolumes, runningOf, skipReason } from "./engine.js";

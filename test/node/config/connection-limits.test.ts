@@ -6,7 +6,7 @@ import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { nodeCommand } from "../../../cluster/node-process.js";
+import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { connectionsMaxFor, parseDescriptorLimit } from "../../../src/node/config/connection-limits.js";
 import { until } from "../../cluster/harness/wait.js";
 

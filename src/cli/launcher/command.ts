@@ -1,16 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type ControlRequest, ControlServer } from "../../../cluster/control.js";
-import { type Members, saveMembers, saveOrCheckFounding } from "../../../cluster/founding.js";
-import { LaunchError, PortTaken } from "../../../cluster/launch-error.js";
-import { LocalCluster } from "../../../cluster/launcher.js";
-import type { Absence } from "../../../cluster/majority.js";
-import { howEnded, type NodeExit } from "../../../cluster/node-process.js";
-import { inventoryPorts, localPorts, NODES_MOVE_BY, requireFreePort, storePorts } from "../../../cluster/ports.js";
-import { SERVICE_PORTS, ServicePorts } from "../../../cluster/service-ports.js";
-import { LocalStores } from "../../../cluster/stores.js";
-import { Supervisor } from "../../../cluster/supervisor.js";
+import { Command, type HelpConfiguration, InvalidArgumentError, Option } from "commander";
 import { get } from "../../admin/audit-reader.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { FolioError } from "../../client/error.js";
@@ -18,9 +9,207 @@ import { FolioRestClient } from "../../client/rest/client.js";
 import { misspeltVariables, nodeEnvironment, variableNames } from "../../node/config/config.js";
 import { LineOutput, lineDescriptor } from "../../node/telemetry/logger.js";
 import { FolderFailure } from "../../raft/storage/durable-directory.js";
-import { PROGRAM_NAME } from "../base/program-name.js";
+import { nodeId } from "../base/option-values.js";
+import { PROGRAM_NAME, shellQuote } from "../base/program-name.js";
 import { stopSignals } from "../base/signals.js";
-import { adminKey, banner, counted, row } from "./banner.js";
+import { rejectUnknownCommand } from "../base/unknown-command.js";
+import {
+  askLauncher,
+  CLUSTER_FOLDER,
+  type ControlRequest,
+  ControlServer,
+  type Members,
+  saveMembers,
+  saveOrCheckFounding,
+} from "./control.js";
+import { LaunchError, NoSuchNode, PortTaken } from "./errors.js";
+import { LocalCluster } from "./launcher.js";
+import { howEnded, type NodeExit } from "./node-process.js";
+import {
+  inventoryPorts,
+  localPorts,
+  NODES_MOVE_BY,
+  requireFreePort,
+  SERVICE_PORTS,
+  ServicePorts,
+  storePorts,
+} from "./ports.js";
+import type { Absence } from "./readiness.js";
+import { LocalStores } from "./stores.js";
+import { Supervisor } from "./supervisor.js";
+
+/** Not a secret: the banner prints it, and a local cluster only listens on loopback. */
+const adminKey = "admin-demo";
+
+interface Layout {
+  readonly dataDir: string;
+  readonly stores: number;
+  readonly stockOffset: number;
+}
+
+interface Standing {
+  readonly serving: readonly number[];
+  readonly timeZone: string;
+  /** The folder with ca.crt; undefined without TLS. */
+  readonly certs: string | undefined;
+  readonly services: ServicePorts;
+}
+
+function counted(nodes: number): string {
+  return nodes === 1 ? "1 node" : `${nodes} nodes`;
+}
+
+function row(cluster: LocalCluster, id: number): string {
+  return `  node ${id}   REST ${cluster.rest(id)}   gRPC ${cluster.grpc(id)}   log ${cluster.logPath(id)}`;
+}
+
+function stockRows({ stores, stockOffset }: Layout): string {
+  if (stores === 0) return "";
+  const at = (port: number) => `http://127.0.0.1:${port}`;
+  const { stock, metrics } = inventoryPorts(stockOffset);
+  const rows = Array.from({ length: stores }, (_, place) => {
+    const { store, page } = storePorts(place + 1, stockOffset);
+    return `  store s${place + 1}            ${at(page)}/   calls ${at(store)}/v1/store/\n`;
+  });
+  return `
+  Stock               ${at(stock)}/v1/inventory   metrics ${at(metrics)}/metrics
+${rows.join("")}  Sample products     ${PROGRAM_NAME} stock import --samples --server ${at(stock)} --api-key ${adminKey}
+`;
+}
+
+/** The text that `folio cluster` prints once it is ready. */
+function banner(cluster: LocalCluster, { serving, timeZone, certs, services }: Standing, options: Layout): string {
+  const { dataDir } = options;
+  const rows = serving.map((id) => row(cluster, id) + services.description(id));
+  const [first, second = first] = serving.map((id) => cluster.rest(id));
+  const members = cluster.ids.length;
+  const [curl, trust] = certs === undefined ? ["curl", ""] : [`curl --cacert ${certs}/ca.crt`, ` --ca ${certs}/ca.crt`];
+  const json = `-H ${shellQuote("Content-Type: application/json")} -d`;
+  const canFailOver = serving.length >= 3 && !/false|0/i.test(process.env["DEMO_ENABLED"] ?? "");
+  const demo = `\nKill the leader and watch the numbers continue:\n  ${first}/console/#/demos?key=${adminKey}\n`;
+  return `
+Folio is up: ${serving.length < members ? `${serving.length} of ` : ""}${counted(members)}, one cluster. Ctrl-C stops it. Your data is kept in ${dataDir}.
+
+  Console             ${first}/console/
+
+${rows.join("\n")}
+${stockRows(options)}
+  API documentation   ${first}/swagger
+  Keys                calls that draw need ${nodeEnvironment(process.env)["API_KEYS"] ? "a key of API_KEYS" : "none"}; administrators send X-API-Key: ${adminKey}
+  Reached from        this machine only; to allow others, see docs/security.md
+  Time zone           ${timeZone}
+
+Try:
+  ${curl} -X POST ${first}/api/v1/next ${json} ${shellQuote('{"prefix":"INV","document_ref":"invoice-4711"}')}
+  ${curl} -X POST ${second}/api/v1/batch ${json} ${shellQuote('{"prefix":"INV","count":3}')}
+  ${PROGRAM_NAME} members --server ${first}${trust}
+  ${PROGRAM_NAME} cluster add --data-dir ${dataDir}
+${canFailOver ? demo : ""}`;
+}
+
+const CLUSTER_EXIT_CODES = `
+Exit codes:
+  0  done; of the cluster itself: stopped by a signal
+  1  failed; the message says why
+  2  the command or a value is not valid`;
+
+/** The help of subcommands only shows the one option of `folio cluster` that applies to them. */
+const SHOWS_DATA_DIR: HelpConfiguration = {
+  showGlobalOptions: true,
+  visibleGlobalOptions: (command) => command.parent?.options.filter(({ long }) => long === "--data-dir") ?? [],
+};
+
+/** `folio cluster`: a whole cluster on this machine, one process per node, until Ctrl-C. */
+export function clusterCommand(): Command {
+  return new Command("cluster")
+    .description("run a local cluster, one process per node, with sample sequences; Ctrl-C stops it")
+    .addOption(new Option("--nodes <count>", "how many nodes").choices(["3", "5"]).default(3).argParser(nodeCount))
+    .option("--data-dir <folder>", "where the nodes keep their data and logs", CLUSTER_FOLDER)
+    .addOption(new Option("--port-offset <number>", "added to every port").default(0).argParser(portOffset))
+    .option("--tls", "use TLS between nodes and for clients, with certificates created in --data-dir")
+    .addOption(
+      new Option("--stores <count>", "also start this many stores, on the ports the old inventory system used")
+        .choices(["1", "2", "3", "4"])
+        .default(0, "none")
+        .argParser(storeCount)
+        .conflicts("tls"),
+    )
+    .option("--no-restart", "don't restart nodes that exit")
+    .addHelpText(
+      "after",
+      "\nNode i serves REST on 8079+i, gRPC on 9089+i and peers on 7069+i, all on 127.0.0.1. Other settings of a node " +
+        "\n(LOG_LEVEL, API_KEYS, ELECTION_TIMEOUT_MS, ...) are taken from the environment. The administrator's key is " +
+        `${adminKey}.\n\n` +
+        "With --stores, stock is on 8081 and its metrics on 9080, stores are on 8083 to 8086 and their pages on 3010 to " +
+        `\n3013; the ports of the nodes are ${NODES_MOVE_BY} higher then.\n${CLUSTER_EXIT_CODES}`,
+    )
+    .addCommand(addCommand())
+    .addCommand(removeCommand())
+    .allowExcessArguments()
+    .action(async (options: ClusterOptions, command: Command) => {
+      rejectUnknownCommand(command);
+      process.exitCode = await runCluster(options);
+    });
+}
+
+/** `folio cluster add`: sends a request to the `folio cluster` that runs on the same data folder. */
+function addCommand(): Command {
+  return new Command("add")
+    .description("add a node to the local cluster that runs in --data-dir")
+    .configureHelp(SHOWS_DATA_DIR)
+    .addHelpText("after", CLUSTER_EXIT_CODES)
+    .action(async (_options: object, command: Command) => {
+      process.stderr.write("Adding a node; this takes up to two minutes.\n");
+      process.exitCode = await sendRequest(command, { kind: "add" });
+    });
+}
+
+function removeCommand(): Command {
+  return new Command("remove")
+    .description("stop a node of the local cluster in --data-dir and remove it")
+    .argument("<id>", "the node", nodeId)
+    .configureHelp(SHOWS_DATA_DIR)
+    .addHelpText(
+      "after",
+      "\nIt runs on where too few of the voters that would be left answer: first start or remove those that do not." +
+        `\n${CLUSTER_EXIT_CODES}`,
+    )
+    .action(async (id: number, _options: object, command: Command) => {
+      process.exitCode = await sendRequest(command, { kind: "remove", id });
+    });
+}
+
+async function sendRequest(command: Command, wanted: ControlRequest): Promise<number> {
+  const { dataDir } = command.optsWithGlobals<ClusterOptions>();
+  try {
+    say(await askLauncher(dataDir, wanted));
+    return 0;
+  } catch (error) {
+    if (!(error instanceof LaunchError)) throw error;
+    process.stderr.write(`folio cluster: ${error.message}\n`);
+    return error instanceof NoSuchNode ? exitCode.usage : exitCode.unexpected;
+  }
+}
+
+function nodeCount(text: string): number {
+  if (text === "3" || text === "5") return Number(text);
+  throw new InvalidArgumentError("It must be 3 or 5.");
+}
+
+function storeCount(text: string): number {
+  if (/^[1-4]$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("It must be 1 to 4.");
+}
+
+function portOffset(text: string): number {
+  const offset = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN;
+  if (offset <= 50_000) return offset;
+  throw new InvalidArgumentError("It must be a whole number from 0 to 50000.");
+}
+
+function say(text: string): void {
+  process.stdout.write(`${text}\n`);
+}
 
 /** The options of `folio cluster`. */
 export interface ClusterOptions {
@@ -59,7 +248,7 @@ function nodeSettings(): NodeJS.ProcessEnv {
 }
 
 /** Resolves with the exit code once the cluster has stopped. */
-export async function runCluster(chosen: ClusterOptions): Promise<number> {
+async function runCluster(chosen: ClusterOptions): Promise<number> {
   const stockOffset = chosen.portOffset;
   const options = { ...chosen, stockOffset, portOffset: stockOffset + (chosen.stores > 0 ? NODES_MOVE_BY : 0) };
   try {
@@ -171,7 +360,9 @@ class ClusterRun {
 
   #localStores({ stores: count, dataDir, portOffset, stockOffset, restart: restarts }: PlacedOptions): LocalStores {
     return new LocalStores({
-      ...{ count, dataDir, restarts },
+      count,
+      dataDir,
+      restarts,
       ports: (place) => ({ ...localPorts(STORE_NODES + place, portOffset), ...storePorts(place, stockOffset) }),
       env: { ...nodeSettings(), ADMIN_API_KEYS: adminKey },
       contacts: () => this.#cluster.ids.map((id) => `127.0.0.1:${localPorts(id, portOffset).peer}`),

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { LaunchError } from "./launch-error.js";
-import { host } from "./node-environment.js";
+import { LaunchError } from "./errors.js";
+import { host } from "./launcher.js";
 import { foreignEnvironment, howEnded, NodeProcess, nodeCommand } from "./node-process.js";
 import { type NodePorts, requireFreePort } from "./ports.js";
 import { serves, waitForNode } from "./readiness.js";

@@ -1,27 +1,40 @@
 import { existsSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { fileStamp } from "../src/node/data-dir/markers.js";
-import { majority } from "../src/raft/core/quorum.js";
-import { makeFolders } from "../src/raft/storage/durable-directory.js";
-import { checkMembership, isOut } from "./belonging.js";
-import { foundersOf, type Members } from "./founding.js";
-import { LaunchError, NoSuchNode } from "./launch-error.js";
-import { type Absence, type Standing, waitForEnough } from "./majority.js";
-import { findDataDir, host, nodeEnvironment, peerAddress } from "./node-environment.js";
-import { NodeProcess, type NodeRun, nodeCommand } from "./node-process.js";
-import type { LocalClusterOptions } from "./options.js";
-import { requireFreePorts } from "./ports.js";
+import { ownProcessors, workerCountFor } from "../../node/config/worker-count.js";
+import { fileStamp } from "../../node/data-dir/markers.js";
+import { majority } from "../../raft/core/quorum.js";
+import { makeFolders } from "../../raft/storage/durable-directory.js";
+import { foundersOf, type Members } from "./control.js";
+import { LaunchError, NoSuchNode } from "./errors.js";
 import {
+  foreignEnvironment,
+  type NodeExit,
+  NodeProcess,
+  type NodeProcessOptions,
+  type NodeRun,
+  nodeCommand,
+} from "./node-process.js";
+import { type NodePorts, requireFreePorts } from "./ports.js";
+import {
+  type Absence,
+  checkMembership,
   fetchBestClusterView,
+  isOut,
   isVoter,
   type KnownCluster,
   type NodeAccess,
+  type OtherMembers,
   type Question,
+  removalOrder,
+  removeMember,
+  type Standing,
   serves,
+  waitForEnough,
   waitForNode,
+  whyNoQuorum,
+  withdraw,
 } from "./readiness.js";
-import { type OtherMembers, removalOrder, removeMember, whyNoQuorum, withdraw } from "./removal.js";
 
 const readyMsDefault = 30_000;
 const lateMsDefault = 10_000;
@@ -386,4 +399,86 @@ export class LocalCluster {
     const contacts = this.#joined.has(id) ? this.ids.filter((other) => other !== id) : undefined;
     return nodeEnvironment(id, this.#options, contacts);
   }
+}
+
+export interface LocalClusterOptions {
+  /** How many nodes create the cluster. Their ids start at 1. */
+  readonly nodes: number;
+  /** The current members, if they have changed since the cluster was created. */
+  readonly members?: Members;
+  /** Node i keeps its data in `node-i` below it and writes what it prints to `node-i.log`. */
+  readonly dataDir: string;
+  readonly ports: (id: number) => NodePorts;
+  /** Configuration for all nodes, or for each by its id; wins over what the launcher sets. */
+  readonly env?: NodeJS.ProcessEnv | ((id: number) => NodeJS.ProcessEnv);
+  /** The authority of the nodes' certificates for clients, in PEM; absent without TLS. */
+  readonly ca?: string;
+  /** Called when a node joins or leaves, early enough for a later start to resume with the same members. */
+  readonly onMembers?: (members: Members) => void;
+  /** Called when a started node is left out because it is no longer a member. */
+  readonly onLeftOut?: (id: number) => void;
+  /** Called periodically while a started node doesn't serve yet, with the reason from its /ready. */
+  readonly onWaiting?: (id: number, why: string) => void;
+  /** Called when a node exits unexpectedly. Nothing restarts it. */
+  readonly onUnexpectedExit?: (exit: NodeExit) => void;
+  /** How long a node may take until it serves. Default 30 000. */
+  readonly readyMs?: number;
+  /** How long a node may take to serve once a majority does, where that is enough. Default 10 000. */
+  readonly lateMs?: number;
+  /** How long a node may take to stop before it is killed. Default 25 000: longer than a node gives itself. */
+  readonly graceMs?: number;
+  /** How long the others may take to remove a node. Default 20 000. */
+  readonly removalMs?: number;
+  /** Program and parameters that run a node; the default is `folio node` as compiled beside this file. */
+  readonly command?: readonly string[];
+  /** Runs a node; by default in its own process. */
+  readonly run?: (options: NodeProcessOptions) => Promise<NodeRun>;
+}
+
+/** The address that all listeners of a local cluster bind to. */
+export const host = "127.0.0.1";
+
+/** The launcher's options that a node's configuration depends on. */
+export type Surroundings = Pick<LocalClusterOptions, "nodes" | "dataDir" | "ports" | "env">;
+
+function findDataDir(dataDir: string, id: number): string {
+  return join(dataDir, `node-${id}`);
+}
+
+/** host:port of the node's peer listener. */
+function peerAddress(id: number, ports: LocalClusterOptions["ports"]): string {
+  return `${host}:${ports(id).peer}`;
+}
+
+/**
+ * The whole environment of a node's process.
+ * @param contacts the JOIN addresses of a node that joined; undefined for a founder
+ */
+function nodeEnvironment(
+  id: number,
+  { nodes, dataDir, ports, env }: Surroundings,
+  contacts: readonly number[] | undefined,
+): NodeJS.ProcessEnv {
+  const { rest, grpc, peer } = ports(id);
+  const introduction =
+    contacts === undefined
+      ? {
+          PEERS: foundersOf(nodes)
+            .map((founder) => `${founder}=${peerAddress(founder, ports)}`)
+            .join(","),
+        }
+      : { JOIN: contacts.map((contact) => peerAddress(contact, ports)).join(",") };
+  return {
+    ...foreignEnvironment(),
+    NODE_ID: String(id),
+    HOST: host,
+    PORT: String(rest),
+    GRPC_PORT: String(grpc),
+    PEER_PORT: String(peer),
+    ...introduction,
+    // The nodes share this machine's processors, unless the user sets a count for all of them.
+    FRONT_PROCESSES: process.env["FRONT_PROCESSES"] ?? String(workerCountFor(ownProcessors() / nodes)),
+    DATA_DIR: findDataDir(dataDir, id),
+    ...(typeof env === "function" ? env(id) : env),
+  };
 }

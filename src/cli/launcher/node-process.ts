@@ -1,10 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
+import { closeSync, copyFileSync, fstatSync, openSync, readSync, statSync, truncateSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { variableNames } from "../src/node/config/config.js";
-import { findExitReason } from "./last-words.js";
-import { rotateIfFull } from "./log-rotation.js";
+import { variableNames } from "../../node/config/config.js";
 
 export interface NodeProcessOptions {
   readonly id: number;
@@ -145,4 +143,66 @@ export function nodeCommand(): readonly string[] {
 export function foreignEnvironment(): NodeJS.ProcessEnv {
   const ours: readonly string[] = variableNames;
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !ours.includes(name)));
+}
+
+/** The line of a stack trace that names the error. */
+const ERROR_LINE = /^(?:Uncaught )?[\w.]*(?:Error|Exception)\b.*: \S/;
+/** The last line of an uncaught error's output. */
+const RUNTIME_LINE = /^Node\.js v\d/;
+
+interface LogLine {
+  readonly level?: unknown;
+  readonly msg?: unknown;
+  readonly err?: { readonly message?: unknown };
+}
+
+/**
+ * Finds why a process exited in its last lines of output, which may be JSON or a stack trace.
+ * @returns a sentence; undefined if there is no reason
+ */
+export function findExitReason(lines: readonly string[]): string | undefined {
+  return sentenceIn(lines)?.replace(/\.$/, "");
+}
+
+function sentenceIn(lines: readonly string[]): string | undefined {
+  const entries = lines.map((line) => entryOf(line));
+  const fatal = entries.findLast((entry) => entry?.level === "fatal");
+  if (fatal !== undefined) return sentenceOf(fatal);
+  const plain = lines.filter((line, place) => entries[place] === undefined && line.trim() !== "");
+  return plain.findLast((line) => ERROR_LINE.test(line)) ?? plain.findLast((line) => !RUNTIME_LINE.test(line));
+}
+
+/** @returns undefined if it is not a JSON log line */
+function entryOf(line: string): LogLine | undefined {
+  if (!line.startsWith("{")) return undefined;
+  try {
+    return JSON.parse(line) as LogLine;
+  } catch {
+    return undefined;
+  }
+}
+
+function sentenceOf({ msg, err }: LogLine): string {
+  const sentence = String(msg);
+  const cause = err?.message === undefined ? "" : String(err.message);
+  return cause === "" || sentence.includes(cause) ? sentence : `${sentence}: ${cause}`;
+}
+
+export const LOG_BYTES_MAX = 10 * 1_048_576;
+
+/**
+ * Moves the contents of a full log to `PATH.1`, replacing that file. It copies, because the node keeps the log open, so
+ * a line written between copying and truncating is lost.
+ * @returns whether the log was rotated
+ */
+function rotateIfFull(path: string): boolean {
+  try {
+    if (statSync(path).size < LOG_BYTES_MAX) return false;
+    copyFileSync(path, `${path}.1`);
+    truncateSync(path);
+    return true;
+  } catch {
+    // A log that is gone, or a full disk, must not end the cluster.
+    return false;
+  }
 }

@@ -1,4 +1,4 @@
-import { LaunchError } from "./launch-error.js";
+import { LaunchError } from "./errors.js";
 
 /** The pauses before each retry of a node that failed to start. */
 const pausesMsDefault: readonly number[] = [500, 1000, 2000, 4000, 8000];

@@ -1,0 +1,350 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { trustedFetch } from "../../client/rest/fetch.js";
+import { askLeader } from "../../node/join/leader-client.js";
+import { majority } from "../../raft/core/quorum.js";
+import { PeerClient } from "../../raft/transport/grpc/client.js";
+import { loadPeerSecurity } from "../../raft/transport/grpc/tls.js";
+import { LaunchError } from "./errors.js";
+import { describeExit, type NodeRun } from "./node-process.js";
+
+/** The time limit for removing a node that never served. It is short, because the user is waiting. */
+const withdrawalMs = 5000;
+
+/**
+ * The order of stopping and removing a node. Stopping first lets it finish its calls, but the others must be a majority
+ * while it still counts. If they aren't (with two voters, or another one down), it is removed first, and its calls in
+ * progress may fail.
+ */
+export type RemovalOrder = "stop first" | "remove first";
+
+/** Whether a node's process is known to have exited, which its peers may not have noticed yet. */
+export type IsDown = (id: number) => boolean;
+
+/** Why the membership can't be changed now; undefined if it can. */
+export function whyNoQuorum(known: KnownCluster | undefined, isDown: IsDown): string | undefined {
+  if (known === undefined) return "no node serves";
+  const voters = votersOf(known);
+  const isDecided = known.healthy && answering(voters, isDown).length >= majority(voters.length);
+  return isDecided ? undefined : "no leader is in touch with a quorum";
+}
+
+/**
+ * Checks before anything is stopped, because a stopped node that can't be removed may cost the quorum.
+ * @throws LaunchError if the remaining voters would have no majority
+ */
+export function removalOrder(id: number, known: KnownCluster | undefined, isDown: IsDown): RemovalOrder {
+  const stays = `node ${id} runs on, and stays a member`;
+  if (known?.healthy !== true) throw new LaunchError(`${stays}: ${whyNoQuorum(known, isDown)}`);
+  const voters = votersOf(known);
+  if (voters.every((voter) => voter.id !== id)) return "stop first";
+  const left = voters.filter((voter) => voter.id !== id);
+  if (left.length === 0) throw new LaunchError(`${stays}: it is the last voter`);
+  const others = answering(left, isDown);
+  if (others.length >= majority(voters.length)) return "stop first";
+  if (others.length >= majority(left.length)) return "remove first";
+  const silent = left.filter((voter) => !others.includes(voter)).map((voter) => voter.id);
+  throw new LaunchError(
+    `${stays}: ${others.length} of the ${left.length} voters that would be left ${others.length === 1 ? "answers" : "answer"}, ` +
+      `too few to decide anything. First start ${nodes(silent)}, or remove what is lost for good`,
+  );
+}
+
+function votersOf({ nodes: members }: KnownCluster): readonly KnownMember[] {
+  return members.filter(({ kind }) => kind === "voter");
+}
+
+function answering(voters: readonly KnownMember[], isDown: IsDown): readonly KnownMember[] {
+  return voters.filter((voter) => voter.reachable && !isDown(voter.id));
+}
+
+function nodes(ids: readonly number[]): string {
+  return `node${ids.length === 1 ? "" : "s"} ${ids.join(", ")}`;
+}
+
+/** The members that can answer for the cluster. */
+export interface OtherMembers {
+  /** Their peer addresses. */
+  readonly addresses: readonly string[];
+  /** The certificates to present to them; undefined without TLS. */
+  readonly tlsDir: string | undefined;
+}
+
+/**
+ * Has the leader remove a node, unless it is already gone.
+ * @returns the remaining members
+ * @throws LaunchError with the reason
+ */
+export async function removeMember(id: number, others: OtherMembers, deadlineMs: number): Promise<readonly number[]> {
+  const calls = new PeerClient(await loadPeerSecurity(others.tlsDir));
+  const answer = await askLeader(
+    { kind: "remove", nodeId: id },
+    {
+      ask: (address, wanted, attemptMs) => calls.changeMembers(address, wanted, attemptMs),
+      addresses: others.addresses,
+      deadlineMs,
+    },
+  );
+  if (answer.kind === "done") return answer.reply.configuration?.members.map((member) => member.id) ?? [];
+  const why = answer.kind === "refused" ? answer.reply.reason : answer.why;
+  // The reason becomes part of another sentence.
+  throw new LaunchError(why.replace(/\.$/, ""));
+}
+
+/** Removes a node that was stopped while joining, if it is a member. @returns the outcome as a sentence */
+export async function withdraw(id: number, others: OtherMembers): Promise<string> {
+  const stopped = `Node ${id} was stopped, and is not started again`;
+  try {
+    await removeMember(id, others, withdrawalMs);
+    return `${stopped}; it is no member.`;
+  } catch (error) {
+    if (!(error instanceof LaunchError)) throw error;
+    return (
+      `${stopped}; whether it is a member is not known (${error.message}). As soon as the cluster has a quorum, ` +
+      `folio members shows it, and folio members remove ${id} removes it.`
+    );
+  }
+}
+
+/** Checks once. @returns undefined if the condition holds, otherwise why not */
+export type Question = () => Promise<string | undefined>;
+
+/** Long enough to leave the processor to the nodes that are starting. */
+const pollMs = 100;
+const pollTimeoutMs = 2000;
+/** An election may be under way. */
+const quorumMs = 5000;
+
+/** Whether the node at this origin serves. */
+export function serves(origin: string, ca?: string): Question {
+  const judge = (response: Response, text: string) => (response.ok ? undefined : refusal(response, text));
+  return () => get(`${origin}/ready`, judge, { ca });
+}
+
+/** The node's reason, without the JSON around it. */
+function refusal({ status }: Response, text: string): string {
+  if (!text.startsWith("{")) return `${status} ${text}`;
+  const { reason } = JSON.parse(text) as { readonly reason?: unknown };
+  return typeof reason === "string" && reason !== "" ? reason : `${status} ${text}`;
+}
+
+/** A member of the cluster, as a node knows it. */
+export interface KnownMember {
+  readonly id: number;
+  readonly kind: "voter" | "learner";
+  readonly reachable: boolean;
+}
+
+/** A node's view of its cluster. */
+export interface KnownCluster {
+  readonly ready: boolean;
+  /** A leader is known, and is in contact with a quorum. */
+  readonly healthy: boolean;
+  readonly nodes: readonly KnownMember[];
+}
+
+/** A node's origin and an API key; "" if it needs none. */
+export interface NodeAccess {
+  readonly origin: string;
+  readonly apiKey: string;
+  /** The authority of its certificate, in PEM; undefined without TLS. */
+  readonly ca?: string | undefined;
+}
+
+/** Whether the node knows that it is a voter. */
+export function isVoter(asked: NodeAccess, id: number): Question {
+  return () =>
+    getCluster(asked, ({ nodes }) => {
+      const kind = nodes.find((node) => node.id === id)?.kind;
+      return kind === "voter" ? undefined : `it is ${kind === undefined ? "no member" : `a ${kind}`} yet`;
+    });
+}
+
+/** A node's view of its cluster, whether it serves or not; undefined if it doesn't respond. */
+export async function fetchClusterView(asked: NodeAccess): Promise<KnownCluster | undefined> {
+  let report: KnownCluster | undefined;
+  await getCluster(asked, (cluster) => {
+    report = cluster;
+    return undefined;
+  });
+  return report;
+}
+
+/** A node's view of its cluster; undefined while it doesn't serve. */
+async function clusterAt(asked: NodeAccess): Promise<KnownCluster | undefined> {
+  const report = await fetchClusterView(asked);
+  return report?.ready === true ? report : undefined;
+}
+
+/** The view of a serving node, preferably one in contact with a quorum; undefined if none serves. */
+export async function fetchBestClusterView(asked: readonly NodeAccess[]): Promise<KnownCluster | undefined> {
+  const endsAt = performance.now() + quorumMs;
+  for (;;) {
+    const answers = await Promise.all(asked.map((one) => clusterAt(one)));
+    const known = answers.find((answer) => answer?.healthy === true);
+    if (known !== undefined) return known;
+    if (performance.now() >= endsAt) return answers.find((answer) => answer !== undefined);
+    await pause(pollMs);
+  }
+}
+
+function getCluster({ origin, apiKey, ca }: NodeAccess, judge: (report: KnownCluster) => string | undefined) {
+  return get(
+    `${origin}/api/v1/cluster`,
+    (response, text) => (response.ok ? judge(JSON.parse(text) as KnownCluster) : `${response.status} ${text}`),
+    { ca, headers: apiKey === "" ? {} : { "x-api-key": apiKey } },
+  );
+}
+
+async function get(
+  url: string,
+  judge: (response: Response, text: string) => string | undefined,
+  { ca, headers = {} }: { readonly ca?: string | undefined; readonly headers?: Readonly<Record<string, string>> },
+): Promise<string | undefined> {
+  try {
+    const response = await trustedFetch(ca)(url, { headers, signal: AbortSignal.timeout(pollTimeoutMs) });
+    return judge(response, await response.text());
+  } catch (error) {
+    // The node is not listening yet, or is too busy.
+    const { message, cause } = error as { readonly message: string; readonly cause?: NodeJS.ErrnoException };
+    return cause?.code === "ECONNREFUSED" ? "it is still starting" : (cause?.message ?? message);
+  }
+}
+
+/**
+ * Polls until the condition holds. The deadline uses the clock, because an unreferenced timeout signal may be collected
+ * before it fires.
+ * @returns undefined if it holds, otherwise the last reason why not
+ */
+export async function poll(
+  question: Question,
+  until: { readonly endsAt: number; readonly gaveUp: AbortSignal },
+): Promise<string | undefined> {
+  let last: string | undefined = "it did not answer";
+  while (!until.gaveUp.aborted && performance.now() < until.endsAt) {
+    last = await question();
+    if (last === undefined) return undefined;
+    await pause(pollMs);
+  }
+  return last;
+}
+
+export interface NodeWait {
+  /** The awaited condition, as a verb for the error message. */
+  readonly what: string;
+  readonly question: Question;
+  readonly withinMs: number;
+  /** Aborts the wait early. */
+  readonly late: AbortSignal | undefined;
+}
+
+/** Waits for a condition. @throws LaunchError if the node exits first, takes too long, or is late */
+export async function waitForNode(node: NodeRun, { what, question, withinMs, late }: NodeWait): Promise<void> {
+  const endsAt = performance.now() + withinMs;
+  const settled = new AbortController();
+  const gaveUp = late === undefined ? settled.signal : AbortSignal.any([settled.signal, late]);
+  const exited = node.exited.then((exit) => {
+    throw new LaunchError(describeExit(exit), exit.lastLines);
+  });
+  try {
+    const last = await Promise.race([exited, poll(question, { endsAt, gaveUp })]);
+    if (last === undefined) return;
+    throw new LaunchError(`node ${node.id} does not ${what}: ${last}; its log is ${node.logPath}`, node.lastLines());
+  } finally {
+    settled.abort();
+  }
+}
+
+/** A member that doesn't serve while the others do. */
+export interface Absence {
+  readonly id: number;
+  /** The reason, including the node's last output. */
+  readonly why: string;
+}
+
+/** The outcome of waiting for a node. "out": it is no longer a member, and doesn't count. */
+export type Standing = "serves" | "out";
+
+export interface Waiting {
+  readonly ids: readonly number[];
+  /** How many of this many members must serve. */
+  readonly needed: (members: number) => number;
+  /** Rejects with LaunchError if the node is a member and exits, takes too long, or is late. */
+  readonly standing: (id: number, late: AbortSignal) => Promise<Standing>;
+  /** How long the others may take once enough serve. */
+  readonly lateMs: number;
+}
+
+/**
+ * Waits until all nodes serve, or enough do and the others are late.
+ * @returns the members that don't serve
+ * @throws LaunchError as soon as too few can
+ */
+export async function waitForEnough({ ids, needed, standing, lateMs }: Waiting): Promise<readonly Absence[]> {
+  const late = new AbortController();
+  const absent: Absence[] = [];
+  let members = ids.length;
+  let serving = 0;
+  let timer: NodeJS.Timeout | undefined;
+  const settled = async (id: number): Promise<void> => {
+    try {
+      if ((await standing(id, late.signal)) === "serves") serving += 1;
+      else members -= 1;
+    } catch (error) {
+      if (!(error instanceof LaunchError)) throw error;
+      absent.push({ id, why: error.message });
+      if (members - absent.length < needed(members)) throw new LaunchError(absent.map(({ why }) => why).join("\n"));
+    }
+    if (serving >= needed(members)) timer ??= setTimeout(() => late.abort(), lateMs);
+  };
+  try {
+    await Promise.all(ids.map((id) => settled(id)));
+    return absent;
+  } finally {
+    clearTimeout(timer);
+    late.abort();
+  }
+}
+
+/** Whether a node that isn't serving is still a member, according to the running nodes. */
+export type Belonging = "member" | "out" | "not known yet";
+
+/** One other node's view of whether the node is a member. */
+type PeerView = "serves with it" | "serves without it" | "may serve without it" | "nothing";
+
+/**
+ * The serving nodes decide. While none serves, the answer stays open, unless all running nodes count this one as a
+ * member. If no node answers, it remains a member.
+ */
+export async function checkMembership(id: number, others: readonly NodeAccess[]): Promise<Belonging> {
+  const views = await Promise.all(others.map((other) => askPeer(other, id)));
+  if (views.includes("serves with it")) return "member";
+  if (views.includes("serves without it")) return "out";
+  return views.includes("may serve without it") ? "not known yet" : "member";
+}
+
+async function askPeer(other: NodeAccess, id: number): Promise<PeerView> {
+  const report = await fetchClusterView(other);
+  // It serves but doesn't report its members, so waiting wouldn't help.
+  if (report === undefined)
+    return (await serves(other.origin, other.ca)()) === undefined ? "nothing" : "may serve without it";
+  const counts = report.nodes.some((node) => node.id === id);
+  if (report.ready) return counts ? "serves with it" : "serves without it";
+  return counts ? "nothing" : "may serve without it";
+}
+
+/**
+ * Polls until it is known whether the node was removed.
+ * @param others the running nodes, read again for each poll
+ * @param isOver checked before each poll; if it returns true, the node counts as a member
+ */
+export async function isOut(
+  id: number,
+  { others, isOver }: { readonly others: () => readonly NodeAccess[]; readonly isOver: () => boolean },
+): Promise<boolean> {
+  for (;;) {
+    const belonging = await checkMembership(id, others());
+    if (belonging !== "not known yet") return belonging === "out";
+    if (isOver()) return false;
+    await pause(pollMs);
+  }
+}
