@@ -1,0 +1,51 @@
+/**
+ * A message without its wording: an id in a catalog, and the values of its placeholders. State machines store these
+ * instead of sentences, so that nodes with different wording still write the same bytes.
+ */
+export interface Message {
+  readonly id: string;
+  readonly values: MessageValues;
+}
+
+/** Data, never English: a phrase is a message of its own. A list is shown with commas. */
+type MessageValue = string | number | Message | readonly MessageValue[];
+type MessageValues = Readonly<Record<string, MessageValue>>;
+
+/** Sentences by id. A placeholder starts with a small letter, as in `{prefix}`, so `{SEQ}` is plain text. */
+export type Catalog = Readonly<Record<string, string>>;
+
+type Placeholders<Text> = Text extends `${string}{${infer Name}}${infer Rest}`
+  ? (Name extends Uncapitalize<Name> ? Name : never) | Placeholders<Rest>
+  : never;
+
+/** The arguments that follow an id: its values, if its sentence has placeholders. */
+export type ValuesFor<Text> = [Placeholders<Text>] extends [never]
+  ? []
+  : [values: Readonly<Record<Placeholders<Text>, MessageValue>>];
+
+/** An id that the catalog lacks is shown as it is stored. */
+export function renderMessage(catalog: Catalog, message: Message): string {
+  const show = (value: MessageValue = ""): string => {
+    if (typeof value !== "object") return String(value);
+    return "id" in value ? renderMessage(catalog, value) : value.map(show).join(", ");
+  };
+  const sentence = catalog[message.id] ?? JSON.stringify(message);
+  return sentence.replace(/\{([a-z]\w*)\}/g, (_, name: string) => show(message.values[name]));
+}
+
+/** ASCII's record separator, which no sentence starts with. */
+const MARK = "\u001e";
+
+/** The form in which a message is stored where a sentence used to be. The order of its values doesn't matter. */
+export function encodeMessage(message: Message): string {
+  const sorted = (_name: string, value: unknown) =>
+    typeof value === "object" && value !== null && !Array.isArray(value)
+      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : value;
+  return MARK + JSON.stringify(message, sorted);
+}
+
+/** The sentence for a stored text. One that was stored as a sentence keeps its wording. */
+export function renderStored(catalog: Catalog, stored: string): string {
+  return stored.startsWith(`${MARK}{"id":`) ? renderMessage(catalog, JSON.parse(stored.slice(1))) : stored;
+}
