@@ -6,8 +6,8 @@ import fc from "fast-check";
 import type { Command, Draw, Provenance, ScopeValues } from "../../../src/sequence/command.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import * as build from "../world.js";
-import { type Books, type Call, findSeries } from "./books.js";
-import { DAY_MS, periodName, scopeName } from "./calendar.js";
+import { type Books, type Call, findSeries } from "./ledger/books.js";
+import { DAY_MS, periodName, scopeName } from "./ledger/calendar.js";
 import { CHANGES, COUNTING, FAR_EAST_ZONE, FIELDS, type Fields, FORMATS, pick, rarely, recent } from "./values.js";
 
 /** What a step may look at to build its command. */

@@ -1,9 +1,9 @@
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { type Command, type CommandResult, levelOf } from "../../../src/sequence/command.js";
 import { configure, World } from "../world.js";
-import { Books, Discrepancy, insist, MANUAL_LEVEL } from "./books.js";
 import { type Life, type Scene, type Step, toCommand } from "./generator.js";
-import { judge } from "./ledger.js";
+import { Books, Discrepancy, insist, MANUAL_LEVEL } from "./ledger/books.js";
+import { judge } from "./ledger/commands.js";
 import { describe, numbersIn } from "./observe.js";
 import { compareReads } from "./reads.js";
 import { compareReports } from "./reports.js";

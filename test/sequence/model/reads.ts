@@ -3,9 +3,17 @@ import { ExportCheck } from "../../../src/admin/verify/export.js";
 import type { ExportAnswer, Query, QueryAnswer } from "../../../src/sequence/query.js";
 import type { Gap, GapPlace } from "../../../src/sequence/slot-query.js";
 import type { World } from "../world.js";
-import { type Books, expectSame, findSeries, insist, MANUAL_LEVEL, type Sequence, type Series } from "./books.js";
-import { scopeName } from "./calendar.js";
-import { countersFrom, textsOf } from "./numbers.js";
+import {
+  type Books,
+  expectSame,
+  findSeries,
+  insist,
+  MANUAL_LEVEL,
+  type Sequence,
+  type Series,
+} from "./ledger/books.js";
+import { scopeName } from "./ledger/calendar.js";
+import { countersFrom, textsOf } from "./ledger/numbers.js";
 import { numbersIn } from "./observe.js";
 
 export async function compareReads(world: World, books: Books): Promise<void> {

@@ -9,8 +9,16 @@ import type { ExportedRecord } from "../../../src/sequence/report/records.js";
 import { ScriptedBackend } from "../../api/harness/scripted-backend.js";
 import { ownSigner } from "../../api/harness/signer.js";
 import type { World } from "../world.js";
-import { type Books, type Call, type Holding, insist, MANUAL_LEVEL, mayBeOffStep, type Sequence } from "./books.js";
-import { DAY_MS } from "./calendar.js";
+import {
+  type Books,
+  type Call,
+  type Holding,
+  insist,
+  MANUAL_LEVEL,
+  mayBeOffStep,
+  type Sequence,
+} from "./ledger/books.js";
+import { DAY_MS } from "./ledger/calendar.js";
 import { exportLines, read, same } from "./reads.js";
 
 const COUNTS = ["total", "in_use", "void", "released", "skipped"] as const;

@@ -1,7 +1,7 @@
 import { type Command, levelOf, type Provenance } from "../../../../src/sequence/command.js";
-import { Books, MANUAL_LEVEL } from "../../../sequence/model/books.js";
 import { type CommandStep, toCommand } from "../../../sequence/model/generator.js";
-import { judge } from "../../../sequence/model/ledger.js";
+import { Books, MANUAL_LEVEL } from "../../../sequence/model/ledger/books.js";
+import { judge } from "../../../sequence/model/ledger/commands.js";
 import { describe, numbersIn } from "../../../sequence/model/observe.js";
 import { isLiving } from "../../operations/prefixes.js";
 import type { Effect } from "../effect.js";

@@ -1,5 +1,5 @@
 /** Judges each command by the manual, and keeps the books. Administration is judged here; numbers in the files beside this one. */
-import type { ClosePeriod, Command, Configure, Reset } from "../../../src/sequence/command.js";
+import type { ClosePeriod, Command, Configure, Reset } from "../../../../src/sequence/command.js";
 import {
   type Books,
   type Call,

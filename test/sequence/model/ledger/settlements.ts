@@ -1,6 +1,6 @@
 /** Confirming, releasing and voiding numbers, and correcting their dates (docs/documents.md). */
-import type { Confirm, Release, Void } from "../../../src/sequence/command.js";
-import type { CorrectDate } from "../../../src/sequence/commands/correct-date.js";
+import type { Confirm, Release, Void } from "../../../../src/sequence/command.js";
+import type { CorrectDate } from "../../../../src/sequence/commands/correct-date.js";
 import {
   type Books,
   type Call,

@@ -1,5 +1,5 @@
 /** Imports (docs/taking-over.md). */
-import type { TakeOver } from "../../../src/sequence/command.js";
+import type { TakeOver } from "../../../../src/sequence/command.js";
 import {
   type Books,
   type Call,

@@ -1,5 +1,5 @@
 /** Draws and reservations, and their retries by key, lane and document (docs/documents.md). */
-import type { Draw, Release, Reserve } from "../../../src/sequence/command.js";
+import type { Draw, Release, Reserve } from "../../../../src/sequence/command.js";
 import {
   type Books,
   type Call,

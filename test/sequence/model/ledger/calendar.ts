@@ -1,6 +1,6 @@
 /** Dates, periods and formats as docs/numbering.md describes them. Dates are YYYY-MM-DD texts, which sort chronologically. */
-import type { ScopeValues } from "../../../src/sequence/command.js";
-import type { DefinitionSettings as Settings } from "../../../src/sequence/definition/definition.js";
+import type { ScopeValues } from "../../../../src/sequence/command.js";
+import type { DefinitionSettings as Settings } from "../../../../src/sequence/definition/definition.js";
 
 export const DAY_MS = 86_400_000;
 export const ZONE_OFFSETS_MS: Readonly<Record<string, number>> = { UTC: 0, "Etc/GMT-14": 14 * 3_600_000 };

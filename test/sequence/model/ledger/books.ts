@@ -1,6 +1,6 @@
 /** The ledger's data: every number is an object in a map. Only types come from src. */
-import type { Command, CommandResult, Reserve } from "../../../src/sequence/command.js";
-import type { DefinitionSettings } from "../../../src/sequence/definition/definition.js";
+import type { Command, CommandResult, Reserve } from "../../../../src/sequence/command.js";
+import type { DefinitionSettings } from "../../../../src/sequence/definition/definition.js";
 import { DAY_MS, dateAt, periodName } from "./calendar.js";
 
 export type Settings = DefinitionSettings;

@@ -1,5 +1,5 @@
 /** Which numbers a request gets, and that none gets two holders. */
-import type { Draw, ScopeValues } from "../../../src/sequence/command.js";
+import type { Draw, ScopeValues } from "../../../../src/sequence/command.js";
 import {
   type Books,
   type Call,
