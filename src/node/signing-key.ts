@@ -1,9 +1,9 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
-import { link, open, readFile, rm } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { CheckpointSigner } from "../api/backend.js";
+import { createFile, publishFile, syncDirectory } from "../lib/atomic-file.js";
 import { OperatingFailure } from "../lib/errors.js";
-import { syncDirectory } from "../raft/storage/durable-directory.js";
 import { systemRandomness } from "../raft/system-clock.js";
 
 const FILE = "checkpoint-key.pem";
@@ -64,17 +64,11 @@ export class CheckpointKey implements CheckpointSigner {
   async #make(path: string): Promise<void> {
     const { privateKey } = generateKeyPairSync("ed25519");
     const partial = `${path}.${systemRandomness.id()}.partial`;
-    const file = await open(partial, "wx", 0o600);
-    try {
-      await file.writeFile(privateKey.export({ type: "pkcs8", format: "pem" }));
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await link(partial, path).catch((error: NodeJS.ErrnoException) => {
+    await createFile(partial, privateKey.export({ type: "pkcs8", format: "pem" }).toString());
+    await publishFile(partial, path, "fail").catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== "EEXIST") throw error;
+      await rm(partial, { force: true });
+      await syncDirectory(this.#dataDir);
     });
-    await rm(partial, { force: true });
-    await syncDirectory(this.#dataDir);
   }
 }

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
 import { asideOrder, requireEmpty, requireStores, requireUnused, setAside } from "../../src/cli/base/data-dir.js";
-import { makeFolders } from "../../src/raft/storage/durable-directory.js";
+import { makeFolders } from "../../src/lib/atomic-file.js";
 import { cliEntry } from "../cluster/harness/folio-cluster.js";
 import { backUp, leave } from "./harness/single-node.js";
 

@@ -3,8 +3,8 @@ import t from "tap";
 import { shellQuote } from "../../src/cli/base/program-name.js";
 import { exitWithSignal } from "../../src/cli/base/signals.js";
 import { send } from "../../src/cli/launcher/node-process.js";
+import { syncDirectory } from "../../src/lib/atomic-file.js";
 import { lineDescriptor } from "../../src/node/telemetry/logger.js";
-import { syncDirectory } from "../../src/raft/storage/durable-directory.js";
 import { openExclusively } from "../../src/raft/storage/leveldb/lock.js";
 
 // What Windows answers, as a cluster met it there.

@@ -1,3 +1,4 @@
+import { isLoopback } from "../../lib/net/loopback.js";
 import type { Cluster, Member } from "../responses.js";
 import { type FullReport, hasCluster, type NodeReport } from "./node-report.js";
 
@@ -129,12 +130,10 @@ function checkMember(node: Member): readonly Finding[] {
   return [{ about, problem: `is ${lag} log entries behind the leader`, remedy, alert: "FolioMemberBehind" }];
 }
 
-const LOOPBACK = /^(127\.|localhost$|\[::1\]$)/;
-
 function checkVoters(nodes: readonly Member[]): readonly Finding[] {
   const voters = nodes.filter((node) => node.kind === "voter");
   const hosts = voters.map((node) => node.address.replace(/:\d+$/, ""));
-  const shared = hosts.find((host, place) => hosts.indexOf(host) !== place && !LOOPBACK.test(host));
+  const shared = hosts.find((host, place) => hosts.indexOf(host) !== place && !isLoopback(host));
   const { length: count } = voters;
   const onOne = {
     about: CLUSTER,

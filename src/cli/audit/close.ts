@@ -15,7 +15,7 @@ import {
   reportName,
 } from "../../admin/period-report.js";
 import { segment } from "../../client/rest/path-segment.js";
-import { BackupTarget } from "../base/atomic-file.js";
+import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period as periodValue } from "../base/dates.js";
 import { asCommandFailure } from "../base/file-errors.js";

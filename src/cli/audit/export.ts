@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Command, Option } from "commander";
 import { segment } from "../../client/rest/path-segment.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { BackupTarget } from "../base/atomic-file.js";
+import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { from, period, until } from "../base/dates.js";
 import { asCommandFailure } from "../base/file-errors.js";

@@ -6,7 +6,7 @@ import { invariant } from "../../lib/assert.js";
 import { scanProgress } from "../../raft/state-machine/journal.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
-import { BackupTarget } from "../base/atomic-file.js";
+import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { count, period } from "../base/option-values.js";

@@ -2,10 +2,10 @@ import { mkdir, readdir, rename, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
+import { syncDirectory } from "../../lib/atomic-file.js";
 import { isStoreName } from "../../node/data-dir/identity.js";
 import { ownNames, SET_ASIDE } from "../../node/data-dir/known-files.js";
 import { fileStamp, MARKS } from "../../node/data-dir/markers.js";
-import { syncDirectory } from "../../raft/storage/durable-directory.js";
 import { isLevelLocked } from "../../raft/storage/leveldb/lock.js";
 
 /** Lists a folder. Returns nothing if the path is missing or not a folder. */

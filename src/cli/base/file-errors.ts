@@ -1,7 +1,7 @@
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
+import { FolderFailure } from "../../lib/atomic-file.js";
 import { RecoveryRefused } from "../../node/recovery/stores.js";
-import { FolderFailure } from "../../raft/storage/durable-directory.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { SnapshotDamaged } from "../../raft/storage/snapshot/header.js";
 

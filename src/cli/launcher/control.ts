@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage, request, type Server, type ServerResponse } from "node:http";
 import { join } from "node:path";
-import { makeFolders } from "../../raft/storage/durable-directory.js";
+import { makeFolders } from "../../lib/atomic-file.js";
 import { LaunchError, NoSuchNode } from "./errors.js";
 import { localPorts } from "./ports.js";
 

@@ -8,6 +8,7 @@ import type { Logger } from "pino";
 import { exitCode } from "../../admin/exit-code.js";
 import type { KeySettings } from "../../api/auth/api-keys.js";
 import type { ClusterView } from "../../api/backend.js";
+import { FolderFailure } from "../../lib/atomic-file.js";
 import { ListenFailure } from "../../lib/errors.js";
 import { type Config, loadConfig, misspeltVariables, nodeEnvironment } from "../../node/config/config.js";
 import { ConfigError, quoted } from "../../node/config/parsers.js";
@@ -21,7 +22,6 @@ import { type RunningNode, startNode } from "../../node/node.js";
 import type { NodeOptions } from "../../node/replica.js";
 import { createLogger, LineOutput, lineDescriptor, logDropped } from "../../node/telemetry/logger.js";
 import { WORKER_MARKER } from "../../node/workers/messages.js";
-import { FolderFailure } from "../../raft/storage/durable-directory.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { stopSignals } from "../base/signals.js";
 

@@ -1,4 +1,5 @@
 import type { Cluster } from "../../admin/responses.js";
+import { isLoopback, isSameServer } from "../../lib/net/loopback.js";
 
 /** How long to wait for one node before trying the next. */
 const READ_TIMEOUT_MS = 4000;
@@ -212,14 +213,9 @@ async function readProblem(response: Response): Promise<ProblemBody> {
 
 /** Whether the page was served from this machine, as by a local cluster. */
 export function isLocal(): boolean {
-  return LOOPBACK.has(location.hostname);
+  return isLoopback(location.hostname);
 }
 
-const LOOPBACK = new Set(["localhost", "127.0.0.1", "[::1]"]);
-
-/** localhost:8080 and 127.0.0.1:8080 are one node. */
 function isSameHost(a: string, b: string): boolean {
-  if (a === b) return true;
-  const [first, second] = [new URL(`http://${a}`), new URL(`http://${b}`)];
-  return first.port === second.port && LOOPBACK.has(first.hostname) && LOOPBACK.has(second.hostname);
+  return a === b || isSameServer(new URL(`http://${a}`), new URL(`http://${b}`));
 }

@@ -1,6 +1,6 @@
 import "reflect-metadata";
 import { randomBytes, webcrypto } from "node:crypto";
-import { chmod, mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import {
@@ -17,10 +17,12 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from "@peculiar/x509";
+import { writeFileAtomic } from "../atomic-file.js";
 import { CertificateError } from "./certificates.js";
 import { JOINER_NAME, nodeName } from "./node-names.js";
 
 const KEY_MODE = 0o600;
+const CERTIFICATE_MODE = 0o644;
 
 /**
  * A node to issue a certificate for, with the names and addresses that clients use. "auto" stands for all nodes with
@@ -53,9 +55,9 @@ export async function issueCertificates(
     const issued = await authority.certify({ subject: `Folio node ${id}`, hosts: [name, ...hosts], now, days });
     const place = join(folder, `node-${id}`);
     await mkdir(place, { recursive: true, mode: 0o700 });
-    await put(join(place, "ca.crt"), cert);
-    await put(join(place, "tls.key"), issued.key, KEY_MODE);
-    await put(join(place, "tls.crt"), issued.cert);
+    await writeFileAtomic(join(place, "ca.crt"), cert, CERTIFICATE_MODE);
+    await writeFileAtomic(join(place, "tls.key"), issued.key, KEY_MODE);
+    await writeFileAtomic(join(place, "tls.crt"), issued.cert, CERTIFICATE_MODE);
     validUntil = Math.min(validUntil, issued.expiresAt);
   }
   return { isNew, validUntil };
@@ -69,8 +71,8 @@ async function authorityIn(
   const [cert, key] = await Promise.all([textIn(certPath), textIn(keyPath)]);
   if (cert === undefined && key === undefined) {
     const { authority, files } = await Authority.create(now);
-    await put(keyPath, files.key, KEY_MODE);
-    await put(certPath, files.cert);
+    await writeFileAtomic(keyPath, files.key, KEY_MODE);
+    await writeFileAtomic(certPath, files.cert, CERTIFICATE_MODE);
     return { authority, cert: files.cert, isNew: true };
   }
   if (cert === undefined || key === undefined) {
@@ -97,15 +99,6 @@ async function textIn(path: string): Promise<string | undefined> {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
   }
-}
-
-/** Writes a file atomically, so a node that reads it meanwhile finds the old or the new one. */
-async function put(path: string, text: string, mode = 0o644): Promise<void> {
-  const partial = `${path}.partial`;
-  await writeFile(partial, text, { mode });
-  // An interrupted run may have left this file with other permissions.
-  await chmod(partial, mode);
-  await rename(partial, path);
 }
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;

@@ -1,4 +1,4 @@
-import { isIPv4 } from "node:net";
+import { isLoopback } from "../../lib/net/loopback.js";
 import { ConfigError, portOf, quoted } from "./parsers.js";
 import type { Misspelt } from "./unknown-variables.js";
 
@@ -8,10 +8,6 @@ const presetPeerPort = 7070;
 /** The default for PEERS: a single node on loopback. */
 export function presetPeers(peerPort: number): string {
   return `1=${loopback}:${peerPort === 0 ? presetPeerPort : peerPort}`;
-}
-
-function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || host === "[::1]" || (isIPv4(host) && host.startsWith("127."));
 }
 
 /** Finds a hint that a node without PEERS and JOIN is meant to be one of several. */

@@ -1,6 +1,6 @@
 import { readdir, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
-import { makeDirectory, syncDirectory } from "../../raft/storage/durable-directory.js";
+import { makeDirectory, syncDirectory } from "../../lib/atomic-file.js";
 import { namesIn } from "../../raft/storage/leveldb/disk.js";
 import { type LevelLock, takeLevelLock } from "../../raft/storage/leveldb/lock.js";
 import { isClaim } from "../../raft/storage/leveldb/process-lock.js";

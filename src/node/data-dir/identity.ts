@@ -1,7 +1,7 @@
-import { open, readdir, readFile, rename, rm } from "node:fs/promises";
+import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { makeDirectory, syncDirectory, writeFileAtomic } from "../../lib/atomic-file.js";
 import { damaged } from "../../raft/storage/corruption.js";
-import { makeDirectory, syncDirectory } from "../../raft/storage/durable-directory.js";
 
 /**
  * The node's identity, saved before its stores exist. They need a node id, which a node with NODE_ID=auto requests under the
@@ -70,17 +70,8 @@ export async function readClaim(dataDir: string): Promise<IdentityClaim | undefi
 /** Writes atomically and durably. */
 export async function writeClaim(dataDir: string, { storeId, nodeId, stage }: IdentityClaim): Promise<void> {
   await makeDirectory(dataDir);
-  const path = join(dataDir, CLAIM);
-  const partial = `${path}.partial`;
-  const file = await open(partial, "w", 0o600);
-  try {
-    await file.writeFile(`folio claim format=1 node=${nodeId ?? "auto"} store=${storeId} stage=${stage}\n`);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(partial, path);
-  await syncDirectory(dataDir);
+  const text = `folio claim format=1 node=${nodeId ?? "auto"} store=${storeId} stage=${stage}\n`;
+  await writeFileAtomic(join(dataDir, CLAIM), text);
 }
 
 /** @returns the names of the stores in a data directory */

@@ -1,7 +1,7 @@
-import { open, readFile, rename, rm } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { createFile, syncDirectory, writeFileAtomic } from "../../lib/atomic-file.js";
 import { damaged } from "../../raft/storage/corruption.js";
-import { syncDirectory } from "../../raft/storage/durable-directory.js";
 import { namesIn } from "../../raft/storage/leveldb/disk.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import type { PlanKeeper, RecoveryPlan } from "../recovery/plan.js";
@@ -26,7 +26,7 @@ export async function isBeingFilled(dataDir: string): Promise<boolean> {
 /** Creates the restore marker durably. Fails if another run has created it. */
 export async function markFilling(dataDir: string): Promise<void> {
   const text = "`folio restore` makes the stores beside this file; they are not whole yet.\n";
-  await writeSynced(join(dataDir, RESTORING), text, "wx");
+  await createFile(join(dataDir, RESTORING), text);
   await syncDirectory(dataDir);
 }
 
@@ -92,22 +92,8 @@ async function readPlan(dataDir: string): Promise<RecoveryPlan | undefined> {
 
 /** Writes the plan atomically, so that a resumed run can't lose the previous run's. */
 async function writePlan(dataDir: string, { knownUntil, safetyDistance }: RecoveryPlan): Promise<void> {
-  const path = join(dataDir, RECOVERING);
-  const partial = `${path}.partial`;
   const text = `folio recovery format=1 known-until=${knownUntil} safety-distance=${safetyDistance}\n`;
-  await writeSynced(partial, text, "w");
-  await rename(partial, path);
-  await syncDirectory(dataDir);
-}
-
-async function writeSynced(path: string, text: string, flags: "w" | "wx"): Promise<void> {
-  const file = await open(path, flags, 0o600);
-  try {
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await writeFileAtomic(join(dataDir, RECOVERING), text);
 }
 
 async function removeMark(dataDir: string, name: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { chmod, lstat, readdir, realpath, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { makeDirectory } from "../../raft/storage/durable-directory.js";
+import { makeDirectory } from "../../lib/atomic-file.js";
 import { wasOpened } from "../../raft/storage/leveldb/disk.js";
 import { generationsAt, stateDirectory } from "../../raft/storage/leveldb/generations.js";
 import { openLevelLogStore } from "../../raft/storage/leveldb/log-store.js";

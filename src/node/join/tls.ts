@@ -1,4 +1,5 @@
 import type { Logger } from "pino";
+import { isLoopback } from "../../lib/net/loopback.js";
 import { CertificateWatcher, type WatchOptions } from "../../lib/tls/certificate-watcher.js";
 import { CertificateError } from "../../lib/tls/certificates.js";
 import type { CallerSecurity } from "../../lib/tls/tls-server.js";
@@ -49,13 +50,6 @@ async function watch(variable: string, options: WatchOptions): Promise<Certifica
     if (!(error instanceof CertificateError)) throw error;
     throw new ConfigError(variable, `${variable} is ${folder}, which cannot serve: ${error.message}.`);
   }
-}
-
-const LOOPBACK = /^(localhost|127\.[\d.]+|::1)$/;
-
-/** Whether only this machine can reach the host. */
-export function isLoopback(host: string): boolean {
-  return LOOPBACK.test(host);
 }
 
 /** The warning for peer traffic that leaves this machine without TLS; undefined if none does. */

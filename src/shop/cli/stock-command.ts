@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { readListFile } from "../../admin/spreadsheet/read-file.js";
-import { BackupTarget } from "../../cli/base/atomic-file.js";
+import { BackupTarget } from "../../cli/base/backup-target.js";
 import type { ConnectionOptions } from "../../cli/base/connection.js";
 import { asCommandFailure } from "../../cli/base/file-errors.js";
 import { counter } from "../../cli/base/option-values.js";

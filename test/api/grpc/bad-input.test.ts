@@ -1,6 +1,7 @@
 import { connect } from "node:http2";
 import { Metadata, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
+import { seeded } from "../../../bench/random.js";
 import {
   ConfigInfo,
   GetNextBatchRequest,
@@ -182,12 +183,8 @@ t.test("bytes that are no message are the caller's error, and the server goes on
 
 t.test("random bytes never get past the decoder unchecked nor end the server", async (t) => {
   const server = await startTestServer(t);
-  // A fixed linear congruential generator: the same bytes in every run.
-  let seed = 12_345;
-  const byte = (): number => {
-    seed = (Math.imul(seed, 1_103_515_245) + 12_345) >>> 0;
-    return seed >>> 24;
-  };
+  const random = seeded(12_345);
+  const byte = () => Math.floor(random() * 256);
   for (let round = 0; round < 300; round += 1) {
     const bytes = Uint8Array.from({ length: byte() % 40 }, byte);
     const error = await errorOf(sendBytes(server.raw, GET_NEXT, bytes));

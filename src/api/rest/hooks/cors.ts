@@ -1,5 +1,6 @@
 import cors from "@fastify/cors";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { isSameServer } from "../../../lib/net/loopback.js";
 import type { ClusterView } from "../../backend.js";
 import { Problem } from "../../schema/problem.js";
 import type { RestApp, RestOptions } from "../types.js";
@@ -99,8 +100,6 @@ function originHost(origin: string): string {
   return URL.canParse(origin) ? new URL(origin).host : "";
 }
 
-const LOOPBACK = new Set(["localhost", "127.0.0.1", "[::1]"]);
-
 export type Scheme = "http" | "https";
 
 /** All members use TLS if this one does. */
@@ -116,10 +115,8 @@ export function memberOrigins({ nodes }: ClusterView, scheme: Scheme): readonly 
 /** Whether the origin is a member's. All loopback names count as the same host. */
 function isOriginOfMember(origin: string, view: ClusterView, scheme: Scheme): boolean {
   if (!URL.canParse(origin)) return false;
-  const { host, hostname, port, protocol } = new URL(origin);
-  if (protocol !== `${scheme}:`) return false;
-  return memberOrigins(view, scheme).some((url) => {
-    const member = new URL(url);
-    return member.host === host || (member.port === port && LOOPBACK.has(member.hostname) && LOOPBACK.has(hostname));
-  });
+  const url = new URL(origin);
+  return (
+    url.protocol === `${scheme}:` && memberOrigins(view, scheme).some((member) => isSameServer(new URL(member), url))
+  );
 }

@@ -2,6 +2,7 @@ import { readdir } from "node:fs/promises";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Level } from "level";
 import { invariant } from "../../../lib/assert.js";
+import { makeDirectory, syncDirectory } from "../../../lib/atomic-file.js";
 import { asError, codeOf, damaged, unreadable } from "../corruption.js";
 import {
   type Disk,
@@ -11,7 +12,6 @@ import {
   type DiskView,
   withBriefSnapshot,
 } from "../disk.js";
-import { makeDirectory, syncDirectory } from "../durable-directory.js";
 import { StorageFailure } from "../log-store.js";
 import { claimForProcess, type ProcessClaim, removeOldClaims } from "./process-lock.js";
 import { verifyLevel } from "./verify/verify.js";

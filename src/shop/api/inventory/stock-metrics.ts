@@ -2,6 +2,7 @@ import { STATUS_CODES } from "node:http";
 import { BlockList, isIP } from "node:net";
 import { Counter, Histogram, type Registry } from "prom-client";
 import { DURATION_BUCKETS_SECONDS } from "../../../api/observability/buffered-metrics.js";
+import { isLoopback } from "../../../lib/net/loopback.js";
 
 /** A finished request to the inventory port. */
 export interface StockCall {
@@ -33,9 +34,6 @@ for (const [network, bits] of [
 }
 PRIVATE.addSubnet("fc00::", 7, "ipv6");
 PRIVATE.addSubnet("fe80::", 10, "ipv6");
-const LOOPBACK = new BlockList();
-LOOPBACK.addSubnet("127.0.0.0", 8);
-LOOPBACK.addAddress("::1", "ipv6");
 
 const QUERIES: ReadonlyMap<string, string> = new Map([
   ["/v1/inventory", "list_products"],
@@ -114,6 +112,6 @@ function kindOf(address: string): string {
   const version = isIP(plain);
   if (version === 0) return plain === "" ? "unknown" : "invalid";
   const family = version === 6 ? "ipv6" : "ipv4";
-  if (LOOPBACK.check(plain, family)) return "localhost";
+  if (isLoopback(plain)) return "localhost";
   return PRIVATE.check(plain, family) ? "internal" : "external";
 }

@@ -1,5 +1,6 @@
 import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { seeded } from "../../../../bench/random.js";
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
 import { type LogStore, StorageFailure } from "../../../../src/raft/storage/log-store.js";
@@ -45,15 +46,10 @@ interface Sample {
   readonly history: readonly string[];
 }
 
-/** Numbers from a seed (mulberry32). */
+/** Whole numbers from a seed. */
 export function numbersFrom(seed: number): (below: number) => number {
-  let state = seed >>> 0;
-  return (below) => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % below;
-  };
+  const random = seeded(seed);
+  return (below) => (random() * 2 ** 32) % below;
 }
 
 /**

@@ -1,14 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { rmSync, type Stats } from "node:fs";
-import { type FileHandle, link, lstat, open, rename, rm, stat } from "node:fs/promises";
+import { type FileHandle, lstat, open, rm, stat } from "node:fs/promises";
 import { dirname, sep } from "node:path";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { syncDirectory } from "../../raft/storage/durable-directory.js";
+import { publishFile } from "../../lib/atomic-file.js";
 import { exitWithSignal, stopSignals } from "./signals.js";
-
-/** Error codes of file systems that have no hard links. */
-const NO_LINKS: readonly unknown[] = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EMLINK"];
 
 /**
  * A backup file that gets its final name only once it is complete. Until then it has a random name, so that two runs
@@ -56,10 +53,12 @@ export class BackupTarget {
   async keep(path = this.#path): Promise<void> {
     await this.file.sync();
     await this.file.close();
-    if (this.#replaces) await rename(this.#partial, path);
-    else await this.#takeName(path);
+    await publishFile(this.#partial, path, this.#replaces ? "replace" : "fail").catch(
+      (error: NodeJS.ErrnoException) => {
+        throw error.code === "EEXIST" ? alreadyExists(path) : error;
+      },
+    );
     this.#removeSignalHandlers();
-    await syncDirectory(dirname(path));
   }
 
   /** Deletes the partial file. */
@@ -67,22 +66,6 @@ export class BackupTarget {
     await this.file.close().catch(() => undefined);
     await rm(this.#partial, { force: true });
     this.#removeSignalHandlers();
-  }
-
-  /** Links the file to its name, because a rename would overwrite a file created in the meantime. */
-  async #takeName(path: string): Promise<void> {
-    try {
-      await link(this.#partial, path).catch(async (error: NodeJS.ErrnoException) => {
-        if (!NO_LINKS.includes(error.code)) throw error;
-        // Claim the name with an exclusively created empty file, then replace that.
-        await (await open(path, "wx", 0o600)).close();
-        await rename(this.#partial, path);
-      });
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "EEXIST") throw alreadyExists(path);
-      throw error;
-    }
-    await rm(this.#partial, { force: true });
   }
 
   #removeSignalHandlers(): void {

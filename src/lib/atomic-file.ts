@@ -1,6 +1,47 @@
 import { mkdirSync, statSync } from "node:fs";
-import { type FileHandle, open } from "node:fs/promises";
+import { type FileHandle, link, open, rename, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
+
+/** Replaces a file durably. A reader, or a process that starts after a crash, finds either the old file or the new one. */
+export async function writeFileAtomic(path: string, text: string, mode = 0o600): Promise<void> {
+  const partial = `${path}.partial`;
+  // An interrupted run may have left this file with other permissions.
+  await rm(partial, { force: true });
+  await createFile(partial, text, mode);
+  await publishFile(partial, path, "replace");
+}
+
+/** Creates a file and syncs its content, but not its name. @throws EEXIST if it exists */
+export async function createFile(path: string, text: string, mode = 0o600): Promise<void> {
+  const file = await open(path, "wx", mode);
+  try {
+    // The umask must not hide a certificate from a node that runs as another user.
+    if (mode !== 0o600) await file.chmod(mode);
+    await file.writeFile(text);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+/** Error codes of file systems that have no hard links. */
+const NO_LINKS: readonly unknown[] = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EMLINK"];
+
+/** Durably gives a complete, synced file its final name. @throws EEXIST if the name is taken and `ifExists` is "fail" */
+export async function publishFile(partial: string, path: string, ifExists: "replace" | "fail"): Promise<void> {
+  if (ifExists === "replace") await rename(partial, path);
+  else {
+    // A rename would overwrite a file that was created in the meantime.
+    await link(partial, path).catch(async (error: NodeJS.ErrnoException) => {
+      if (!NO_LINKS.includes(error.code)) throw error;
+      // Claim the name with an exclusively created empty file, then replace that.
+      await (await open(path, "wx", 0o600)).close();
+      await rename(partial, path);
+    });
+    await rm(partial, { force: true });
+  }
+  await syncDirectory(dirname(path));
+}
 
 /** A required folder is missing and can't be created. The message says which and why. */
 export class FolderFailure extends Error {
