@@ -1,0 +1,26 @@
+import t from "tap";
+import { EARLIER_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { findDifference, readRecording, replay, THIS_VERSION } from "./replay.js";
+
+for (const { level, commit } of EARLIER_LEVELS) {
+  await t.test(`logs up to level ${level} produce the results and rows that ${commit} did`, async (t) => {
+    const recording = readRecording(level);
+    t.equal(recording.commit, commit);
+    t.ok(recording.logs.length > 0);
+    const differences: string[] = [];
+    for (const [offset, log] of recording.logs.entries()) {
+      // No outcome may depend on what is cached, so every other log is replayed with restarts.
+      const difference = findDifference(log, await replay(THIS_VERSION, log.entries, offset % 2 ? 7 : Infinity));
+      if (difference !== undefined) differences.push(difference);
+    }
+    t.same(differences.slice(0, 3), []);
+  });
+}
+
+await t.test("a changed result or row is reported", async (t) => {
+  const [log] = readRecording(1).logs;
+  if (log === undefined) throw new Error("level 1 has no log");
+  const records = log.records.with(4, ["changed"]);
+  t.match(findDifference(log, { records, rows: log.rows }), /command 5-0 has a different result/);
+  t.match(findDifference(log, { records: log.records, rows: { ...log.rows, new: "1" } }), /rows under new\/ differ/);
+});

@@ -1,0 +1,137 @@
+/** The format of recorded logs, and their replay by this version or an earlier one. */
+import { createHash } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
+import { mountMachines } from "../../../src/node/state-machines.js";
+import { readJournal } from "../../../src/raft/state-machine/journal.js";
+import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
+import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
+import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
+import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
+
+/** What a version of Folio needs to apply a log. */
+export interface Version {
+  readonly MemoryDisk: typeof MemoryDisk;
+  readonly openMemoryStateStore: typeof openMemoryStateStore;
+  readonly ReplicatedState: typeof ReplicatedState;
+  mountMachines(state: StateStore): Readonly<Record<string, Machine>>;
+}
+
+export const THIS_VERSION: Version = { MemoryDisk, openMemoryStateStore, ReplicatedState, mountMachines };
+
+/** What applying a log produced. Bytes are latin1 strings, which compress well. */
+export interface Outcome {
+  /** For each entry, the journal's record of each command. */
+  readonly records: readonly (readonly string[])[];
+  /** The digest of all rows of a table, by the first part of their keys. */
+  readonly rows: Readonly<Record<string, string>>;
+}
+
+/** The log of one cluster, from its first entry. */
+export interface RecordedLog extends Outcome {
+  readonly name: string;
+  /** The payload of each entry. */
+  readonly entries: readonly string[];
+}
+
+export interface Recording {
+  /** The release that computed the outcomes. */
+  readonly commit: string;
+  readonly logs: readonly RecordedLog[];
+}
+
+function recordingPath(level: number): string {
+  return fileURLToPath(new URL(`../../../../test/released/logs/level-${level}.json.br`, import.meta.url));
+}
+
+export function readRecording(level: number): Recording {
+  return JSON.parse(brotliDecompressSync(readFileSync(recordingPath(level))).toString());
+}
+
+export function writeRecording(level: number, recording: Recording): void {
+  writeFileSync(recordingPath(level), brotliCompressSync(JSON.stringify(recording)));
+}
+
+export const toText = (bytes: Uint8Array) => Buffer.from(bytes).toString("latin1");
+const toBytes = (text: string) => new Uint8Array(Buffer.from(text, "latin1"));
+
+/** The session that the first entry of every log registers. */
+export const SESSION = 1;
+
+/** A node's replicated state, in memory. */
+export class Replayer {
+  readonly #state: StateStore;
+  readonly #replicated: ReplicatedState;
+  readonly #records: string[][] = [];
+
+  constructor(version: Version) {
+    this.#state = version.openMemoryStateStore({ disk: new version.MemoryDisk(), nodeId: 1, storeId: "0".repeat(32) });
+    this.#replicated = new version.ReplicatedState(this.#state, Object.values(version.mountMachines(this.#state)));
+  }
+
+  /** Applies the next entry, and returns its results by request. */
+  apply(entry: string): Map<number, unknown> {
+    const index = this.#records.length + 1;
+    const results = new Map<number, unknown>();
+    this.#replicated.apply(
+      { index, term: 1, body: { kind: "command", payload: toBytes(entry) } },
+      { session: SESSION, nonce: "", registered: () => undefined, settled: (id, result) => results.set(id, result) },
+    );
+    const commands = readJournal(this.#state, index)?.commands ?? [];
+    this.#records.push(commands.map(({ record, failure }) => (failure ? `failed: ${failure}` : toText(record))));
+    return results;
+  }
+
+  /** Writes all cached rows and reads them afresh, as a restart does. */
+  reload(): void {
+    this.#replicated.flush();
+    this.#replicated.reload();
+  }
+
+  async finish(): Promise<Outcome> {
+    this.#replicated.flush();
+    // Keys before the quotation mark are the store's own, and aren't replicated.
+    const range = { gte: '"', lt: "\x7f", limit: 1_000_000 };
+    const found = await new Promise<StateRow[]>((resolve, reject) => {
+      this.#state.scan(range, (failure, rows) => (failure === undefined ? resolve(rows) : reject(failure)));
+    });
+    await this.#state.close();
+    const rows: Record<string, string> = {};
+    for (const { key, value } of found) {
+      const table = key.split("/", 1).join();
+      const hash = createHash("sha256").update(`${rows[table]} ${key} `).update(value);
+      rows[table] = hash.digest("hex").slice(0, 16);
+    }
+    return { records: this.#records, rows };
+  }
+}
+
+/** @param reloadEvery how many entries lie between two reloads */
+export function replay(version: Version, entries: readonly string[], reloadEvery = Infinity): Promise<Outcome> {
+  const replayer = new Replayer(version);
+  for (const [offset, entry] of entries.entries()) {
+    replayer.apply(entry);
+    if ((offset + 1) % reloadEvery === 0) replayer.reload();
+  }
+  return replayer.finish();
+}
+
+/** Describes the first difference from the recorded outcome; undefined if there is none. */
+export function findDifference(log: RecordedLog, actual: Outcome): string | undefined {
+  const show = (bytes: string | undefined) => JSON.stringify(bytes);
+  for (const [offset, records] of log.records.entries()) {
+    const ordinal = records.findIndex((record, at) => record !== actual.records[offset]?.[at]);
+    if (ordinal === -1) continue;
+    return [
+      `${log.name}: command ${offset + 1}-${ordinal} has a different result`,
+      `entry:    ${show(log.entries[offset])}`,
+      `recorded: ${show(records[ordinal])}`,
+      `now:      ${show(actual.records[offset]?.[ordinal])}`,
+    ].join("\n");
+  }
+  const tables = Object.keys({ ...log.rows, ...actual.rows }).filter((name) => log.rows[name] !== actual.rows[name]);
+  if (tables.length === 0) return undefined;
+  return `${log.name}: the results are the same, but the rows under ${tables.map((name) => `${name}/`).join(", ")} differ`;
+}
