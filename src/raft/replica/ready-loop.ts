@@ -15,6 +15,7 @@ import type { MemberChanges } from "./membership/member-changes.js";
 import type { Membership } from "./membership/membership.js";
 import type { Clock, ReplicaObserver, Timers } from "./ports.js";
 import type { Dispatcher } from "./requests/dispatcher.js";
+import type { Gate } from "./requests/gate.js";
 import type { Reads } from "./requests/reads.js";
 import type { SnapshotFetcher } from "./snapshots/fetcher.js";
 import type { PeerStatuses } from "./status/peer-status.js";
@@ -27,6 +28,7 @@ export interface ReadyLoopParts {
   readonly peers: PeerStatuses;
   readonly dispatch: Dispatcher;
   readonly reads: Reads;
+  readonly gate: Gate;
   readonly skew: SkewGuard;
   readonly electionTimer: ElectionTimer;
   readonly io: CoreIo;
@@ -68,8 +70,10 @@ export class ReadyLoop {
   }
 
   #begin(): void {
-    const { membership } = this.#parts;
+    const { membership, gate, dispatch, reads } = this.#parts;
     const { core, service } = membership;
+    if (gate.rejection !== "") dispatch.refuse(gate.rejection);
+    if (gate.rejectsReads) reads.failAll(gate.rejection);
     if (service === "refused") this.#refuse(core);
     if (core !== undefined) this.#run(core);
   }
@@ -84,7 +88,7 @@ export class ReadyLoop {
 
   #run(core: RaftCore): void {
     const { clock, electionTimer, dispatch, reads, io, applier, entries, own } = this.#parts;
-    const { changes, fetching, compaction, membership, replicated, level } = this.#parts;
+    const { changes, fetching, compaction, membership, replicated, level, gate } = this.#parts;
     const now = clock.monotonic();
     electionTimer.tick(core, now);
     changes.advance(core, now);
@@ -106,7 +110,7 @@ export class ReadyLoop {
       "what is applied has committed, and is durable here",
     );
     dispatch.applied(now);
-    reads.applied(appliedIndex);
+    if (gate.distrust === "") reads.applied(appliedIndex);
     membership.applied(replicated.configuration);
     level.applied();
     entries.trim(appliedIndex);

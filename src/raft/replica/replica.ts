@@ -1,7 +1,9 @@
+import { OperatingFailure } from "../../lib/errors.js";
 import type { RaftCore } from "../core/raft.js";
 import type { LogIndex, NodeId } from "../core/types.js";
 import type { ChangeMembersReply, ChangeMembersRequest, Description, SnapshotAnswer } from "../transport/transport.js";
 import type { ReplicaOptions, ReplicaPorts } from "./options.js";
+import type { Closure } from "./requests/gate.js";
 import type { ProposedCommand, Waiter } from "./requests/proposals.js";
 import type { ReadWaiter } from "./requests/reads.js";
 import { STOPPING } from "./status/node-status.js";
@@ -39,9 +41,8 @@ export class Replica {
 
   /** Takes a command for mounted machines; the waiter is called exactly once, later. */
   propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
-    const { life, proposals, turn, maintenance, stall } = this.#parts;
-    // With a stalled disk the others would execute the command, and this node could not say with what result.
-    const refusal = life.isServing ? stall.reason : STOPPING;
+    const { life, proposals, turn, maintenance, gate } = this.#parts;
+    const refusal = life.isServing ? gate.rejection : STOPPING;
     if (refusal !== "") {
       waiter.fail("NOT_EXECUTED", refusal, 1000);
       return;
@@ -65,10 +66,30 @@ export class Replica {
 
   /**
    * Runs a query that follows rows into the journal. A long entry is applied over several turns, but none is left half
-   * applied while `read` runs.
+   * applied while `read` runs. Rejects with OperatingFailure if the gate keeps the answer in.
    */
-  reading<Answer>(read: () => Promise<Answer>): Promise<Answer> {
-    return this.#parts.applier.reading(read);
+  async reading<Answer>(read: () => Promise<Answer>): Promise<Answer> {
+    const { applier, gate } = this.#parts;
+    if (gate.distrust !== "") await this.#passGate();
+    const answer = await applier.reading(read);
+    // The query may have seen entries that were applied while it ran.
+    if (gate.distrust !== "") await this.#passGate();
+    return answer;
+  }
+
+  #passGate(): Promise<void> {
+    const { life, gate, reads, maintenance } = this.#parts;
+    return new Promise((ready, reject) => {
+      const fail = (message: string) => reject(new OperatingFailure("NOT_EXECUTED", message, 1000));
+      if (gate.rejectsReads || life.isStopped) fail(gate.distrust);
+      else reads.addLocal({ ready, fail }, this.#deadline(Number.POSITIVE_INFINITY));
+      maintenance.hasten();
+    });
+  }
+
+  /** Closes this node to callers for a cause, or withdraws that cause with `undefined`. It doesn't outlast the process. */
+  setGate(cause: string, closure: Closure | undefined): void {
+    this.#parts.gate.set(cause, closure);
   }
 
   #deadline(waitMs: number): number {

@@ -22,6 +22,7 @@ import { PeerInput } from "./peer-input.js";
 import { ReadyLoop } from "./ready-loop.js";
 import { RepeatingTimer } from "./repeating-timer.js";
 import { Dispatcher } from "./requests/dispatcher.js";
+import { Gate } from "./requests/gate.js";
 import { Proposals } from "./requests/proposals.js";
 import { Reads } from "./requests/reads.js";
 import { SessionKeeper } from "./requests/session.js";
@@ -47,7 +48,7 @@ export interface Parts {
   readonly reads: Reads;
   readonly serving: SnapshotServer;
   readonly fetching: SnapshotFetcher;
-  readonly stall: DiskStall;
+  readonly gate: Gate;
   readonly nodeStatus: NodeStatus;
   readonly peerInput: PeerInput;
   readonly turn: ReadyLoop;
@@ -98,7 +99,11 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
   const membership = new Membership(options, ports, { peers, appliedIndex, level, isEnding, opened, failed });
   const begun = ports.memberChangeBegun;
   const changes = new MemberChanges({ ...options, membership, peers, clock, level, begun, wake });
-  const { proposals, reads, sessions, dispatch, own } = assembleRequests(options, ports, { ...hooks, level });
+  const { proposals, reads, sessions, dispatch, own } = assembleRequests(options, ports, {
+    ...hooks,
+    level,
+    gate: kept.gate,
+  });
   const { electionTimer, skew, housekeeping } = assembleTimers(options, ports, hooks);
   const silence = () => {
     electionTimer.cancel();
@@ -163,7 +168,8 @@ function assembleStorage(options: ReplicaOptions, ports: ReplicaPorts, hooks: Ho
   const entries = new EntryCache(log, { nextIndex, bytesMax: LIMITS.cacheBytesMax });
   const bytesPerSecond = options.snapshotBytesPerSecond ?? DEFAULTS.snapshotBytesPerSecond;
   const rateLimiter = new ByteRateLimiter({ bytesPerSecond, ...ports });
-  const shared = { nodeId, version, core, life, applier, state, level, clock, observer };
+  const gate = new Gate(wake);
+  const shared = { gate, nodeId, version, core, life, applier, state, level, clock, observer };
   const logTailEntries = options.logTailEntries ?? DEFAULTS.logTailEntries;
   const serving = new SnapshotServer({ ...shared, logTailEntries, rateLimiter });
   const install = new SnapshotInstaller({ ...shared, replicated, entries, adopted: stateReplaced, wake });
@@ -188,8 +194,8 @@ function assembleStorage(options: ReplicaOptions, ports: ReplicaPorts, hooks: Ho
     install.baseWritten(base);
   };
   const io = new CoreIo({ entries, log, transport, clock, observer, maySendTo, baseWritten, written: wake, life });
-  const stall = new DiskStall(io, observer);
-  return { replicated, level, applier, entries, io, stall, compaction, serving, fetching, digests, rows };
+  const stall = new DiskStall(io, observer, gate);
+  return { gate, replicated, level, applier, entries, io, stall, compaction, serving, fetching, digests, rows };
 }
 
 /** Assembles the comparison of states between nodes. */
@@ -217,7 +223,7 @@ function assembleDigests(
 function assembleRequests(
   options: ReplicaOptions,
   ports: ReplicaPorts,
-  { leaderMoved, level }: Pick<Hooks, "leaderMoved"> & { readonly level: ClusterLevel },
+  { leaderMoved, level, gate }: Pick<Hooks, "leaderMoved"> & { readonly level: ClusterLevel; readonly gate: Gate },
 ) {
   const { nodeId, electionTimeoutMs, heartbeatMs } = options;
   const { log, transport, clock, observer, randomness } = ports;
@@ -226,11 +232,22 @@ function assembleRequests(
   const reads = new Reads({ retryMs: electionTimeoutMs, firstId });
   const { storeId } = log;
   const sessions = new SessionKeeper({ nodeId, storeId, nonce: randomness.id(), repeatMs: 2 * electionTimeoutMs });
-  const dispatch = new Dispatcher({ nodeId, heartbeatMs, proposals, sessions, transport, clock, observer, level });
+  const dispatch = new Dispatcher({
+    nodeId,
+    heartbeatMs,
+    proposals,
+    sessions,
+    transport,
+    clock,
+    observer,
+    level,
+    gate,
+  });
   const own = sessions.ownOutcomes({
     // Commands sent under a session that this batch of entries closed will never execute.
     opened: leaderMoved,
-    settled: (request, result) => proposals.settled(request, result),
+    settled: (request, result) =>
+      gate.distrust === "" ? proposals.settled(request, result) : proposals.withhold(request, result),
   });
   return { proposals, reads, sessions, dispatch, own };
 }

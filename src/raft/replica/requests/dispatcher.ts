@@ -8,6 +8,7 @@ import type { Forward, ForwardRejected, Transport } from "../../transport/transp
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import { LIMITS } from "../options.js";
 import type { Clock, ReplicaObserver } from "../ports.js";
+import type { Gate } from "./gate.js";
 import type { Proposals } from "./proposals.js";
 import type { SessionKeeper } from "./session.js";
 
@@ -20,6 +21,7 @@ interface DispatcherOptions {
   readonly nodeId: NodeId;
   readonly heartbeatMs: number;
   readonly proposals: Proposals;
+  readonly gate: Gate;
   readonly sessions: SessionKeeper;
   readonly transport: Pick<Transport, "send">;
   readonly clock: Clock;
@@ -132,9 +134,12 @@ export class Dispatcher {
     else this.#options.transport.send(leader, [registration]);
   }
 
-  /** Entries were applied, and their callers answered. */
+  /** Entries were applied, and their callers answered as far as the gate allows. */
   applied(now: number): void {
-    const { settledCount } = this.#options.proposals;
+    const { proposals, gate } = this.#options;
+    if (gate.distrust === "") proposals.releaseWithheld();
+    else if (gate.discardsResults) proposals.discardWithheld(gate.distrust);
+    const { settledCount } = proposals;
     this.#gathering.answered(settledCount - this.#settledCount, now);
     this.#settledCount = settledCount;
   }
@@ -193,7 +198,7 @@ export class Dispatcher {
 
   #packOwn(room: { readonly commands: number; readonly bytes: number }, now: number) {
     const { session } = this.#options.sessions;
-    return session === 0 || !this.#options.proposals.hasQueued
+    return session === 0 || !this.#options.gate.isOpen || !this.#options.proposals.hasQueued
       ? undefined
       : this.#options.proposals.pack(session, room, now);
   }
@@ -201,7 +206,7 @@ export class Dispatcher {
   /** Forwards waiting commands to the leader, many per message. */
   forward(leader: NodeId, now: number): void {
     const { session } = this.#options.sessions;
-    if (session === 0 || now < this.#forwardNotBefore) return;
+    if (session === 0 || !this.#options.gate.isOpen || now < this.#forwardNotBefore) return;
     while (this.#options.proposals.hasQueued) {
       const room = { commands: LIMITS.entryCommandsMax, bytes: LIMITS.entryBytesMax };
       const group = this.#options.proposals.pack(session, room, now);

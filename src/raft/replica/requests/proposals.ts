@@ -47,6 +47,11 @@ interface Attempt {
   open: number;
 }
 
+/** A result that its caller may not have yet (gate.ts). */
+interface Withheld extends Pick<Pending, "waiter" | "deadline"> {
+  readonly result: unknown;
+}
+
 /** One encoded Group on its way into an entry. */
 export interface PackedGroup {
   readonly bytes: Uint8Array;
@@ -67,6 +72,7 @@ export class Proposals {
   #queue: Pending[] = [];
   /** The queue must be rebuilt before its next use, because a command was requeued or finished. */
   #queueIsStale = false;
+  #withheld: Withheld[] = [];
   #nextRequest = 1;
   #lowWater = 1;
   #nextAttempt: number;
@@ -79,7 +85,7 @@ export class Proposals {
   }
 
   get waitingCount(): number {
-    return this.#waiting.size;
+    return this.#waiting.size + this.#withheld.length;
   }
 
   /** The total number of commands answered with a result. */
@@ -174,6 +180,26 @@ export class Proposals {
     waiter.settle(result);
   }
 
+  /** Keeps a result back. The command has executed, so it is never resent or retagged. */
+  withhold(request: number, result: unknown): void {
+    const pending = this.#waiting.get(request);
+    if (pending !== undefined)
+      this.#withheld.push({ waiter: this.#finish(pending), deadline: pending.deadline, result });
+  }
+
+  releaseWithheld(): void {
+    if (this.#withheld.length === 0) return;
+    for (const { waiter, result } of this.#withheld.splice(0)) waiter.settle(result);
+  }
+
+  /** Ends withheld results as unknown: all, or those whose deadline is no later than `until`. */
+  discardWithheld(message: string, until = Number.POSITIVE_INFINITY): void {
+    if (this.#withheld.length === 0) return;
+    const discarded = this.#withheld.filter(({ deadline }) => deadline <= until);
+    this.#withheld = this.#withheld.filter(({ deadline }) => deadline > until);
+    for (const { waiter } of discarded) waiter.fail("OUTCOME_UNKNOWN", message);
+  }
+
   /** Requeues the commands of an attempt that certainly didn't execute. */
   refused(attemptId: number): void {
     for (const pending of this.#onTheirWayIn(attemptId)) {
@@ -222,6 +248,7 @@ export class Proposals {
    * and the rest wait for a new tag.
    */
   recall(recollect: (request: number) => SessionLookup): void {
+    this.discardWithheld("This node's state was replaced before its result for the request was confirmed.");
     for (const pending of [...this.#waiting.values()]) {
       const memory = recollect(pending.request);
       if (memory.kind === "acted") this.settled(pending.request, memory.result);
@@ -234,6 +261,7 @@ export class Proposals {
 
   /** Fails commands past their deadline, and retries those that are long unanswered. */
   expire(now: number, options: { readonly repeatUnanswered: boolean }): void {
+    this.discardWithheld("No majority confirmed this node's result for the request before its deadline.", now);
     const expired: Pending[] = [];
     for (const pending of this.#waiting.values()) {
       if (now >= pending.deadline) expired.push(pending);
@@ -257,6 +285,7 @@ export class Proposals {
 
   /** Fails all pending commands, because the node is stopping. */
   failAll(message: string): void {
+    this.discardWithheld(message);
     for (const pending of [...this.#waiting.values()]) this.#fail(pending, message, 1000);
     this.#queue = [];
   }

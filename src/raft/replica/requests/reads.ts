@@ -37,12 +37,19 @@ export class Reads {
   }
 
   add(waiter: ReadWaiter, deadline: number): void {
-    if (this.#count >= LIMITS.readsMax) {
-      waiter.fail("Too many reads are waiting at this node.");
-      return;
-    }
-    this.#count++;
-    this.#queued.push({ waiter, deadline });
+    if (this.#admits(waiter)) this.#queued.push({ waiter, deadline });
+  }
+
+  /** Adds a read that needs no read index, and only waits for the gate. */
+  addLocal(waiter: ReadWaiter, deadline: number): void {
+    if (this.#admits(waiter)) this.#confirmed.push({ readIndex: 0, waiting: [{ waiter, deadline }] });
+  }
+
+  #admits(waiter: ReadWaiter): boolean {
+    const hasRoom = this.#count < LIMITS.readsMax;
+    if (hasRoom) this.#count++;
+    else waiter.fail("Too many reads are waiting at this node.");
+    return hasRoom;
   }
 
   /** The id to ask a read index for, if something waits to be asked. */

@@ -14,6 +14,7 @@ import type { Lifecycle } from "../lifecycle.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import { LIMITS } from "../options.js";
 import type { Clock, ReplicaObserver } from "../ports.js";
+import type { Gate } from "../requests/gate.js";
 import { PIECES_LEVEL, splitChunk } from "./pieces.js";
 
 /**
@@ -89,8 +90,9 @@ export class SnapshotServer {
   }
 
   #inability(least: LogIndex): string | undefined {
-    const { life, applier, core } = this.#options;
+    const { life, applier, core, gate } = this.#options;
     if (life.isStopping) return "this node is shutting down";
+    if (gate.distrust !== "") return "this node's state may be wrong";
     if (core() === undefined || applier.clusterId === "") return "this node has no state of a cluster";
     if (applier.appliedIndex >= least) return undefined;
     return `this node has applied entries up to ${applier.appliedIndex}, and ${least} is asked for`;
@@ -148,6 +150,7 @@ export class SnapshotServer {
 
   /** Ends transfers whose receiver has stalled. */
   expire(now: number): void {
+    if (this.#options.gate.rejectsReads) this.stop("this node's state may be wrong");
     for (const source of [...this.#open.keys()]) {
       if (source.isStalled(now)) source.end("the receiver did not ask for the next part in time");
     }
@@ -167,7 +170,7 @@ export class SnapshotServer {
     return matchIndex < index || core.lastIndex - matchIndex > this.#options.logTailEntries;
   }
 
-  /** Ends all transfers, because the node is stopping. */
+  /** Ends all transfers. */
   stop(reason: string): void {
     for (const source of [...this.#open.keys()]) source.end(reason);
   }
@@ -179,6 +182,7 @@ export interface SnapshotServerOptions {
   readonly core: () => RaftCore | undefined;
   readonly life: Lifecycle;
   readonly applier: Applier;
+  readonly gate: Gate;
   readonly state: StateStore;
   readonly level: ClusterLevel;
   /** The entries that compaction always keeps. */

@@ -1,6 +1,7 @@
 import type { CoreIo } from "../core-io.js";
 import { LIMITS } from "../options.js";
 import type { ReplicaObserver } from "../ports.js";
+import type { Gate } from "../requests/gate.js";
 
 const STALLED = `The node's disk has not finished a write for more than ${LIMITS.diskStallMs / 1000} s.`;
 
@@ -8,17 +9,14 @@ const STALLED = `The node's disk has not finished a write for more than ${LIMITS
 export class DiskStall {
   readonly #io: Pick<CoreIo, "writingSince">;
   readonly #observer: Pick<ReplicaObserver, "notice">;
+  readonly #gate: Gate;
   #watchedAt = 0;
   #isStalled = false;
 
-  constructor(io: Pick<CoreIo, "writingSince">, observer: Pick<ReplicaObserver, "notice">) {
+  constructor(io: Pick<CoreIo, "writingSince">, observer: Pick<ReplicaObserver, "notice">, gate: Gate) {
+    this.#gate = gate;
     this.#io = io;
     this.#observer = observer;
-  }
-
-  /** Why the node can't serve; "" while its disk writes. */
-  get reason(): string {
-    return this.#isStalled ? STALLED : "";
   }
 
   /** Called periodically. */
@@ -29,6 +27,8 @@ export class DiskStall {
     this.#watchedAt = now;
     if (isStalled === this.#isStalled) return;
     this.#isStalled = isStalled;
+    // The others would execute a command, and this node could not say with what result.
+    this.#gate.set("disk", isStalled ? { scope: "writes", reason: STALLED } : undefined);
     if (isStalled) this.#observer.notice("warn", `${STALLED} The node is not ready until it does.`);
     else this.#observer.notice("info", "The node's disk writes again.");
   }

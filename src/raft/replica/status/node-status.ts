@@ -7,9 +7,9 @@ import type { Lifecycle } from "../lifecycle.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import type { Membership } from "../membership/membership.js";
 import type { ReplicaOptions } from "../options.js";
+import type { Gate } from "../requests/gate.js";
 import type { SessionKeeper } from "../requests/session.js";
 import type { SnapshotFetcher } from "../snapshots/fetcher.js";
-import type { DiskStall } from "./disk-stall.js";
 import type { PeerStatuses } from "./peer-status.js";
 import { nonMemberView, type ReplicaView, type SelfReport, viewOf } from "./report.js";
 
@@ -22,7 +22,7 @@ interface NodeStatusParts {
   readonly sessions: SessionKeeper;
   readonly fetching: SnapshotFetcher;
   readonly digests: StateDigests;
-  readonly stall: DiskStall;
+  readonly gate: Gate;
   readonly appliedIndex: () => LogIndex;
   readonly level: Pick<ClusterLevel, "inForce">;
   readonly time: Pick<ClockAhead, "aheadMs" | "warning">;
@@ -69,7 +69,7 @@ export class NodeStatus {
     if (!this.#parts.life.isServing) return STOPPING;
     const { core, reason } = this.#parts.membership;
     if (reason !== "" || core === undefined) return reason;
-    if (this.#parts.stall.reason !== "") return this.#parts.stall.reason;
+    if (this.#parts.gate.rejection !== "") return this.#parts.gate.rejection;
     const { doubt } = this.#parts.digests;
     if (doubt !== "") return doubt;
     if (core.leader === undefined) return this.#reasonLeaderless();

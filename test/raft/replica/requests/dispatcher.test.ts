@@ -1,5 +1,6 @@
 import t from "tap";
 import { Dispatcher } from "../../../../src/raft/replica/requests/dispatcher.js";
+import { Gate } from "../../../../src/raft/replica/requests/gate.js";
 import { Proposals } from "../../../../src/raft/replica/requests/proposals.js";
 import { SessionKeeper } from "../../../../src/raft/replica/requests/session.js";
 import type { Forward, ForwardRejected } from "../../../../src/raft/transport/transport.js";
@@ -159,6 +160,7 @@ function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwa
   const sessions = new SessionKeeper({ nodeId: 2, storeId: "s", nonce: "n", repeatMs: 10_000 });
   sessions.ownOutcomes({ opened: () => {}, settled: () => {} }).registered(5);
   const dispatch = new Dispatcher({
+    gate: new Gate(() => undefined),
     nodeId: 2,
     heartbeatMs: HEARTBEAT_MS,
     proposals,

@@ -1,0 +1,65 @@
+/**
+ * How far a node is closed to callers, from least to most. It still votes, leads, replicates, reports its status and
+ * changes members.
+ *
+ * | scope   | new commands | results of commands in flight | reads    | snapshots and backups |
+ * |---------|--------------|-------------------------------|----------|-----------------------|
+ * | pause   | wait         | wait                          | wait     | refused               |
+ * | writes  | rejected     | returned                      | served   | served                |
+ * | answers | rejected     | wait                          | rejected | refused               |
+ * | all     | rejected     | end as unknown                | rejected | refused               |
+ */
+const SCOPES = ["pause", "writes", "answers", "all"] as const;
+
+export interface Closure {
+  readonly scope: (typeof SCOPES)[number];
+  /** A sentence for rejected callers and for `/ready`. */
+  readonly reason: string;
+}
+
+/** Keeps callers out for any number of causes, each of which closes and reopens the gate independently. */
+export class Gate {
+  readonly #closures = new Map<string, Closure>();
+  readonly #changed: () => void;
+  #strictest: Closure | undefined;
+  #distrust = "";
+
+  constructor(changed: () => void) {
+    this.#changed = changed;
+  }
+
+  /** Closes the gate for this cause, or withdraws the cause if `closure` is undefined. */
+  set(cause: string, closure: Closure | undefined): void {
+    const before = this.#closures.get(cause);
+    if (before?.scope === closure?.scope && before?.reason === closure?.reason) return;
+    if (closure === undefined) this.#closures.delete(cause);
+    else this.#closures.set(cause, closure);
+    const closures = [...this.#closures.values()].sort((a, b) => SCOPES.indexOf(b.scope) - SCOPES.indexOf(a.scope));
+    this.#strictest = closures[0];
+    this.#distrust = closures.find(({ scope }) => scope !== "writes")?.reason ?? "";
+    this.#changed();
+  }
+
+  /** Whether this node's commands may go to the log. */
+  get isOpen(): boolean {
+    return this.#strictest === undefined;
+  }
+
+  /** Why commands are rejected and the node isn't ready; "" if they are accepted. */
+  get rejection(): string {
+    return this.#strictest === undefined || this.#strictest.scope === "pause" ? "" : this.#strictest.reason;
+  }
+
+  /** Why nothing from this node's state may leave it now; "" if it may. */
+  get distrust(): string {
+    return this.#distrust;
+  }
+
+  get rejectsReads(): boolean {
+    return this.#strictest?.scope === "answers" || this.discardsResults;
+  }
+
+  get discardsResults(): boolean {
+    return this.#strictest?.scope === "all";
+  }
+}
