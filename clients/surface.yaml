@@ -76,8 +76,8 @@ records:
   NodeHealth: { of: HealthResponse, fields: serving message details }
 
 # Option types. `!`: required. A language's key overrides `fields` there; `in`: only there; `plain`: no
-# options of a call. TypeScript rejects unknown options, but accepts `who` in every call, and the fields of the records under
-# `results`, which callers pass back in.
+# options of a call. TypeScript rejects misspelt options. The fields of the records under `results`, which callers pass back in,
+# never count as such.
 options:
   ScopeOptions: { of: GetNextRequest, fields: where, in: typescript python, plain: true }
   CallerOptions: { of: GetNextRequest, fields: client_id correlation_id, in: python }

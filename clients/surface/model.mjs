@@ -128,9 +128,7 @@ export function options(language) {
     });
     const all = [...(known.get(entry.extends)?.all ?? []), ...fields];
     const results = records(language).filter((record) => entry.results?.split(" ").includes(record.name));
-    const ignored = entry.plain
-      ? results.flatMap((record) => record.fields.map((field) => field.name))
-      : namesIn("who");
+    const ignored = results.flatMap((record) => record.fields.map((field) => field.name));
     known.set(name, { name, base: entry.extends, isPlain: entry.plain === true, fields, all, ignored });
   }
   return known;

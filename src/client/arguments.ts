@@ -1,10 +1,12 @@
+import { isOneEditAway } from "../lib/similar-names.js";
 import { FolioError } from "./error.js";
+import { shapes } from "./generated/shapes.js";
 
 // Checks of what callers pass. JavaScript has no compiler to do it, and protobuf would turn any value into text: a forgotten `await`
 // would give every invoice the document "[object Promise]", and so the same number.
 
 type Type = "text" | "flag" | "number" | "signal";
-/** `!` marks a required value. An `ignored` field is accepted and dropped, so that callers can pass a result back in. */
+/** `!` marks a required value. An `ignored` field belongs to a result that callers pass back in, so it is no misspelling. */
 export type Kind = Type | `${Type}!` | "ignored";
 export type Shape = Readonly<Record<string, Kind>>;
 
@@ -35,14 +37,14 @@ export function checkValue<Value>(value: Value, kind: Kind, name: string): Value
  * @param name of the argument
  * @param path what precedes the names of its fields in errors
  * @returns a copy with checked values
- * @throws FolioError VALIDATION_ERROR for an unknown field or a wrong type
+ * @throws FolioError VALIDATION_ERROR for a misspelt field or a wrong type
  */
 export function checkObject<Fields>(fields: Fields, shape: Shape, name: string, path = ""): Fields {
   if (tagOf(fields) !== "Object" || typeof Object(fields).then === "function")
     throw wrongType(name, "an object", fields);
   const values = fields as Readonly<Record<string, unknown>>;
   for (const field of Object.keys(values)) {
-    if (!Object.hasOwn(shape, field) && values[field] !== undefined) throw unknownField(path + field, field, shape);
+    if (!Object.hasOwn(shape, field) && values[field] !== undefined) checkUnknown(field, values, shape, path);
   }
   const checked: Record<string, unknown> = {};
   for (const field in shape) {
@@ -75,11 +77,36 @@ function wrongType(name: string, expected: string, value: unknown): FolioError {
   return invalid(name, `must be ${expected}, not ${found}${tag === "Promise" ? ". Is an await missing?" : ""}`);
 }
 
-function unknownField(path: string, field: string, shape: Shape): FolioError {
-  const valid = Object.keys(shape).filter((name) => shape[name] !== "ignored");
-  const meant = valid.find((name) => name.toLowerCase() === field.replace(/[_-]/g, "").toLowerCase());
-  const advice = meant === undefined ? `The valid ones are ${valid.join(", ")}.` : `Did you mean ${meant}?`;
-  return new FolioError("VALIDATION_ERROR", `${path} is not a known option. ${advice}`, { field: path });
+/**
+ * Callers pass their own rows, and share one options object between calls, so an unknown field is an error only if it looks like a
+ * misspelling of a missing one.
+ */
+function checkUnknown(field: string, values: Readonly<Record<string, unknown>>, shape: Shape, path: string): void {
+  const isOptionOfAnotherCall = Object.values(shapes).some((other) => Object.hasOwn(other, field));
+  if (isOptionOfAnotherCall) return;
+  const missing = Object.keys(shape).filter((name) => shape[name] !== "ignored" && values[name] === undefined);
+  const meant = findMeant(field, missing);
+  if (meant !== undefined) {
+    const message = `${path}${field} is not a known option. Did you mean ${meant}?`;
+    throw new FolioError("VALIDATION_ERROR", message, { field: path + field });
+  }
+  const isRow = shape === shapes.NumberName || shape === shapes.OldNumber;
+  if (!isRow) warnOnce(`${field} is not a known option, and is ignored.`);
+}
+
+function findMeant(field: string, names: readonly string[]): string | undefined {
+  const plain = field.replace(/[_-]/g, "").toLowerCase();
+  return names.find((name) => isOneEditAway(plain, name.toLowerCase()));
+}
+
+const WARNINGS_MAX = 100;
+const warned = new Set<string>();
+
+function warnOnce(message: string): void {
+  if (warned.has(message) || warned.size >= WARNINGS_MAX) return;
+  warned.add(message);
+  // biome-ignore lint/suspicious/noConsole: the only log that every JavaScript runtime has
+  console.warn(`folio-numbers: ${message}`);
 }
 
 function tagOf(value: unknown): string {

@@ -85,10 +85,13 @@ function mistakes(parameter: Parameter): readonly unknown[] {
   const fields = Object.entries(parameter as Shape).flatMap(([name, kind]) =>
     mistakes(kind).map((value) => ({ ...rest, [name]: value })),
   );
-  const unknown = ["document_ref", "documentId", "toString"].map((name) => ({ ...rest, [name]: "a" }));
+  const misspelt = Object.entries(parameter as Shape)
+    .filter(([, kind]) => kind !== "ignored" && !kind.endsWith("!"))
+    .flatMap(([name]) => [name.toUpperCase(), name.replace(/[A-Z]|^./g, "_$&"), name[0] + name])
+    .map((name) => ({ ...rest, [name]: "a" }));
   // A string in place of a number is a reservation's id.
   const text = parameter === shapes.NumberName ? [] : ["a"];
-  return [...NEVER_VALID, ...text, 1, true, null, [], ...fields, ...unknown];
+  return [...NEVER_VALID, ...text, 1, true, null, [], ...fields, ...misspelt];
 }
 
 async function outcomeOf(folio: FolioCalls, call: string, values: readonly unknown[]): Promise<unknown> {
@@ -96,7 +99,7 @@ async function outcomeOf(folio: FolioCalls, call: string, values: readonly unkno
   return (Symbol.asyncIterator in result ? result.next() : result).catch((error: unknown) => error);
 }
 
-t.test("a wrong type or an unknown option, anywhere in any call, is rejected before anything is sent", async (t) => {
+t.test("a wrong type or a misspelt option, anywhere in any call, is rejected before anything is sent", async (t) => {
   const methods = [PlainCalls, FolioCalls].flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype));
   t.same(new Set(methods), new Set([...Object.keys(CALLS), "constructor", "close"]), "the test knows every call");
   const folio = new Unconnected();
@@ -140,6 +143,21 @@ t.test("integer ids, nulls and results that are passed back in keep working", as
   t.match(await folio.updateConfig("INV", { ...(await folio.getConfig("INV")), description: "a" }), {
     description: "a",
   });
+});
+
+t.test("rows with other fields and shared options are accepted, and only unknown options warn", async (t) => {
+  const warnings = t.capture(console, "warn", () => undefined);
+  const folio = new TestFolio();
+  const batch = await folio.nextBatch("INV", 3);
+  t.match(await folio.void({ ...batch, counter: 1 }, { reason: "spoilt" }), { state: "void", counter: 1 });
+  const row = { id: 7, prefix: "INV", fullNumber: "INV000002", full_number: "INV000002", size: 1, total: 9.5 };
+  t.match(await folio.void(row, { reason: "spoilt" }), { state: "void", counter: 2 });
+  const shared = { documentRef: "a", consistency: "local", clientId: "erp" } as const;
+  t.match(await folio.next("INV", shared), { counter: 4 });
+  t.match(await folio.status("INV", shared), { currentCounter: 4 });
+  t.same(warnings.args(), []);
+  for (const _ of [1, 2]) await outcomeOf(folio, "next", ["INV", { orderId: "a" }]);
+  t.same(warnings.args(), [["folio-numbers: orderId is not a known option, and is ignored."]]);
 });
 
 t.test("generated keys don't come from the cached entropy that a copy of the process would share", async (t) => {

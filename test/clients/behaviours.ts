@@ -1,9 +1,11 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
 import { parse } from "yaml";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { hasCommit, readAt } from "../cluster/harness/earlier-version.js";
 import { inProcessCluster, realCluster } from "../cluster/harness/real-cluster.js";
 import { testAnyLanguage } from "./any-language.js";
 import type { Certificate } from "./faulty-proxy.js";
@@ -18,7 +20,19 @@ import { typescriptDriver } from "./typescript.js";
 const mustHaveAll = process.env["FOLIO_TEST_ALL"] === "1";
 
 const source = new URL("../../../clients/behaviours.yaml", import.meta.url);
-const behaviours = parse(readFileSync(source, "utf8")) as readonly Behaviour[];
+const behaviours = parse(readFileSync(source, "utf8")) as Behaviour[];
+
+/** Released behaviours that may fail today, by name. List only those that assert a rejection or a message's wording. */
+const OUTDATED: readonly string[] = ["periods are closed, softly and for good"];
+
+// Callers rely on what a release promised, so a behaviour that was edited or removed since then also runs in its released form.
+for (const commit of ["bbc889a5", "65fb1376"].filter(hasCommit)) {
+  for (const released of parse(readAt(commit, "clients/behaviours.yaml")) as Behaviour[]) {
+    const isCovered = behaviours.some(({ steps }) => isDeepStrictEqual(steps, released.steps));
+    if (isCovered || OUTDATED.includes(released.name)) continue;
+    behaviours.push({ ...released, name: `${released.name} (as of ${commit})` });
+  }
+}
 
 function selfSigned(folder: string): Certificate {
   const [cert, key] = [join(folder, "cert.pem"), join(folder, "key.pem")];

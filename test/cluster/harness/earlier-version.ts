@@ -34,6 +34,11 @@ export function hasCommit(commit: string): boolean {
   }
 }
 
+/** Reads a file as it was in a commit. */
+export function readAt(commit: string, path: string): string {
+  return execFileSync("git", ["show", `${commit}:${path}`], { cwd: ROOT, encoding: "utf8" });
+}
+
 /** The command that runs a node of an earlier version. It is built once, from this checkout's history. */
 export function commandOfVersion(commit: string): readonly string[] {
   const folder = `dist/earlier/${commit}`;

@@ -1,0 +1,77 @@
+import { join, posix } from "node:path";
+import { pathToFileURL } from "node:url";
+import { build, type Plugin } from "esbuild";
+import t, { type Test } from "tap";
+import { hasCommit, readAt } from "../cluster/harness/earlier-version.js";
+import { compiledOf, ROOT } from "../runner/files.js";
+
+// Runs the client tests of released versions against today's client and API. A change that breaks callers usually edits the
+// test that would have shown it, but it can't edit these. test/clients/behaviours.ts does the same with their behaviours.
+
+/** The files that use the public client. The others test internals, or only that calls without a leader are rejected. */
+const FILES = ["folio-client", "folio-client-edge", "many-draws"];
+const RELEASES = { "65fb1376": FILES, bbc889a5: [...FILES, "arguments"] };
+
+/** Tests that may fail today, by title. List only those that assert a rejection or a message's wording. */
+const OUTDATED: Readonly<Record<string, string>> = {
+  "a wrong type or an unknown option, anywhere in any call, is rejected before anything is sent":
+    "asserts that every unknown option is rejected",
+};
+
+/** Where the modules that these tests import are today. */
+const MOVED: Readonly<Record<string, string>> = {
+  "src/failure.ts": "src/lib/errors.ts",
+  "src/telemetry/request-metrics.ts": "src/api/observability/request-metrics.ts",
+  "test/api-grpc/edge.ts": "test/api/harness/grpc.ts",
+  "test/api-grpc/scripted-backend.ts": "test/api/harness/scripted-backend.ts",
+  "test/api/domain-backend.ts": "test/api/harness/domain-backend.ts",
+  "test/stalling-proxy.ts": "test/support/stalling-proxy.ts",
+};
+
+/** Stands in for tap, so that the tests can be chosen before they run. */
+const COLLECTOR = `export const tests = [];
+export default { test: (title, ...rest) => tests.push([title, rest.at(-1)]) };`;
+
+/** Takes test/client from the commit, and everything else from today's build. */
+function releasedSources(commit: string): Plugin {
+  return {
+    name: "released sources",
+    setup({ onResolve, onLoad }) {
+      onResolve({ filter: /^tap$/ }, ({ path }) => ({ path, namespace: "released" }));
+      onResolve({ filter: /^\./ }, ({ path }) => {
+        const source = posix.join("test/client", path).replace(/\.js$/, ".ts");
+        if (source.startsWith("test/client/")) return { path: source, namespace: "released" };
+        return { path: pathToFileURL(compiledOf(MOVED[source] ?? source)).href, external: true };
+      });
+      onResolve({ filter: /./ }, ({ path }) => ({ path, external: true }));
+      onLoad({ filter: /./, namespace: "released" }, ({ path }) => ({
+        contents: path === "tap" ? COLLECTOR : readAt(commit, path),
+        loader: "ts",
+      }));
+    },
+  };
+}
+
+async function loadTests(commit: string, files: readonly string[]): Promise<[string, (t: Test) => Promise<void>][]> {
+  const imports = files.map((file) => `import "./${file}.test.js";`).join("");
+  // Inside the checkout, where its packages are found.
+  const outfile = join(ROOT, "dist/earlier", `client-tests-${commit}.mjs`);
+  await build({
+    stdin: { contents: `${imports} export { tests } from "tap";` },
+    plugins: [releasedSources(commit)],
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    outfile,
+  });
+  return (await import(pathToFileURL(outfile).href)).tests;
+}
+
+for (const [commit, files] of Object.entries(RELEASES)) {
+  const skip = !hasCommit(commit) && "this checkout has no history";
+  t.test(`the client tests of ${commit} still pass`, { skip }, async (t) => {
+    const tests = await loadTests(commit, files);
+    t.ok(tests.length > 30, `${tests.length} tests`);
+    for (const [title, run] of tests) if (!(title in OUTDATED)) await t.test(title, run);
+  });
+}
