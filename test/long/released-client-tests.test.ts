@@ -45,7 +45,7 @@ function releasedSources(commit: string): Plugin {
       });
       onResolve({ filter: /./ }, ({ path }) => ({ path, external: true }));
       onLoad({ filter: /./, namespace: "released" }, ({ path }) => ({
-        contents: path === "tap" ? COLLECTOR : readAt(commit, path),
+        contents: path === "tap" ? COLLECTOR : readAt(commit, path).replaceAll("startEdge", "startTestServer"),
         loader: "ts",
       }));
     },
