@@ -11,11 +11,11 @@ import {
   type Asker,
   type ChangeMembersReply,
   type ChangeMembersRequest,
+  chunksOf,
   type Description,
   PeerCallFailure,
   type PeerCalls,
   type SnapshotAnswer,
-  type SnapshotSource,
 } from "../raft/transport/transport.js";
 import type { NodeBackend } from "./backend.js";
 import { type AskNode, askLeader, type LeaderAnswer } from "./join/leader-client.js";
@@ -208,14 +208,6 @@ export class NodeAdministration implements Administration {
       answer.source.close();
     }
   }
-}
-
-async function* chunksOf(source: SnapshotSource): AsyncIterable<Uint8Array> {
-  const next = () =>
-    new Promise<Uint8Array | undefined>((resolve, reject) => {
-      source.next((failure, chunk) => (failure === undefined ? resolve(chunk) : reject(failure)));
-    });
-  for (let chunk = await next(); chunk !== undefined; chunk = await next()) yield chunk;
 }
 
 function requestOf(change: Exclude<MembershipChange, { readonly kind: "add" }>): ChangeMembersRequest {

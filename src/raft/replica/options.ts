@@ -67,6 +67,8 @@ export interface ReplicaPorts {
   readonly observer: ReplicaObserver;
   /** Reports a membership change for the audit trail. */
   readonly memberChangeBegun?: (change: BegunMemberChange) => void;
+  /** Why this node must not create a cluster, as a clause; "" if it may. It can still join one. Polled while it is empty. */
+  readonly foundingObjection?: () => string;
   /** The process must end: what is on disk can no longer be trusted or reached. */
   readonly fatal: (failure: StorageFailure | Error) => void;
 }

@@ -1,6 +1,6 @@
 import { OperatingFailure } from "../../lib/errors.js";
 import type { RaftCore } from "../core/raft.js";
-import type { LogIndex, NodeId } from "../core/types.js";
+import type { Entry, LogIndex, NodeId } from "../core/types.js";
 import type { ChangeMembersReply, ChangeMembersRequest, Description, SnapshotAnswer } from "../transport/transport.js";
 import type { ReplicaOptions, ReplicaPorts } from "./options.js";
 import type { Closure } from "./requests/gate.js";
@@ -54,9 +54,10 @@ export class Replica {
 
   /** Calls back when this node's state is at least as new as everything committed before the call. */
   read(deadlineMs: number, waiter: ReadWaiter): void {
-    const { life, reads, turn, maintenance } = this.#parts;
-    if (life.isStopped) {
-      waiter.fail(STOPPING);
+    const { life, reads, turn, maintenance, gate } = this.#parts;
+    const refusal = life.isStopped ? STOPPING : gate.staleness;
+    if (refusal !== "") {
+      waiter.fail(refusal);
       return;
     }
     reads.add(waiter, this.#deadline(deadlineMs));
@@ -98,6 +99,27 @@ export class Replica {
 
   get appliedIndex(): LogIndex {
     return this.#parts.applier.appliedIndex;
+  }
+
+  /** The cluster id of the newest applied configuration; "" before the first. */
+  get clusterId(): string {
+    return this.#parts.applier.clusterId;
+  }
+
+  /** Whether the gate keeps this node's state from leaving it. */
+  get isDistrusted(): boolean {
+    return this.#parts.gate.distrust !== "";
+  }
+
+  /** The applied entries from `first` to `last`. Returns none if the log no longer has `first`. */
+  appliedEntries(first: LogIndex, last: LogIndex): readonly Entry[] {
+    const { life, entries } = this.#parts;
+    let found: readonly Entry[] = [];
+    if (life.isStopped || this.core === undefined || first <= this.core.baseIndex) return found;
+    life.guarded(() => {
+      found = entries.range(first, Math.min(last, this.appliedIndex));
+    });
+    return found;
   }
 
   /** Effective time of the newest applied entry, ms since the epoch. */

@@ -40,6 +40,7 @@ export interface Parts {
   readonly life: Lifecycle;
   readonly replicated: ReplicatedState;
   readonly applier: Applier;
+  readonly entries: EntryCache;
   readonly membership: Membership;
   readonly level: ClusterLevel;
   readonly changes: MemberChanges;

@@ -97,6 +97,15 @@ export interface SnapshotSource {
   close(): void;
 }
 
+/** Reads a source to its end. The caller closes it. */
+export async function* chunksOf(source: SnapshotSource): AsyncGenerator<Uint8Array, undefined> {
+  const next = () =>
+    new Promise<Uint8Array | undefined>((resolve, reject) => {
+      source.next((failure, chunk) => (failure === undefined ? resolve(chunk) : reject(failure)));
+    });
+  for (let chunk = await next(); chunk !== undefined; chunk = await next()) yield chunk;
+}
+
 export type SnapshotAnswer =
   | { readonly source: SnapshotSource }
   /** The refusal is a sentence for the operator. */

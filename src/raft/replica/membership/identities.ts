@@ -64,6 +64,8 @@ interface IdentitiesOptions {
   /** Nothing was ever written to this store. */
   readonly empty: boolean;
   readonly autoRejoin?: boolean;
+  /** Why the host doesn't allow a new cluster; "" if it does. */
+  readonly veto?: string;
 }
 
 /**
@@ -93,12 +95,14 @@ export class Identities {
   readonly #autoRejoin: boolean;
   /** This empty node has met a node of an existing cluster, so it must not create one, even if that node goes away. */
   #hasMetCluster = false;
+  #veto: string;
 
   constructor(options: IdentitiesOptions) {
     this.#options = options;
     this.#autoRejoin = options.autoRejoin === true;
     this.#configuration = options.configuration;
     this.#empty = options.empty;
+    this.#veto = options.veto ?? "";
   }
 
   /**
@@ -112,6 +116,13 @@ export class Identities {
   /** The node has listened for long enough that any peer that knows it would have called. */
   finishListening(): void {
     this.#hasListened = true;
+  }
+
+  /** Records why the host doesn't allow a new cluster; "" if it does. @returns whether that is new */
+  setVeto(veto: string): boolean {
+    const isNews = veto !== this.#veto;
+    this.#veto = veto;
+    return isNews;
   }
 
   /** Records that a peer belongs to a cluster. @returns whether this changes the node's hello */
@@ -161,8 +172,9 @@ export class Identities {
     return `\`folio members add ${nodeId} ${address} --voter\``;
   }
 
-  get #isListening(): boolean {
-    return this.#autoRejoin && !this.#hasListened && this.isEmpty;
+  /** This empty node isn't ready to create a cluster, and its hello keeps the other founders from creating one. */
+  get #isHoldingBack(): boolean {
+    return this.isEmpty && (this.#veto !== "" || (this.#autoRejoin && !this.#hasListened));
   }
 
   hello(): Hello {
@@ -173,7 +185,7 @@ export class Identities {
       // One founder that has met a cluster keeps all the others from creating a second one.
       empty: this.isEmpty && !this.#hasMetCluster,
       // The other founders must wait until this one has listened, too: a survivor may know only this one.
-      seen: this.#seen().map((store) => (this.#isListening ? { ...store, storeId: "" } : store)),
+      seen: this.#seen().map((store) => (this.#isHoldingBack ? { ...store, storeId: "" } : store)),
       configuration: this.#configuration,
     };
   }
@@ -205,6 +217,7 @@ export class Identities {
     if (this.#options.founders.length === 0) return { kind: "joining" };
     if (this.#hasMetCluster) return { kind: "foreign", why: WAITING_TO_REJOIN };
     if (naming !== undefined) return { kind: "foreign", why: this.#whyOutside(naming) };
+    if (this.#veto !== "") return { kind: "founding", waitingFor: [this.#veto] };
     const waitingFor = this.#options.founders
       .map(({ id }) => this.#objection(id))
       .filter((reason) => reason !== undefined);

@@ -75,6 +75,7 @@ export class Membership {
       configuration: recovery.configurations.at(-1)?.configuration ?? recovery.baseConfiguration,
       empty: recovery.empty,
       autoRejoin: options.autoRejoin === true,
+      veto: ports.foundingObjection?.() ?? "",
     });
     const settled = (configuration: Configuration) => this.#openCore(configuration);
     const { isEnding, failed } = parts;
@@ -226,6 +227,10 @@ export class Membership {
       this.#listensSince = undefined;
       this.#identities.finishListening();
       if (this.#options.autoRejoin === true && this.#identities.isEmpty) this.#sendHelloToAll();
+      this.#bootstrap.settle();
+    }
+    if (this.#identities.isEmpty && this.#identities.setVeto(this.#ports.foundingObjection?.() ?? "")) {
+      this.#sendHelloToAll();
       this.#bootstrap.settle();
     }
     if (this.#core === undefined) return;

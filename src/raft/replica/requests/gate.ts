@@ -15,6 +15,8 @@ export interface Closure {
   readonly scope: (typeof SCOPES)[number];
   /** A sentence for rejected callers and for `/ready`. */
   readonly reason: string;
+  /** The whole cluster may lack entries that once committed, so only local reads are served. */
+  readonly isStale?: true;
 }
 
 /** Keeps callers out for any number of causes, each of which closes and reopens the gate independently. */
@@ -23,6 +25,7 @@ export class Gate {
   readonly #changed: () => void;
   #strictest: Closure | undefined;
   #distrust = "";
+  #staleness = "";
 
   constructor(changed: () => void) {
     this.#changed = changed;
@@ -37,6 +40,7 @@ export class Gate {
     const closures = [...this.#closures.values()].sort((a, b) => SCOPES.indexOf(b.scope) - SCOPES.indexOf(a.scope));
     this.#strictest = closures[0];
     this.#distrust = closures.find(({ scope }) => scope !== "writes")?.reason ?? "";
+    this.#staleness = closures.find(({ isStale }) => isStale)?.reason ?? "";
     this.#changed();
   }
 
@@ -53,6 +57,11 @@ export class Gate {
   /** Why nothing from this node's state may leave it now; "" if it may. */
   get distrust(): string {
     return this.#distrust;
+  }
+
+  /** Why no read can be confirmed as current; "" if it can. */
+  get staleness(): string {
+    return this.#staleness;
   }
 
   get rejectsReads(): boolean {
