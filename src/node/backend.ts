@@ -6,11 +6,12 @@ import { STOPPING } from "../raft/replica/status/node-status.js";
 import type { MemberReport } from "../raft/replica/status/report.js";
 import { WireWriter } from "../raft/state-machine/protobuf-writer.js";
 import { type Command, levelOf, type SeedSettings } from "../sequence/command.js";
+import { drawForOlderMembers } from "../sequence/compat/keys.js";
+import { rulesAt } from "../sequence/levels.js";
 import type { Pause } from "../sequence/machine/audit/reader.js";
 import { encodeCommand } from "../sequence/machine/codec/commands.js";
 import type { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID } from "../sequence/machine/sequence-machine.js";
-import { drawAtLevel } from "../sequence/principal-aliases.js";
 import type { Query } from "../sequence/query.js";
 import type { CommandResult } from "../sequence/result.js";
 import { caughtUp, propose } from "./replica-calls.js";
@@ -125,7 +126,7 @@ export class NodeBackend implements Backend {
   #submit(command: Command, deadlineMs: number): Promise<CommandResult> {
     try {
       const payload = encodeCommand(
-        command.kind === "draw" ? drawAtLevel(command, this.#replica.level) : command,
+        command.kind === "draw" ? drawForOlderMembers(command, rulesAt(this.#replica.level)) : command,
         this.#writer,
       );
       const limits = { level: levelOf(command), deadlineMs };

@@ -1,3 +1,5 @@
+import type { Rules } from "./levels.js";
+
 /** A command's position in the log, and the time of its entry. */
 export interface CommandPlace {
   readonly index: number;
@@ -7,11 +9,11 @@ export interface CommandPlace {
   readonly time: number;
 }
 
-/** Apply's only source of time. `level` is the cluster's feature level (src/raft/state-machine/feature-levels.ts). */
+/** Apply's only source of time, and the rules in force at the entry. */
 export interface CommandContext extends CommandPlace {
   /** Like `time`, but never goes back. Idempotency keys and reservations expire by it. */
   readonly steadyTime: number;
   /** The leader's clock, ms. Less than `time` while the cluster's time is ahead of it. */
   readonly stamp: number;
-  readonly level: number;
+  readonly rules: Rules;
 }

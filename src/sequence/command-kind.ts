@@ -2,6 +2,7 @@ import type * as stored from "../generated/folio/sequence/v1/sequence.js";
 import type { CommandContext, CommandPlace } from "./apply-context.js";
 import type { Definition } from "./definition/definition.js";
 import type { NumberRenderers } from "./format/render.js";
+import type { Rule } from "./levels.js";
 import type { Refused } from "./rejection.js";
 import type { EarlierPrincipals } from "./state/draw-request.js";
 import type { NormalForms } from "./state/normalize.js";
@@ -59,13 +60,10 @@ export interface CommandKind<
   /** The `kind` of its results. */
   readonly result: Result["kind"];
 
-  /**
-   * The lowest cluster level that supports the command (src/raft/state-machine/feature-levels.ts): older members can't
-   * decode it. A new command gets the newest level.
-   */
-  readonly level: number;
-  /** The level that one particular command needs, if some fields were added later. */
-  levelOf?(command: Command): number;
+  /** The rule that introduced the command (levels.ts): older members can't decode it. */
+  readonly needs?: Rule;
+  /** The rules that introduced fields of one particular command. */
+  fieldsNeed?(command: Command): readonly (Rule | undefined)[];
 
   /** Converts the command to its log message. The codec requires numbers to be non-negative safe integers. */
   toMessage(command: Command): Named<CommandMessage, Command["kind"]>["value"];

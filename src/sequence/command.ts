@@ -18,6 +18,8 @@ import { RESET } from "./commands/reset.js";
 import { SEED_SETTINGS } from "./commands/seed-settings.js";
 import { SET_CLOCK_BACK } from "./commands/set-clock-back.js";
 import { VOID } from "./commands/void.js";
+import type { Rules } from "./levels.js";
+import { levelFor, supports } from "./levels.js";
 import { type Refused, refused } from "./rejection.js";
 import { keylessProblem, keyProblem } from "./state/api-keys.js";
 import { normalizedScope } from "./state/normalize.js";
@@ -89,7 +91,7 @@ export function kindOfResult(result: Exclude<CommandResult, Refused>["kind"]): A
 /** The lowest cluster level that supports this command. */
 export function levelOf(command: Command): number {
   const kind = kindNamed(command.kind);
-  return kind.levelOf?.(command) ?? kind.level;
+  return levelFor([kind.needs, ...(kind.fieldsNeed?.(command) ?? [])]);
 }
 
 /**
@@ -98,16 +100,15 @@ export function levelOf(command: Command): number {
  */
 export function applyCommand(state: SequenceState, command: Command, context: CommandContext): CommandResult {
   const kind = kindNamed(command.kind);
-  if (context.level < kind.level) return refused("NOT_EXECUTED", "", UPGRADE_NEEDED_MESSAGE);
+  if (!supports(context.rules, kind.needs)) return refused("NOT_EXECUTED", "", UPGRADE_NEEDED_MESSAGE);
   const { keyId, principal } = command.provenance;
-  // API keys can only be mandatory from level 3 on, so this needs no level check.
   const keyless = keylessProblem(state.keyRing(), principal);
   if (keyless !== undefined) return keyless;
   if (keyId !== undefined) {
     const about = {
       prefix: "prefix" in command ? command.prefix : undefined,
-      site: () => siteOf(state, command, context.level),
-      isOfCluster: context.level >= 4,
+      site: () => siteOf(state, command, context.rules),
+      isOfCluster: context.rules.strictKeyLimits,
     };
     const problem = keyProblem(state.keyRing(), keyId, about, context.steadyTime);
     if (problem !== undefined) return problem;
@@ -116,10 +117,10 @@ export function applyCommand(state: SequenceState, command: Command, context: Co
 }
 
 /** The site that a command is about; "" if none. */
-function siteOf(state: SequenceState, command: Command, level: number): string {
+function siteOf(state: SequenceState, command: Command, rules: Rules): string {
   if ("reservation" in command && command.reservation !== "") {
     return state.reservation(command.reservation)?.scope.site ?? "";
   }
-  if ("scope" in command) return normalizedScope(command, level).site;
+  if ("scope" in command) return normalizedScope(command, rules).site;
   return "scopeKey" in command ? (scopeValuesOf("site", command.scopeKey)?.site ?? "") : "";
 }

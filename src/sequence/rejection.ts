@@ -6,7 +6,7 @@ export type RefusalCode =
   | "PRECONDITION_FAILED"
   | "IDEMPOTENCY_MISMATCH"
   | "NOT_EXECUTED"
-  /** From level 6 on: this attempt did nothing, and it is too late to know whether an earlier one did. */
+  /** This attempt did nothing, and it is too late to know whether an earlier one did. */
   | "OUTCOME_UNKNOWN"
   | "UNAUTHENTICATED"
   | "FORBIDDEN";

@@ -1,5 +1,5 @@
 import { ALL_DAYS, type Days } from "../../sequence/definition/closed-periods.js";
-import type { PeriodAnswer } from "../../sequence/report/query.js";
+import type { PeriodAnswer } from "../../sequence/query.js";
 import type { Backend } from "../backend.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { invalidField } from "../schema/problem.js";

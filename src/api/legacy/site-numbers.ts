@@ -1,8 +1,7 @@
 import type { Provenance } from "../../sequence/command.js";
 import { defaultDefinition } from "../../sequence/definition/definition.js";
 import type { ScopeValues } from "../../sequence/definition/template/template.js";
-import { KEY_PER_CALL_LEVEL } from "../../sequence/draws/idempotency-keys.js";
-import { HELD_KEYS_LEVEL } from "../../sequence/draws/idempotent-call.js";
+import { rulesAt } from "../../sequence/levels.js";
 import type { StatusAnswer } from "../../sequence/query.js";
 import type { CommandResult } from "../../sequence/result.js";
 import { RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
@@ -64,7 +63,7 @@ export class SiteNumbers {
     const heldMs = await this.#heldMs(request.prefix);
     const result = await this.#propose(request, provenance, heldMs);
     const isMismatch = result.kind === "refused" && result.code === "IDEMPOTENCY_MISMATCH";
-    if (!isMismatch || this.#backend.cluster().level < HELD_KEYS_LEVEL) return result;
+    if (!isMismatch || !rulesAt(this.#backend.cluster().level).heldKeys) return result;
     // If the setting changed from or to 0 since the first attempt, the key stands for the other command.
     return this.#propose(request, provenance, heldMs === 0 ? RESERVED_MS_MAX : 0);
   }
@@ -82,8 +81,7 @@ export class SiteNumbers {
         idempotencyKey,
       });
     }
-    // Below that level, reservations have no idempotency keys.
-    const key = this.#backend.cluster().level < KEY_PER_CALL_LEVEL ? {} : { idempotencyKey };
+    const key = rulesAt(this.#backend.cluster().level).keyPerCall ? { idempotencyKey } : {};
     return this.#backend.propose({ kind: "reserve", ...request, limitMs: heldMs, late: false, ...key });
   }
 

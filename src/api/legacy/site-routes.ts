@@ -5,6 +5,7 @@ import type { Provenance } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { defaultDefinition } from "../../sequence/definition/definition.js";
 import type { ScopeValues } from "../../sequence/definition/template/template.js";
+import { rulesAt } from "../../sequence/levels.js";
 import type { AuditRecord, FoundNumber } from "../../sequence/query.js";
 import { normalForms, normalizedScope } from "../../sequence/state/normalize.js";
 import { scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/state/series-identity.js";
@@ -119,10 +120,10 @@ async function findSeries(
   const { scope } = expectAnswer(answer, "definition", prefix).definition;
   if (scope === "global") return { series: [scopeValues], scopeKey: undefined };
   if (seriesFields(scope).every((field) => scopeValues[field] !== "")) {
-    const { level } = backend.cluster();
+    const rules = rulesAt(backend.cluster().level);
     return {
       series: [scopeValues],
-      scopeKey: scopeKeyOf(scope, normalizedScope({ scope: scopeValues, ...normalForms(scopeValues, "") }, level)),
+      scopeKey: scopeKeyOf(scope, normalizedScope({ scope: scopeValues, ...normalForms(scopeValues, "") }, rules)),
     };
   }
   await statistics.read();

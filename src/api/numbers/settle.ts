@@ -4,7 +4,7 @@ import type { CommandResult, Provenance } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { declaresUnused } from "../../sequence/definition-checks/profiles.js";
 import { placeReader } from "../../sequence/draws/locate-number.js";
-import { FILL_LEVEL } from "../../sequence/slots/fills.js";
+import { rulesAt } from "../../sequence/levels.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
@@ -46,7 +46,7 @@ async function importUnused(
 ): Promise<boolean> {
   const { prefix = "", reason = "", period = "", message_id: messageId = "" } = request;
   // Such a gap has neither a period nor a draw.
-  if (period !== "" || messageId !== "" || backend.cluster().level < FILL_LEVEL) return false;
+  if (period !== "" || messageId !== "" || !rulesAt(backend.cluster().level).fills) return false;
   const { answer: known } = await backend.query({ kind: "definition", prefix }, "local");
   if (known.kind !== "definition" || !declaresUnused(known.definition)) return false;
   const { definition } = known;

@@ -6,8 +6,12 @@ import type { Definition } from "../../admin/responses.js";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
 import { FolioError } from "../../client/error.js";
 import { segment } from "../../client/rest/path-segment.js";
-import { DEFINITION_SETTINGS, SETTING_NAMES, type SettingName } from "../../sequence/definition/definition.js";
-import { PROFILE_NAMES } from "../../sequence/definition/profile-names.js";
+import {
+  DEFINITION_SETTINGS,
+  PROFILE_NAMES,
+  SETTING_NAMES,
+  type SettingName,
+} from "../../sequence/definition/definition.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { counter, version } from "../base/option-values.js";
 import { type Listing, writeLine, writeListing, writePages, writeRecord } from "../output/output.js";

@@ -4,10 +4,10 @@ import { restName } from "../../api/schema/setting-names.js";
 import { configureCommand } from "../../api/sequences/configure.js";
 import { overlapMessage } from "../../api/sequences/overlap-check.js";
 import { ZoneCache } from "../../api/sequences/zone-transitions.js";
-import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
 import { systemPause } from "../../raft/system-clock.js";
 import type { Configure } from "../../sequence/command.js";
 import { NumbersInUse } from "../../sequence/definition/overlap-index.js";
+import { NEWEST_RULES } from "../../sequence/levels.js";
 import { dryRun, NO_ROWS } from "../../sequence/machine/dry-run.js";
 import type { NodeConfig } from "../config/config.js";
 import { ConfigError } from "../config/parsers.js";
@@ -38,7 +38,7 @@ export async function readInitialSequences(
     const { sequences, hash } = await readSequencesFile(path);
     const definitions = founding(sequences, timeZone);
     const numbers = new NumbersInUse();
-    for (const [place, { prefix, result }] of dryRun(NO_ROWS, definitions, { time, level: NEWEST_LEVEL }).entries()) {
+    for (const [place, { prefix, result }] of dryRun(NO_ROWS, definitions, { time, rules: NEWEST_RULES }).entries()) {
       const { line, settings } = sequences[place] ?? {};
       if (result.kind === "refused") {
         throw new SequencesFileError(`${prefix}: ${refusalProblem(result, restName).message}`, line);

@@ -1,14 +1,16 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { daysFromCivil } from "../definition/civil-date.js";
-import { dayText, FREEZE_LEVEL } from "../definition/closed-periods.js";
+import { dayText } from "../definition/closed-periods.js";
 import { periodOf } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import { dateOf } from "../draws/select-series.js";
+import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
+import { parseFingerprint } from "../retries/earlier-draw.js";
 import { correctedDay } from "../slots/slot-dates.js";
 import { markOf } from "../slots/slots.js";
-import { messageIdOf, parseFingerprint } from "../state/idempotency-record.js";
+import { messageIdOf } from "../state/idempotency-record.js";
 import { normalizedDocument } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { scopeKeyOf } from "../state/series-identity.js";
@@ -36,7 +38,7 @@ const AUDIT_FIELDS = { reason: "text", documentRef: "text", documentDate: "text"
 
 export const EXPLAIN: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
   result: "explained",
-  level: 5,
+  needs: "explanations",
   toMessage: (command) => command,
   fromMessage: (message, provenance) => ({ kind: "explain", provenance, ...message }),
   apply: applyExplain,
@@ -61,7 +63,7 @@ function applyExplain(
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
   state.indexAudit(prefix, context.index);
   if (documentRef !== "") state.indexExplanation(prefix, context.index);
-  const day = context.level < FREEZE_LEVEL ? undefined : documentDay(state, prefix, documentRef, context.level);
+  const day = context.rules.monthIndex ? documentDay(state, prefix, documentRef, context.rules) : undefined;
   state.dates.touch(day ?? daysFromCivil(localDate(context.time, sequence.definition.zoneTransitions)));
   return {
     kind: "explained",
@@ -71,17 +73,17 @@ function applyExplain(
 }
 
 /** The date of a document's latest draw, even if its numbers were voided since; undefined if it never had one. */
-function documentDay(state: SequenceState, prefix: string, documentRef: string, level: number): number | undefined {
-  const memo =
-    state.documentDraw(prefix, normalizedDocument({ documentRef }, level)) ?? state.documentDraw(prefix, documentRef);
-  if (memo === undefined) return undefined;
-  const definition = state.definitionVersion(prefix, memo.definitionVersion);
-  const { documentDate, scope } = parseFingerprint(memo.fingerprint);
-  const date = dateOf(definition, documentDate, memo.place.time);
+function documentDay(state: SequenceState, prefix: string, documentRef: string, rules: Rules): number | undefined {
+  const record =
+    state.documentDraw(prefix, normalizedDocument({ documentRef }, rules)) ?? state.documentDraw(prefix, documentRef);
+  if (record === undefined) return undefined;
+  const definition = state.definitionVersion(prefix, record.definitionVersion);
+  const { documentDate, scope } = parseFingerprint(record.fingerprint);
+  const date = dateOf(definition, documentDate, record.place.time);
   if (date === undefined) return undefined;
   const series = state.series(prefix, periodOf(date, definition), scopeKeyOf(definition.scope, scope));
-  const counter = memo.ranges[0]?.first ?? 0;
+  const counter = record.ranges[0]?.first ?? 0;
   const corrected =
-    series?.epoch === memo.epoch ? correctedDay(state, series, counter, markOf(state, series, counter)) : undefined;
+    series?.epoch === record.epoch ? correctedDay(state, series, counter, markOf(state, series, counter)) : undefined;
   return corrected ?? daysFromCivil(date);
 }

@@ -53,7 +53,7 @@ const AUDIT_FIELDS = { action: "text", name: "text", change: "settings" } as con
 
 export const CHANGE_KEY: CommandKind<ChangeKey, KeyChanged, typeof AUDIT_FIELDS> = {
   result: "keyChanged",
-  level: 3,
+  needs: "apiKeys",
   toMessage: ({ limits, ...command }) => ({ ...command, limits: limits && changesMessage(limits) }),
   fromMessage: (message, provenance) => ({
     kind: "changeKey",
@@ -108,7 +108,7 @@ function applyChange(state: SequenceState, command: ChangeKey, context: CommandC
   if ("kind" in changed) return changed;
   // A client that got such limits from an earlier version can still have its keys rotated or revoked.
   const isLimited = command.role !== undefined || command.limits !== undefined;
-  const problem = context.level >= 4 && isLimited ? limitsProblem(changed.role, changed.limits) : undefined;
+  const problem = context.rules.strictKeyLimits && isLimited ? limitsProblem(changed.role, changed.limits) : undefined;
   if (problem !== undefined) return problem;
   const holder = { ...changed, changedAt: context.time, changedBy: command.provenance.principal };
   const keys = command.digest === "" ? holder.keys : [...holder.keys, { digest: command.digest, madeAt: context.time }];

@@ -1,5 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
+import { closedForGood } from "../compat/old-rules.js";
 import { daysFromCivil } from "../definition/civil-date.js";
 import {
   CLOSINGS_MAX,
@@ -7,12 +8,12 @@ import {
   type Days,
   daysOfPeriod,
   dayText,
-  FREEZE_LEVEL,
   frozenProblem,
   withClosing,
 } from "../definition/closed-periods.js";
 import { localDate } from "../definition/time-zone.js";
 import { indexInAudit } from "../draws/allocate.js";
+import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
@@ -57,7 +58,7 @@ const AUDIT_FIELDS = {
 
 export const CLOSE_PERIOD: CommandKind<ClosePeriod, PeriodClosed, typeof AUDIT_FIELDS> = {
   result: "periodClosed",
-  level: 3,
+  needs: "closedPeriods",
   toMessage: (command) => command,
   fromMessage: (message, provenance) => ({ kind: "closePeriod", provenance, ...message, days: message.days }),
   apply: applyClosePeriod,
@@ -80,22 +81,22 @@ export const CLOSE_PERIOD: CommandKind<ClosePeriod, PeriodClosed, typeof AUDIT_F
 function applyClosePeriod(
   state: SequenceState,
   command: ClosePeriod,
-  { index, time, level }: CommandContext,
+  { index, time, rules }: CommandContext,
 ): PeriodClosed | Refused {
   const { prefix, period, mode } = command;
   if (!["soft", "hard", "open"].includes(mode)) return invalid("mode", "mode must be soft, hard or open");
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
   const { definition, closings } = sequence;
-  const asked = (level < FREEZE_LEVEL ? undefined : command.days) ?? daysOfPeriod(definition, period);
+  const asked = (rules.hardCloseFreezes ? command.days : undefined) ?? daysOfPeriod(definition, period);
   if (asked === undefined) {
     return invalid("period", `"${period}" is no period: expected 2026, 2026-Q4, 2026-11, 2026-W47 or 2026-11-20`);
   }
-  const days = mode === "open" ? daysToReopen(sequence, period, asked, level) : asked;
+  const days = mode === "open" ? daysToReopen(sequence, period, asked, rules) : asked;
   if ("kind" in days) return days;
   // A mistyped period must not stop invoicing for good.
   const today = daysFromCivil(localDate(time, definition.zoneTransitions));
-  const isEarly = mode === "hard" && level >= FREEZE_LEVEL && today < days.last;
+  const isEarly = mode === "hard" && rules.hardCloseFreezes && today < days.last;
   const next = withClosing(closings, days, mode, isEarly ? today : days.last);
   if (next.length > CLOSINGS_MAX) {
     const detail = `${prefix} has ${CLOSINGS_MAX} closings that do not touch each other, and can have no more`;
@@ -116,12 +117,11 @@ function applyClosePeriod(
 }
 
 /** If a period is closed for good in part, the softly closed days after that part can be reopened. */
-function daysToReopen(sequence: Sequence, period: string, days: Days, level: number): Days | Refused {
+function daysToReopen(sequence: Sequence, period: string, days: Days, rules: Rules): Days | Refused {
   const { definition, closings } = sequence;
   const hard = closingIn(closings, days, "hard");
   if (hard === undefined) return days;
-  const detail = `${definition.prefix} is closed for good from ${dayText(hard.first)} to ${dayText(hard.last)}`;
-  if (level < FREEZE_LEVEL) return refused("CONFLICT", "period", detail);
+  if (!rules.hardCloseFreezes) return closedForGood(definition.prefix, hard);
   const later = { first: (closingIn(closings.toReversed(), days, "hard") ?? hard).last + 1, last: days.last };
   if (later.first <= later.last && closingIn(closings, later, "soft") !== undefined) return later;
   return frozenProblem(sequence, days, "period", `${period} can't be reopened`) ?? days;

@@ -3,17 +3,17 @@ import type { CommandKind } from "../command-kind.js";
 import {
   type Definition,
   type DefinitionChange,
-  levelOfSetting,
-  levelOfValue,
   SETTING_NAMES,
   type SettingName,
+  settingNeeds,
+  valueNeeds,
 } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
-import { PROFILE_LEVEL } from "../definition/profile-names.js";
-import { buildSequence, initialDefinition } from "../definition-checks/create.js";
 import { profileProblem } from "../definition-checks/profiles.js";
 import { changeForm, datedYearsOf } from "../definition-checks/uniqueness.js";
-import { changeDefinition, versionProblem } from "../definition-checks/validate.js";
+import { buildSequence, changeDefinition, initialDefinition, versionProblem } from "../definition-checks/validate.js";
+import type { Rules } from "../levels.js";
+import { supports } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
 import { prefixProblem } from "../state/draw-request.js";
 import type { Sequence } from "../state/ledger.js";
@@ -44,11 +44,8 @@ const AUDIT_FIELDS = { version: "integer", change: "settings" } as const;
 
 export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> = {
   result: "configured",
-  level: 1,
-  levelOf: ({ change }) => {
-    const levels = settingsOf(change).flatMap((name) => [levelOfSetting(name), levelOfValue(name, change[name] ?? "")]);
-    return Math.max(1, ...levels);
-  },
+  fieldsNeed: ({ change }) =>
+    settingsOf(change).flatMap((name) => [settingNeeds(name), valueNeeds(name, change[name] ?? "")]),
   toMessage: ({ prefix, change, expectedVersion, ifAbsent }) => {
     const { zoneTransitions = [], ...settings } = change;
     return { ...settings, zoneTransitions: [...zoneTransitions], prefix, expectedVersion, ifAbsent };
@@ -95,49 +92,43 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
   const next = changeDefinition(
     prefix,
     current,
-    knownChange(command.change, context.level),
+    knownChange(command.change, context.rules),
     context.time,
-    context.level,
+    context.rules,
     initialDefinition(state, prefix, context.time),
   );
   if ("kind" in next) return next;
-  const unfit = context.level >= PROFILE_LEVEL ? profileProblem(next, command.change, context.time) : undefined;
+  const unfit = context.rules.profiles ? profileProblem(next, command.change, context.time) : undefined;
   if (unfit !== undefined) return unfit;
   if (next === current) return unchanged(current);
   if (sequence === undefined) {
-    const founded = buildSequence(state, next, context.level);
-    put(state, founded, context);
-    if (context.level >= LETTER_CASE_LEVEL) state.indexLetterCase(prefix);
-    return { kind: "configured", definition: founded.definition, created: true, changed: true };
+    const created = buildSequence(state, next, context.rules);
+    put(state, created, context);
+    if (context.rules.typoChecks) state.indexLetterCase(prefix);
+    return { kind: "configured", definition: created.definition, created: true, changed: true };
   }
-  const refusal = amend(state, sequence, next, context.level);
+  const refusal = amend(state, sequence, next, context.rules);
   if (refusal !== undefined) return refusal;
   put(state, sequence, context);
   return { kind: "configured", definition: sequence.definition, created: false, changed: true };
 }
-
-/** From this level on, a draw doesn't create a sequence whose prefix differs from another only in letter case. */
-export const LETTER_CASE_LEVEL = 2;
-
-/** From this level on a fiscal year and a calendar year of one name are counted apart. */
-const DATED_YEARS_LEVEL = 4;
 
 function settingsOf(change: DefinitionChange): SettingName[] {
   return SETTING_NAMES.filter((name) => change[name] !== undefined);
 }
 
 /** Older members can't see newer settings, so all nodes ignore those until the level has risen. */
-function knownChange(change: DefinitionChange, level: number): DefinitionChange {
-  const later = settingsOf(change).filter((name) => levelOfSetting(name) > level);
+function knownChange(change: DefinitionChange, rules: Rules): DefinitionChange {
+  const later = settingsOf(change).filter((name) => !supports(rules, settingNeeds(name)));
   if (later.length === 0) return change;
   return Object.fromEntries(Object.entries(change).filter(([name]) => !later.some((other) => other === name)));
 }
 
 /** Makes `wanted` the next version, unless that could repeat an issued number. */
-function amend(state: SequenceState, sequence: Sequence, wanted: Definition, level: number): Refused | undefined {
+function amend(state: SequenceState, sequence: Sequence, wanted: Definition, rules: Rules): Refused | undefined {
   const { ledger, definition } = sequence;
   const versions = (version: number) => state.definitionVersion(wanted.prefix, version);
-  const isOtherRule = level >= DATED_YEARS_LEVEL && identityText(wanted) !== identityText(definition);
+  const isOtherRule = rules.datedYears && identityText(wanted) !== identityText(definition);
   const next = isOtherRule ? { ...wanted, datedYears: datedYearsOf(ledger, wanted, versions) } : wanted;
   if (next.maximum < ledger.highest) {
     const detail = `a maximum of ${next.maximum} is below ${ledger.highest}, which was issued already`;

@@ -2,9 +2,8 @@ import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { invalid, type Refused } from "../rejection.js";
-import { documentHolder } from "../settlement/document-holder.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
-import { type ReservationRef, settleReservation } from "../settlement/reservation.js";
+import { documentHolder, type ReservationRef, settleReservation } from "../settlement/reservation.js";
 import {
   SETTLED_FIELDS,
   type Settlement,
@@ -42,7 +41,7 @@ const AUDIT_FIELDS = {
 
 export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
   result: "confirmed",
-  level: 3,
+  needs: "settlement",
   toMessage: (confirm) => ({ ...confirm, counter: confirm.counter, ...normalForms(EMPTY_SCOPE, confirm.documentRef) }),
   fromMessage: ({ composed, decomposed, ...message }, provenance) => ({
     kind: "confirm",

@@ -45,7 +45,7 @@ const AUDIT_FIELDS = {
 
 export const CORRECT_DATE: CommandKind<CorrectDate, DateCorrected, typeof AUDIT_FIELDS> = {
   result: "dateCorrected",
-  level: 7,
+  needs: "dateCorrections",
   toMessage: (command) => command,
   fromMessage: (message, provenance) => ({ kind: "correctDate", provenance, ...message, date: message.date }),
   apply: applyCorrectDate,
@@ -70,7 +70,7 @@ function applyCorrectDate(
 ): DateCorrected | Refused {
   const date = parseCivilDate(command.documentDate);
   if (date === undefined) return invalid("documentDate", "the document date must be a day that exists, as YYYY-MM-DD");
-  const found = findNumber(state, command, context.level);
+  const found = findNumber(state, command, context.rules);
   if ("kind" in found) return found;
   const { sequence, series, slot, name, day: oldDay } = found;
   if (oldDay === undefined) return invalid("date", "the number's current date is missing");

@@ -1,9 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { ALL_DAYS, FREEZE_LEVEL, frozenProblem } from "../definition/closed-periods.js";
+import { ALL_DAYS, frozenProblem } from "../definition/closed-periods.js";
 import { profiledDeleteProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
-import { DELETED_SERIES_LEVEL } from "../draws/earlier-draw.js";
 import { type Refused, refused } from "../rejection.js";
 import { NOTHING_ISSUED } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
@@ -33,7 +32,7 @@ const AUDIT_FIELDS = { version: "integer", issued: "integer", reason: "text", fo
 
 export const DELETE: CommandKind<Delete, Deleted, typeof AUDIT_FIELDS> = {
   result: "deleted",
-  level: 2,
+  needs: "deletion",
   toMessage: (command) => command,
   fromMessage: (message, provenance) => ({
     kind: "delete",
@@ -58,15 +57,15 @@ function applyDelete(state: SequenceState, command: Delete, context: CommandCont
   const stale = versionProblem(prefix, definition.version, expectedVersion);
   if (stale !== undefined) return stale;
   const frozen = frozenProblem(sequence, ALL_DAYS, "prefix", `${prefix} can't be deleted, not even with force`);
-  if (frozen !== undefined && context.level >= FREEZE_LEVEL) return frozen;
+  if (frozen !== undefined && context.rules.hardCloseFreezes) return frozen;
   if (ledger.highest !== NOTHING_ISSUED && !force) {
     const detail = `numbers up to ${ledger.highest} were issued already: a later ${prefix} would hand some of them out again, which needs force`;
     return refused("CONFLICT", "force", detail);
   }
-  const unfit = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteProblem(definition, context.level);
+  const unfit = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteProblem(definition, context.rules);
   if (unfit !== undefined) return unfit;
   const firstVersion = (state.formerSequence(prefix)?.version ?? 0) + 1;
-  state.deleteSequence(sequence, context.level >= DELETED_SERIES_LEVEL ? firstVersion : 0);
+  state.deleteSequence(sequence, context.rules.checksDeletedSeries ? firstVersion : 0);
   state.indexAudit(prefix, context.index);
   return { kind: "deleted", prefix, version: definition.version, issued: ledger.issued };
 }

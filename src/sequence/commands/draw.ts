@@ -10,12 +10,13 @@ import {
   type ScopeValues,
 } from "../definition/template/template.js";
 import { planAllocation, takeNumbers } from "../draws/allocate.js";
-import { keyLimitRefusal } from "../draws/idempotency-keys.js";
-import { findLane } from "../draws/lanes.js";
 import { fewLeft } from "../draws/remaining.js";
-import { rememberDraw, replayIfRetry } from "../draws/replay.js";
 import { dateOf } from "../draws/select-series.js";
+import type { Rules } from "../levels.js";
 import { invalid, type Refused } from "../rejection.js";
+import { keyLimitRefusal } from "../retries/keys.js";
+import { findLane } from "../retries/lanes.js";
+import { rememberDraw, replayIfRetry } from "../retries/retry.js";
 import type { LastChange } from "../slots/slots.js";
 import { type Draw, type Drawn, drawProblem } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
@@ -50,7 +51,6 @@ const NOTHING_EARLIER: readonly string[] = [];
 /** Draws one number or a batch. This is the hot path, so every field is written out instead of spread. */
 export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
   result: "drawn",
-  level: 1,
   toMessage: (draw) => {
     const { composed, decomposed } = normalForms(draw.scope, draw.documentRef);
     return {
@@ -191,7 +191,7 @@ function fullNumbersAtEnds(
  * sequence exists and is active; the series; whether enough numbers are left; room for another key.
  */
 function applyDraw(state: SequenceState, given: Draw, context: CommandContext): Drawn | Refused {
-  const draw = normalizeDraw(given, context.level);
+  const draw = normalizeDraw(given, context.rules);
   const problem = drawProblem(draw);
   if (problem !== undefined) return problem;
   const lane = findLane(state, draw, context);
@@ -211,8 +211,8 @@ function applyDraw(state: SequenceState, given: Draw, context: CommandContext): 
 }
 
 /** The draw with its scope and document normalized. */
-function normalizeDraw(draw: Draw, level: number): Draw {
-  const scope = normalizedScope(draw, level);
-  const documentRef = normalizedDocument(draw, level);
+function normalizeDraw(draw: Draw, rules: Rules): Draw {
+  const scope = normalizedScope(draw, rules);
+  const documentRef = normalizedDocument(draw, rules);
   return scope === draw.scope && documentRef === draw.documentRef ? draw : { ...draw, scope, documentRef };
 }

@@ -11,14 +11,15 @@ import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
 import { type Allocation, indexInAudit, takeNumbers } from "../draws/allocate.js";
 import { hasDrawn, holeAfter, type ImportRequest, importParts, orderProblem } from "../draws/import-rules.js";
-import { dateOf, drawPlace, farDateProblem, validityProblem } from "../draws/select-series.js";
-import { highestOfOtherSpellings } from "../draws/series-spellings.js";
+import { dateOf, drawPlace, farDateProblem, seriesFloor, validityProblem } from "../draws/select-series.js";
+import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
+import { documentFingerprint } from "../retries/earlier-draw.js";
 import { addFill, type Parts } from "../slots/fills.js";
 import { dateSkipped, frozenGapProblem, skippedDays } from "../slots/slot-dates.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
-import { documentFingerprint, messageIdOf } from "../state/idempotency-record.js";
-import { floorFor, recordDraw } from "../state/ledger.js";
+import { messageIdOf } from "../state/idempotency-record.js";
+import { recordDraw } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedDocument, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { type NumberRange, nextCounter, recordedStep, type Series } from "../state/series.js";
@@ -79,7 +80,7 @@ const AUDIT_FIELDS = {
 
 export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
   result: "takenOver",
-  level: 3,
+  needs: "imports",
   toMessage: (command) => ({
     ...command,
     behind: command.behind,
@@ -151,7 +152,7 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   if (problem !== undefined) return problem;
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
-  const { definition, template, ledger } = sequence;
+  const { definition, template } = sequence;
   const stale = versionProblem(prefix, definition.version, given.expectedVersion);
   if (stale !== undefined) return stale;
   const { step, maximum } = definition;
@@ -159,27 +160,24 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
     return invalid("first", `the numbers of ${prefix} end at ${maximum}`);
   }
   const range = { first, last: first + (count - 1) * step };
-  const scope = normalizedScope(given, context.level);
+  const scope = normalizedScope(given, context.rules);
   const place = drawPlace(definition, template, { documentDate, scope }, context.time);
   if ("kind" in place) return place;
   const found = state.series(prefix, place.period, place.scopeKey);
-  const documentRef = normalizedDocument(given, context.level);
+  const documentRef = normalizedDocument(given, context.rules);
   const old: Import = { given, sequence, place, scope, documentRef, range, found };
   const parts = importParts(state, old, context);
   if ("kind" in parts) return parts;
   const isRepeat = parts.skipped.length === 0 && parts.unreached === undefined;
   if (found !== undefined && isRepeat) return repeatOf(old, found, context);
-  const floor = Math.max(
-    floorFor(ledger, found, periodStartDays(place.date, definition)),
-    highestOfOtherSpellings(state, { definition, place, scope, found }, given, context.level),
-  );
+  const floor = seriesFloor(state, sequence, old, given, context.rules);
   const unfit =
     futureProblem(definition, documentDate, place.day, context.time) ??
-    closedProblem(sequence, place.day, given.provenance, context.level) ??
-    frozenGapProblem(state, old, parts.skipped, { field: "first", level: context.level }) ??
+    closedProblem(sequence, place.day, given.provenance, context.rules) ??
+    frozenGapProblem(state, old, parts.skipped, { field: "first", rules: context.rules }) ??
     validityProblem(definition, place.date) ??
-    orderProblem(state, old, parts, floor, context.level) ??
-    profiledDrawProblem(definition, range, { ...place, scope }, context.level);
+    orderProblem(state, old, parts, floor, context.rules) ??
+    profiledDrawProblem(definition, range, { ...place, scope }, context.rules);
   return unfit ?? importNumbers(state, old, parts, floor, context);
 }
 
@@ -225,8 +223,8 @@ function importNumbers(
   const { unreached } = parts;
   const skipped =
     skippedBefore(range.first, definition.step, nextCounter(definition, found?.current, floor)) ??
-    holeAfter(state, old, context.level);
-  const lastDay = latestDocumentDay(old, context.level);
+    holeAfter(state, old, context.rules);
+  const lastDay = latestDocumentDay(old, context.rules);
   const added = unreached === undefined ? parts.skipped : [...parts.skipped, unreached];
   // After Folio's own draws all imports are fills, so `takenUntil` never covers a number that was drawn.
   const fresh = found !== undefined && hasDrawn(found) ? undefined : unreached;
@@ -242,7 +240,7 @@ function importNumbers(
     indexInAudit(state, sequence, index);
   }
   for (const day of [...skippedDays(state, series, parts.skipped), place.day]) state.dates.touch(day);
-  if (skipped !== undefined) dateSkipped(state, series, skipped, { day: place.day, level: context.level });
+  if (skipped !== undefined) dateSkipped(state, series, skipped, { day: place.day, rules: context.rules });
   if (fresh !== undefined) series.takenUntil = fresh.last;
   series.lastGenerated = time;
   series.lastDay = lastDay;
@@ -273,14 +271,12 @@ function newNumbers(
   return { ranges, count, ...(added.length > 0 && { listed: range }), ...(filled && { filled }) };
 }
 
-/** From this level on, an import without dates doesn't count as dated on the day of the import. */
-const KNOWN_DATES_LEVEL = 4;
 /** Earlier than every document. Used for sequences without periods. */
 const FIRST_DAY = daysFromCivil({ year: 1, month: 1, day: 1 });
 
 /** The latest document date in the series, including this import. If no date is known, the first day of the period. */
-function latestDocumentDay({ given, sequence, place, found }: Import, level: number): number {
-  const isKnown = !given.isDateAssumed || level < KNOWN_DATES_LEVEL;
+function latestDocumentDay({ given, sequence, place, found }: Import, rules: Rules): number {
+  const isKnown = !given.isDateAssumed || !rules.assumedDates;
   if (isKnown) return Math.max(found?.lastDay ?? place.day, place.day);
   return found?.lastDay ?? Math.max(periodStartDays(place.date, sequence.definition), FIRST_DAY);
 }

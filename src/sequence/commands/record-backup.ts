@@ -21,7 +21,7 @@ export interface BackupNoted {
 
 export const RECORD_BACKUP: CommandKind<NoteBackup, BackupNoted, never> = {
   result: "backupNoted",
-  level: 3,
+  needs: "clusterRecords",
   toMessage: (command) => command,
   fromMessage: (message, provenance) => ({ kind: "noteBackup", provenance, ...message }),
   apply: applyNote,

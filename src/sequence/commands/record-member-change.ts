@@ -23,7 +23,7 @@ const AUDIT_FIELDS = { action: "text", nodeId: "integer", address: "text" } as c
 
 export const NOTE_MEMBER: CommandKind<NoteMember, MemberChanged, typeof AUDIT_FIELDS> = {
   result: "memberChanged",
-  level: 3,
+  needs: "clusterRecords",
   toMessage: (command) => command,
   fromMessage: (message, provenance) => ({ kind: "noteMember", provenance, ...message }),
   apply: applyNote,

@@ -1,9 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
-import { KEY_PER_CALL_LEVEL, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../draws/idempotency-keys.js";
-import { findCallByKey, type KeyedNumbers } from "../draws/idempotent-call.js";
 import type { Refused } from "../rejection.js";
+import { findCallByKey, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../retries/keys.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
 import { type ReservationRef, settleReservation } from "../settlement/reservation.js";
 import {
@@ -13,6 +12,7 @@ import {
   settlementDetails,
   settlementOf,
 } from "../settlement/result.js";
+import type { KeyedCall } from "../state/idempotency-record.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
@@ -36,8 +36,8 @@ const AUDIT_FIELDS = { ...SETTLED_FIELDS, reservation: "text", reason: "text" } 
 
 export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
   result: "released",
-  level: 3,
-  levelOf: ({ idempotencyKey = "" }) => (idempotencyKey === "" ? 3 : KEY_PER_CALL_LEVEL),
+  needs: "settlement",
+  fieldsNeed: ({ idempotencyKey }) => (idempotencyKey ? ["keyPerCall"] : []),
   toMessage: ({ idempotencyKey = "", ...release }) => ({ ...release, counter: release.counter, idempotencyKey }),
   fromMessage: (message, provenance) => ({
     kind: "release",
@@ -76,11 +76,11 @@ function releaseOnce(
   context: CommandContext,
 ): Released | Refused {
   const { prefix, period, scopeKey, counter = 0, reason } = release;
-  const call: KeyedNumbers = { ...release, operation: "release", scope: EMPTY_SCOPE, documentRef: "" };
+  const call: KeyedCall = { ...release, operation: "release", scope: EMPTY_SCOPE, documentRef: "" };
   const fingerprint = JSON.stringify([period, scopeKey, String(counter), "", reason]);
-  const earlier = findCallByKey(state, call, context)?.memo;
+  const earlier = findCallByKey(state, call, context)?.record;
   if (earlier !== undefined) {
-    if (earlier.call !== call.operation || earlier.fingerprint !== fingerprint) return keyMismatch(context.level);
+    if (earlier.call !== call.operation || earlier.fingerprint !== fingerprint) return keyMismatch(context.rules);
     const { epoch, ranges } = earlier;
     const settlement = { prefix, period, epoch, scopeKey, ranges, written: undefined, drawn: false, earlier: [] };
     return { kind: "released", ...settlement, repeated: true };
@@ -91,7 +91,7 @@ function releaseOnce(
   if ("kind" in settlement) return settlement;
   const { epoch, ranges } = settlement;
   const place = { index: context.index, ordinal: context.ordinal, time: context.time };
-  const memo = { fingerprint, expiresAt: undefined, place, definitionVersion: 0, epoch, ranges };
-  rememberUnderKey(state, call, memo, context);
+  const record = { fingerprint, expiresAt: undefined, place, definitionVersion: 0, epoch, ranges };
+  rememberUnderKey(state, call, record, context);
   return { kind: "released", ...settlement };
 }

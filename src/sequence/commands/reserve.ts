@@ -11,15 +11,16 @@ import {
   planAllocation,
   takeNumbers,
 } from "../draws/allocate.js";
-import { type EarlierDraw, partlyEndedProblem, replay } from "../draws/earlier-draw.js";
-import { KEY_PER_CALL_LEVEL, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../draws/idempotency-keys.js";
-import { findCallByKey, HELD_KEYS_LEVEL, type KeyedNumbers } from "../draws/idempotent-call.js";
 import { dateOf } from "../draws/select-series.js";
+import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
-import { isPoolFull, POOL_RANGES_MAX, poolCounts } from "../slots/pool.js";
-import { reuseLimits } from "../slots/reuse-limits.js";
+import type { EarlierDraw } from "../retries/earlier-draw.js";
+import { partlyEndedProblem, replay, toIdempotencyRecord } from "../retries/earlier-draw.js";
+import { findCallByKey, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../retries/keys.js";
+import { isPoolFull, POOL_RANGES_MAX, poolCounts, reuseLimits } from "../slots/pool.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
-import { type IdempotencyRecord, messageIdOf, toIdempotencyRecord } from "../state/idempotency-record.js";
+import type { KeyedCall } from "../state/idempotency-record.js";
+import { type IdempotencyRecord, messageIdOf } from "../state/idempotency-record.js";
 import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from "../state/reservation.js";
@@ -68,8 +69,8 @@ const AUDIT_FIELDS = {
 
 export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
   result: "reserved",
-  level: 3,
-  levelOf: ({ idempotencyKey = "" }) => (idempotencyKey === "" ? 3 : KEY_PER_CALL_LEVEL),
+  needs: "settlement",
+  fieldsNeed: ({ idempotencyKey }) => (idempotencyKey ? ["keyPerCall"] : []),
   toMessage: ({ idempotencyKey = "", ...reserve }) => ({
     ...reserve,
     idempotencyKey,
@@ -154,15 +155,14 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const { prefix, count, documentDate, late, limitMs } = given;
   const problem = reserveProblem(given);
   if (problem !== undefined) return problem;
-  const scope = normalizedScope(given, context.level);
+  const scope = normalizedScope(given, context.rules);
   const { idempotencyKey = "" } = given;
-  const call: KeyedNumbers = { ...given, operation: "reserve", idempotencyKey, scope, documentRef: "" };
+  const call: KeyedCall = { ...given, operation: "reserve", idempotencyKey, scope, documentRef: "" };
   const fingerprint = fingerprintOf({ ...given, scope });
   const earlier = idempotencyKey === "" ? undefined : findCallByKey(state, call, context);
   if (earlier !== undefined) {
-    if (!isSameReserve(earlier.memo, fingerprint, context.level)) return keyMismatch(context.level);
-    const ended =
-      context.level < HELD_KEYS_LEVEL ? undefined : partlyEndedProblem(state, prefix, earlier, "idempotencyKey");
+    if (!isSameReserve(earlier.record, fingerprint, context.rules)) return keyMismatch(context.rules);
+    const ended = context.rules.heldKeys ? partlyEndedProblem(state, prefix, earlier, "idempotencyKey") : undefined;
     return ended ?? replayReservation(state, given, earlier);
   }
   const wanted = { prefix, count, contiguous: false, scope, documentDate };
@@ -200,8 +200,8 @@ function fingerprintOf({ count, late, limitMs, scope, documentDate }: Reserve): 
 }
 
 /** Callers with a key neither choose nor see the time limit: it is a setting, which may change between two attempts. */
-function isSameReserve(earlier: IdempotencyRecord, fingerprint: string, level: number): boolean {
-  const compared = (text: string) => (level < HELD_KEYS_LEVEL ? text : text.replace(/ \d+/, ""));
+function isSameReserve(earlier: IdempotencyRecord, fingerprint: string, rules: Rules): boolean {
+  const compared = (text: string) => (rules.heldKeys ? text.replace(/ \d+/, "") : text);
   return earlier.call === "reserve" && compared(earlier.fingerprint) === compared(fingerprint);
 }
 
@@ -230,7 +230,7 @@ function noRoom(
   state: SequenceState,
   { sequence, place, found }: Allocation,
   count: number,
-  { steadyTime, level }: CommandContext,
+  { steadyTime, rules }: CommandContext,
 ): Refused | undefined {
   if (found === undefined) return undefined;
   const { reserved } = poolCounts(state, found, steadyTime);
@@ -238,7 +238,7 @@ function noRoom(
     const detail = `${reserved} numbers of the series are reserved, and at most ${RESERVED_MAX} may be at a time`;
     return refused("NOT_EXECUTED", "count", detail);
   }
-  if (!isPoolFull(state, found, steadyTime, reuseLimits(sequence, place.date, level))) return undefined;
+  if (!isPoolFull(state, found, steadyTime, reuseLimits(sequence, place.date, rules))) return undefined;
   return refused("NOT_EXECUTED", "", `${POOL_RANGES_MAX} released numbers of the series wait to be drawn again first`);
 }
 
@@ -250,7 +250,7 @@ function ticketFor(
   context: CommandContext,
 ): Drawn {
   const { sequence, created, place } = allocation;
-  if (created) createSequence(state, sequence, context.level);
+  if (created) createSequence(state, sequence, context.rules);
   indexInAudit(state, sequence, context.index);
   return {
     kind: "drawn",

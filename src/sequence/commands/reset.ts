@@ -1,25 +1,24 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
+import { closedForGood } from "../compat/old-rules.js";
 import type { CivilDate } from "../definition/civil-date.js";
-import { type Days, dayText, FREEZE_LEVEL, frozenProblem, isClosedForGood } from "../definition/closed-periods.js";
+import { frozenProblem, isClosedForGood } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodOf, periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { profiledResetProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
-import { STRICT_IMPORT_LEVEL } from "../draws/import-rules.js";
-import { dateProblem, scopeProblem } from "../draws/select-series.js";
-import { highestOfOtherSpellings } from "../draws/series-spellings.js";
+import { dateProblem, scopeProblem, seriesFloor } from "../draws/select-series.js";
+import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { freezePool } from "../slots/pool.js";
 import { dateReset, frozenResetProblem } from "../slots/slot-dates.js";
-import { floorFor, recordReach, type Sequence } from "../state/ledger.js";
-import { EQUAL_TEXT_LEVEL, type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
+import { recordReach } from "../state/ledger.js";
+import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import {
   applyFloor,
-  CHANGED_START_LEVEL,
   guardCurrent,
   moveCounter,
   type NumberRange,
@@ -81,7 +80,6 @@ const AUDIT_FIELDS = {
 
 export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
   result: "reset",
-  level: 1,
   toMessage: (reset) => ({
     ...reset,
     scope: presentScope(reset.scope),
@@ -133,35 +131,36 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   }
   const date = dayOf(definition, reset.period, context.time);
   if ("kind" in date) return date;
-  const scope = normalizedScope(reset, context.level);
+  const scope = normalizedScope(reset, context.rules);
   const problem =
     dateProblem(definition, template, date) ?? scopeProblem(template, scope, seriesFields(definition.scope));
   if (problem !== undefined) return problem;
 
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
-  if (isClosedForGood(sequence.closings, days)) return closedPeriodRefusal(sequence, days, context.level);
+  if (isClosedForGood(sequence.closings, days)) {
+    const frozen =
+      context.rules.hardCloseFreezes && frozenProblem(sequence, days, "period", "the counter can't be reset");
+    return frozen || closedForGood(prefix, days);
+  }
 
   const period = periodOf(date, definition);
   const scopeKey = scopeKeyOf(definition.scope, scope);
   const found = state.series(prefix, period, scopeKey);
-  const floor = Math.max(
-    floorFor(ledger, found, periodStartDays(date, definition)),
-    highestOfOtherSpellings(state, { definition, place: { period }, scope, found }, reset, context.level),
-  );
+  const floor = seriesFloor(state, sequence, { place: { date, period }, scope, found }, reset, context.rules);
   const plan =
-    frozenResetProblem(state, { sequence, found, days, floor }, newValue, context.level) ??
-    planReset(definition, found, floor, { ...reset, level: context.level });
+    frozenResetProblem(state, { sequence, found, days, floor }, newValue, context.rules) ??
+    planReset(definition, found, floor, { ...reset, rules: context.rules });
   if ("kind" in plan) return plan;
-  const unfit = profiledResetProblem(definition, found, { ...reset, ...plan }, context.level);
+  const unfit = profiledResetProblem(definition, found, { ...reset, ...plan }, context.rules);
   if (unfit !== undefined) return unfit;
   const series = found ?? state.newSeries(prefix, period, scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
-  if (definition.scope !== "global") series.hasEqualText = context.level >= EQUAL_TEXT_LEVEL;
+  if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
   moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
-  if (context.level >= EXPLAINED_LEVEL) indexReset(state, series, plan, context.index);
+  if (context.rules.indexesResets) indexReset(state, series, plan, context.index);
   if (reset.mayBeIssued === true) {
     guardCurrent(series);
-    series.wasRestored = context.level >= STRICT_IMPORT_LEVEL;
+    series.wasRestored = context.rules.strictImports;
     freezePool(state, series, context.steadyTime);
     // Documents may be dated ahead: whatever was drawn there belongs to some day of the period.
     recordReach(ledger, { last: newValue, day: periodEndDays(date, definition) });
@@ -172,7 +171,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   state.putSeries(series);
   const { oldValue, skipped } = plan;
   const { version } = definition;
-  const moved = dateReset(state, { sequence, series, days }, passedSlots(series, plan, context.level), context);
+  const moved = dateReset(state, { sequence, series, days }, passedSlots(series, plan, context.rules), context);
   return {
     kind: "reset",
     prefix,
@@ -188,9 +187,9 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
 }
 
 /** The counters that a reset moved over. Before a series' first number they begin with its gap, since imports record holes up to there. */
-function passedSlots({ current, segment }: Series, { oldValue, skipped }: SeriesReset, level: number): NumberRange {
+function passedSlots({ current, segment }: Series, { oldValue, skipped }: SeriesReset, rules: Rules): NumberRange {
   const passed = { first: oldValue + 1, last: current };
-  if (level < CHANGED_START_LEVEL || segment !== undefined) return passed;
+  if (!rules.gapsIgnoreStart || segment !== undefined) return passed;
   return { ...passed, first: Math.max(passed.first, skipped?.first ?? current + 1) };
 }
 
@@ -199,19 +198,6 @@ function indexReset(state: SequenceState, series: Series, { newEpoch, skipped }:
   if (newEpoch) series.lastIndex = 0;
   if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
 }
-
-function closedPeriodRefusal(sequence: Sequence, days: Days, level: number): Refused {
-  const frozen =
-    level < FREEZE_LEVEL ? undefined : frozenProblem(sequence, days, "period", "the counter can't be reset");
-  const { prefix } = sequence.definition;
-  return (
-    frozen ??
-    refused("CONFLICT", "period", `${prefix} is closed for good from ${dayText(days.first)} to ${dayText(days.last)}`)
-  );
-}
-
-/** From this level on, a reset is indexed by the slots it skipped. */
-const EXPLAINED_LEVEL = 3;
 
 /** A day in the period that the reset names, or today. */
 function dayOf(definition: Definition, period: string, time: number): CivilDate | Refused {

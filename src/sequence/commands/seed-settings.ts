@@ -24,8 +24,7 @@ export interface Seeded {
 
 export const SEED_SETTINGS: CommandKind<SeedSettings, Seeded, never> = {
   result: "seeded",
-  level: 1,
-  levelOf: ({ timeZone }) => (timeZone === undefined ? 1 : ZONE_LEVEL),
+  fieldsNeed: ({ timeZone }) => (timeZone === undefined ? [] : ["chosenZones"]),
   toMessage: ({ timeZone = "", zoneTransitions = [], ...seed }) => ({
     ...seed,
     timeZone,
@@ -43,9 +42,6 @@ export const SEED_SETTINGS: CommandKind<SeedSettings, Seeded, never> = {
   fromRecord: () => ({ kind: "seeded" }),
   audit: undefined,
 };
-
-/** From this level on, a cluster has a default time zone. */
-const ZONE_LEVEL = 3;
 
 function applySeed(state: SequenceState, seed: SeedSettings): Seeded | Refused {
   const { autoCreate, idempotencyRetentionMs, idempotencyKeysMax, timeZone = "", zoneTransitions = [] } = seed;

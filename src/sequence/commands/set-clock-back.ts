@@ -22,13 +22,11 @@ export interface ClockSetBack {
   readonly to: number;
 }
 
-/** From this level on, the entry is indexed in the audit trail. */
-const INDEX_LEVEL = 3;
 const AUDIT_FIELDS = { change: "settings", reason: "text" } as const;
 
 export const SET_CLOCK_BACK: CommandKind<SetClockBack, ClockSetBack, typeof AUDIT_FIELDS> = {
   result: "clockSetBack",
-  level: 2,
+  needs: "clockSetBack",
   toMessage: (command) => command,
   fromMessage: (message, provenance) => ({ kind: "setClockBack", provenance, ...message }),
   apply: applySetBack,
@@ -46,10 +44,10 @@ function instantText(time: number): string {
 }
 
 function applySetBack(state: SequenceState, _command: SetClockBack, context: CommandContext): ClockSetBack {
-  const { time: from, stamp: to, index, level } = context;
+  const { time: from, stamp: to, index, rules } = context;
   if (to < from) {
     state.putClockSetBack(index);
-    if (level >= INDEX_LEVEL) state.indexAudit(CLUSTER, index);
+    if (rules.clusterRecords) state.indexAudit(CLUSTER, index);
   }
   return { kind: "clockSetBack", from, to };
 }

@@ -27,7 +27,7 @@ const AUDIT_FIELDS = { ...SETTLED_FIELDS, reason: "text" } as const;
 
 export const VOID: CommandKind<Void, Voided, typeof AUDIT_FIELDS> = {
   result: "voided",
-  level: 3,
+  needs: "settlement",
   toMessage: (command) => ({ ...command, counter: command.counter }),
   fromMessage: (message, provenance) => ({
     kind: "void",

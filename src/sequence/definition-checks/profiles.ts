@@ -1,10 +1,11 @@
 import { type CivilDate, formatCivilDate } from "../definition/civil-date.js";
 import type { Definition, DefinitionChange, SettingName } from "../definition/definition.js";
+import { PROFILE_NAMES, type ProfileName, profileNamed } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
-import { PROFILE_LEVEL, PROFILE_NAMES, type ProfileName, profileNamed } from "../definition/profile-names.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { NumberRenderers } from "../format/render.js";
+import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import type { NumberRange, Series } from "../state/series.js";
 
@@ -208,9 +209,9 @@ export function profiledDrawProblem(
   definition: Definition,
   { first, last }: NumberRange,
   { date, scope }: { readonly date: CivilDate; readonly scope: ScopeValues },
-  level: number,
+  rules: Rules,
 ): Refused | undefined {
-  const profile = level >= PROFILE_LEVEL ? profileOf(definition) : undefined;
+  const profile = rules.profiles ? profileOf(definition) : undefined;
   if (profile === undefined) return undefined;
   if (definition.profile === "granted" && first < definition.start) {
     const detail = `${first} is before the granted range, which begins with ${definition.start}: reset the counter to ${definition.start - 1}`;
@@ -264,9 +265,9 @@ export function profiledResetProblem(
   definition: Definition,
   series: Series | undefined,
   reset: ProfiledReset,
-  level: number,
+  rules: Rules,
 ): Refused | undefined {
-  const profile = level >= PROFILE_LEVEL ? profileOf(definition) : undefined;
+  const profile = rules.profiles ? profileOf(definition) : undefined;
   if (profile === undefined || reset.mayBeIssued === true) return undefined;
   if (reset.newEpoch) {
     return refused("CONFLICT", "force", `the profile ${definition.profile} has no number twice`);
@@ -285,8 +286,8 @@ export function profiledReserveProblem(definition: Definition): Refused | undefi
 }
 
 /** Refuses to delete a sequence with a profile, because a later one would repeat its numbers. */
-export function profiledDeleteProblem(definition: Definition, level: number): Refused | undefined {
-  if (level < PROFILE_LEVEL || profileOf(definition) === undefined) return undefined;
+export function profiledDeleteProblem(definition: Definition, rules: Rules): Refused | undefined {
+  if (!rules.profiles || profileOf(definition) === undefined) return undefined;
   const detail = `the profile ${definition.profile} has no number twice, and a later ${definition.prefix} would repeat some`;
   return refused("CONFLICT", "force", detail);
 }

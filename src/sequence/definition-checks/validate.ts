@@ -7,21 +7,47 @@ import {
   defaultDefinition,
   SETTING_NAMES,
   type SettingName,
-  wordsAt,
+  valueNeeds,
 } from "../definition/definition.js";
-import { readTemplate } from "../definition/definition-template.js";
+import { readTemplate, templateOf } from "../definition/definition-template.js";
 import { isCalendarYear } from "../definition/period.js";
 import { readNotation } from "../definition/template/parser.js";
 import type { Template } from "../definition/template/template.js";
 import { transitionsProblem } from "../definition/time-zone.js";
+import { NEWEST_RULES, type Rules, supports } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
+import { emptyLedger, type Sequence } from "../state/ledger.js";
 import { seriesProblem } from "../state/series-identity.js";
+import { DEFAULT_SETTINGS } from "../state/settings.js";
+import type { SequenceState } from "../state/state.js";
 import { isPrintable } from "../text.js";
+
+/** This cluster's default definition for a new prefix. */
+export function initialDefinition(state: SequenceState, prefix: string, time: number): Definition {
+  const initial = defaultDefinition(prefix, time);
+  const { timeZone, zoneTransitions } = state.settings() ?? DEFAULT_SETTINGS;
+  return timeZone === "" ? initial : { ...initial, timeZone, zoneTransitions, hasChosenZone: true };
+}
+
+/**
+ * Builds a new sequence. If one of its name was deleted, the new one continues its version numbers and epochs, so their
+ * journal records stay apart.
+ */
+export function buildSequence(state: SequenceState, definition: Definition, rules: Rules): Sequence {
+  const { prefix } = definition;
+  const former = state.formerSequence(prefix);
+  const founded = former === undefined ? definition : { ...definition, version: former.version + 1 };
+  const template = templateOf(founded);
+  const ledger = emptyLedger(prefix, template.width, former);
+  // Documents of a deleted sequence may be stored under any spelling.
+  const hasEqualTexts = rules.normalizesTexts && former === undefined;
+  return { definition: founded, template, ledger: { ...ledger, hasEqualTexts }, closings: [], series: undefined };
+}
 
 /**
  * Validates a change and returns the next version of the definition, or `current` itself if nothing changes.
  * uniqueness.ts checks it against the numbers already issued.
- * @param level the cluster's level: values and tokens of later levels are rejected
+ * @param rules values and tokens that they lack are rejected
  * @param initial the defaults for a new sequence
  */
 export function changeDefinition(
@@ -29,16 +55,16 @@ export function changeDefinition(
   current: Definition | undefined,
   change: DefinitionChange,
   time: number,
-  level = Number.POSITIVE_INFINITY,
+  rules = NEWEST_RULES,
   initial = defaultDefinition(prefix, time),
 ): Definition | Refused {
-  const problem = settingProblem(change, level);
+  const problem = settingProblem(change, rules);
   if (problem !== undefined) return problem;
   const base = current ?? initial;
-  const look = reconcileWidth(base, change, level);
+  const look = reconcileWidth(base, change, rules);
   if ("kind" in look) return look;
   const zoneTransitions = change.timeZone === undefined ? base.zoneTransitions : (change.zoneTransitions ?? []);
-  const hasChosenZone = base.hasChosenZone || (change.timeZone !== undefined && level >= CHOSEN_ZONE_LEVEL);
+  const hasChosenZone = base.hasChosenZone || (change.timeZone !== undefined && rules.chosenZones);
   const settings = { ...givenSettings(change), zoneTransitions, hasChosenZone };
   const next: Definition = { ...base, ...settings, ...look, explicit: true };
   const refusal = wholeProblem(next, change);
@@ -47,8 +73,6 @@ export function changeDefinition(
   if (JSON.stringify(next) === JSON.stringify(current)) return current;
   return { ...next, version: current.version + 1, updatedAt: time };
 }
-
-const CHOSEN_ZONE_LEVEL = 3;
 
 /**
  * Checks optimistic locking.
@@ -72,16 +96,16 @@ const VALIDATION_ORDER: readonly SettingName[] = ["integer", "word", "text"].fla
 );
 
 /** Checks each setting on its own. */
-function settingProblem(change: DefinitionChange, level: number): Refused | undefined {
+function settingProblem(change: DefinitionChange, rules: Rules): Refused | undefined {
   for (const name of VALIDATION_ORDER) {
     const value = change[name];
-    const problem = value === undefined ? undefined : valueProblem(name, value, level);
+    const problem = value === undefined ? undefined : valueProblem(name, value, rules);
     if (problem !== undefined) return problem;
   }
   return zoneProblem(change);
 }
 
-function valueProblem(name: SettingName, value: string | number | boolean, level: number): Refused | undefined {
+function valueProblem(name: SettingName, value: string | number | boolean, rules: Rules): Refused | undefined {
   const rule = DEFINITION_SETTINGS[name];
   switch (rule.kind) {
     case "integer": {
@@ -89,7 +113,7 @@ function valueProblem(name: SettingName, value: string | number | boolean, level
       return isWithin ? undefined : invalid(name, `${name} must be an integer from ${rule.least} to ${rule.most}`);
     }
     case "word": {
-      const words = wordsAt(rule, level);
+      const words: readonly string[] = rule.words.filter((word) => supports(rules, valueNeeds(name, word)));
       return words.includes(String(value)) ? undefined : invalid(name, `${name} must be one of ${words.join(", ")}`);
     }
     case "text": {
@@ -156,11 +180,11 @@ function blamed(change: DefinitionChange): string {
 function reconcileWidth(
   base: Definition,
   change: DefinitionChange,
-  level: number,
+  rules: Rules,
 ): Pick<Definition, "template" | "padding"> | Refused {
   const template = change.template ?? base.template;
   if (template === "") return { template, padding: change.padding ?? base.padding };
-  const notation = readNotation(template, base.prefix, level);
+  const notation = readNotation(template, base.prefix, rules);
   if ("problem" in notation) return templateProblem(notation.problem);
   const written = notation.items.find((item) => item.kind === "counter")?.width ?? 0;
   if (change.padding === undefined) return { template, padding: written };

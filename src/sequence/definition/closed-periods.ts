@@ -1,3 +1,4 @@
+import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
 import { civilFromDays, daysFromCivil, formatCivilDate } from "./civil-date.js";
 import type { Definition, ResetRule } from "./definition.js";
@@ -6,9 +7,6 @@ import { dayOfPeriod, periodEndDays } from "./period.js";
 /** soft: only administrators can draw. hard: nothing changes, and it can't be reopened. */
 export const CLOSING_MODES = ["soft", "hard"] as const;
 export type ClosingMode = (typeof CLOSING_MODES)[number];
-
-/** From this level on, a hard close freezes the numbers and gaps of its days, and ends with the day of the close. */
-export const FREEZE_LEVEL = 7;
 
 /** A range of closed days. */
 export interface Closing extends Days {
@@ -113,12 +111,14 @@ export function closedProblem(
   { definition: { prefix }, closings }: Books,
   day: number,
   { isAdministrator }: { readonly isAdministrator?: boolean | undefined },
-  level: number,
+  rules: Rules,
 ): Refused | undefined {
   if (closings.length === 0) return undefined;
   const closing = closingIn(closings, { first: day, last: day });
   if (closing === undefined || (closing.mode === "soft" && isAdministrator === true)) return undefined;
-  const hard = level < FREEZE_LEVEL ? "for good" : "for good. Date the document, or a credit note, in an open period";
+  const hard = !rules.hardCloseFreezes
+    ? "for good"
+    : "for good. Date the document, or a credit note, in an open period";
   const who = closing.mode === "soft" ? "only administrators draw numbers for them" : hard;
   const detail = `${dayText(day)} is closed: the books of ${prefix} are closed from ${dayText(closing.first)} to ${dayText(closing.last)}, ${who}`;
   return refused("CONFLICT", "documentDate", detail);

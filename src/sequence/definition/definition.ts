@@ -1,5 +1,31 @@
-import { PROFILE_LEVEL, profileNamed } from "./profile-names.js";
-import { levelOfTemplate, PADDING_MAX } from "./template/parser.js";
+import type { Rule } from "../levels.js";
+import { PADDING_MAX, templateNeeds } from "./template/parser.js";
+
+/** The sets of numbering rules that a sequence can enforce (profiles.ts). */
+export const PROFILE_NAMES = [
+  "free",
+  "mexico",
+  "ordered",
+  "italy",
+  "gapless",
+  "france",
+  "spain",
+  "india",
+  "portugal",
+  "turkey",
+  "peru",
+  "argentina",
+  "brazil",
+  "granted",
+  "chained",
+] as const;
+
+export type ProfileName = (typeof PROFILE_NAMES)[number];
+
+/** undefined for "" and for free text from before profiles were enforced. */
+export function profileNamed(text: string): ProfileName | undefined {
+  return PROFILE_NAMES.find((name) => name === text);
+}
 
 /** The valid values of one setting. sequence/definition-checks/validate.ts checks combinations. */
 type SettingRule = {
@@ -7,8 +33,8 @@ type SettingRule = {
   readonly purpose: string;
   /** Its public name, if that isn't its own name in snake case. */
   readonly called?: string;
-  /** The level that introduced it (src/raft/state-machine/feature-levels.ts); absent: the first. */
-  readonly since?: number;
+  /** The rule that introduced it (../levels.ts). */
+  readonly needs?: Rule;
 } & (
   | { readonly kind: "integer"; readonly initial: number; readonly least: number; readonly most: number }
   /** Printable characters. */
@@ -18,7 +44,7 @@ type SettingRule = {
       readonly initial: string;
       readonly words: readonly string[];
       /** Values introduced at a later level than the setting. */
-      readonly later?: Readonly<Record<string, number>>;
+      readonly later?: Readonly<Record<string, Rule>>;
     }
   | { readonly kind: "flag"; readonly initial: boolean }
   /** Parsed by template/parser.ts. */
@@ -76,7 +102,7 @@ export const DEFINITION_SETTINGS = {
     kind: "word",
     initial: "never",
     words: ["never", "daily", "weekly", "monthly", "quarterly", "yearly"],
-    later: { weekly: 3, quarterly: 3 },
+    later: { weekly: "calendars", quarterly: "calendars" },
   },
   timeZone: { purpose: "Decides when days and periods begin", kind: "text", initial: "UTC", lengthMax: 64 },
   fiscalYearStart: { purpose: "The month in which a year begins", kind: "integer", initial: 1, least: 1, most: 12 },
@@ -86,7 +112,7 @@ export const DEFINITION_SETTINGS = {
     initial: 1,
     least: 1,
     most: 31,
-    since: 3,
+    needs: "calendars",
   },
   scope: {
     purpose: "Whether each site, partition or document type has its own counter",
@@ -108,14 +134,14 @@ export const DEFINITION_SETTINGS = {
   },
   isActive: { purpose: "Whether numbers can be drawn", kind: "flag", initial: true },
   description: { purpose: "For people", kind: "text", initial: "", lengthMax: 1000 },
-  anyDate: { purpose: "Documents may be dated years from today", kind: "flag", initial: false, since: 2 },
+  anyDate: { purpose: "Documents may be dated years from today", kind: "flag", initial: false, needs: "typoChecks" },
   daysAhead: {
     purpose: "How many days ahead of today documents may be dated",
     kind: "integer",
     initial: 366,
     least: 0,
     most: 36_525,
-    since: 3,
+    needs: "dateRules",
   },
   daysBack: {
     purpose: "How many days back documents may be dated",
@@ -123,27 +149,27 @@ export const DEFINITION_SETTINGS = {
     initial: 3653,
     least: 0,
     most: 36_525,
-    since: 3,
+    needs: "dateRules",
   },
   chronological: {
     purpose: "Reject documents dated before the previous one",
     kind: "flag",
     initial: false,
-    since: 3,
+    needs: "dateRules",
   },
   validFrom: {
     purpose: "The first valid document date, YYYY-MM-DD",
     kind: "text",
     initial: "",
     lengthMax: 10,
-    since: 3,
+    needs: "dateRules",
   },
   validUntil: {
     purpose: "The last valid document date, YYYY-MM-DD",
     kind: "text",
     initial: "",
     lengthMax: 10,
-    since: 3,
+    needs: "dateRules",
   },
   suppressedSeconds: {
     purpose:
@@ -152,20 +178,20 @@ export const DEFINITION_SETTINGS = {
     initial: 1800,
     least: 0,
     most: 31_622_400,
-    since: 3,
+    needs: "settlement",
   },
   seriesCode: {
     purpose: "The code an authority assigned to the series",
     kind: "text",
     initial: "",
     lengthMax: 50,
-    since: 3,
+    needs: "profiles",
   },
   documentRequired: {
     purpose: "Draws must name their document, so that a repeated call never uses up a second number",
     kind: "flag",
     initial: false,
-    since: 5,
+    needs: "documentRequired",
   },
 } as const satisfies Readonly<Record<string, SettingRule>>;
 
@@ -174,7 +200,7 @@ export type SnakeCase<Name extends string> = Name extends `${infer First}${infer
   : "";
 
 /** A setting's public name. */
-export type PublicSettingName<Name extends SettingName> = Rules[Name] extends {
+export type PublicSettingName<Name extends SettingName> = Table[Name] extends {
   readonly called: infer Called extends string;
 }
   ? Called
@@ -186,38 +212,32 @@ export function publicSettingName<Name extends SettingName>(name: Name): PublicS
   return called as PublicSettingName<Name>;
 }
 
-/** The lowest level that supports the setting. */
-export function levelOfSetting(name: SettingName): number {
+export function settingNeeds(name: SettingName): Rule | undefined {
   const rule: SettingRule = DEFINITION_SETTINGS[name];
-  return rule.since ?? 1;
+  return rule.needs;
 }
 
-/** The lowest level that supports the value. Enum values and tokens can be newer than their setting. */
-export function levelOfValue(name: SettingName, value: string | number | boolean): number {
+/** Enum values and tokens can be newer than their setting. */
+export function valueNeeds(name: SettingName, value: string | number | boolean): Rule | undefined {
   const rule: SettingRule = DEFINITION_SETTINGS[name];
-  if (rule.kind === "template") return levelOfTemplate(String(value));
-  if (name === "profile" && profileNamed(String(value)) !== undefined) return PROFILE_LEVEL;
-  return (rule.kind === "word" ? rule.later?.[String(value)] : undefined) ?? 1;
+  if (rule.kind === "template") return templateNeeds(String(value));
+  if (name === "profile" && profileNamed(String(value)) !== undefined) return "profiles";
+  return rule.kind === "word" && rule.words.includes(String(value)) ? rule.later?.[String(value)] : undefined;
 }
 
-/** The enum values that the level supports. */
-export function wordsAt({ words, later }: Extract<SettingRule, { kind: "word" }>, level: number): readonly string[] {
-  return words.filter((word) => (later?.[word] ?? 1) <= level);
-}
-
-type Rules = typeof DEFINITION_SETTINGS;
-export type SettingName = keyof Rules;
+type Table = typeof DEFINITION_SETTINGS;
+export type SettingName = keyof Table;
 export const SETTING_NAMES = Object.keys(DEFINITION_SETTINGS) as readonly SettingName[];
 
-type ValueOf<Rule extends SettingRule> = Rule extends { readonly words: readonly (infer Word)[] }
+type ValueOf<Setting extends SettingRule> = Setting extends { readonly words: readonly (infer Word)[] }
   ? Word
-  : Rule["kind"] extends "integer"
+  : Setting["kind"] extends "integer"
     ? number
-    : Rule["kind"] extends "flag"
+    : Setting["kind"] extends "flag"
       ? boolean
       : string;
 
-export type DefinitionSettings = { readonly [Name in SettingName]: ValueOf<Rules[Name]> };
+export type DefinitionSettings = { readonly [Name in SettingName]: ValueOf<Table[Name]> };
 export type ResetRule = DefinitionSettings["resetRule"];
 export type NumberingScope = DefinitionSettings["scope"];
 
@@ -237,7 +257,7 @@ export interface Definition extends DefinitionSettings {
   readonly version: number;
   /** True if it was defined, false if a draw created it. */
   readonly explicit: boolean;
-  /** A time zone was set explicitly, for it or for the whole cluster; false where that was before level 3. */
+  /** A time zone was set explicitly, for it or for the whole cluster; false where that was before `chosenZones`. */
   readonly hasChosenZone: boolean;
   /**
    * Up to this year, names of yearly periods say when the year begins, because other fiscal years have used the plain

@@ -1,24 +1,29 @@
 import type { CommandContext } from "../apply-context.js";
 import { closedProblem } from "../definition/closed-periods.js";
-import { periodStartDays } from "../definition/period.js";
 import type { ScopeValues } from "../definition/template/template.js";
-import { buildSequence, initialDefinition } from "../definition-checks/create.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
+import { buildSequence, initialDefinition } from "../definition-checks/validate.js";
+import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
-import { lowestFree, putIntoPool, type Reuse, takeFromPool } from "../slots/pool.js";
-import { pooledDay, reuseLimits } from "../slots/reuse-limits.js";
+import { lowestFree, pooledDay, putIntoPool, type Reuse, reuseLimits, takeFromPool } from "../slots/pool.js";
 import { markSlots, runOf } from "../slots/slots.js";
 import { type Draw, type Drawn, prefixProblem } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
-import { floorFor, recordDraw, type Sequence } from "../state/ledger.js";
-import { EQUAL_TEXT_LEVEL, type NormalForms } from "../state/normalize.js";
+import { recordDraw, type Sequence } from "../state/ledger.js";
+import type { NormalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { appendRange, applyFloor, type NumberRange, nextCounter, roomFrom, type Series } from "../state/series.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { backdatingProblem, type DrawPlace, drawPlace, farDateProblem, validityProblem } from "./select-series.js";
-import { highestOfOtherSpellings } from "./series-spellings.js";
+import {
+  backdatingProblem,
+  type DrawPlace,
+  drawPlace,
+  farDateProblem,
+  seriesFloor,
+  validityProblem,
+} from "./select-series.js";
 
 /** A request for numbers, with its scope normalized (state/normalize.ts). */
 export type NormalizedRequest = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
@@ -59,16 +64,15 @@ export function planAllocation(
   const known = state.sequence(wanted.prefix);
   const sequence = known ?? newSequence(state, wanted.prefix, context);
   if ("kind" in sequence) return sequence;
-  const { definition, template, ledger } = sequence;
+  const { definition, template } = sequence;
   if (!definition.isActive) return refused("CONFLICT", "prefix", `the sequence ${wanted.prefix} is not active`);
   const place = drawPlace(definition, template, wanted, context.time);
   if ("kind" in place) return place;
-  const isFar =
-    context.level >= TYPO_CHECKS_LEVEL
-      ? farDateProblem(definition, wanted.documentDate, place.day, context.time)
-      : undefined;
+  const isFar = context.rules.typoChecks
+    ? farDateProblem(definition, wanted.documentDate, place.day, context.time)
+    : undefined;
   if (isFar !== undefined) return isFar;
-  const isClosed = closedProblem(sequence, place.day, given.provenance, context.level);
+  const isClosed = closedProblem(sequence, place.day, given.provenance, context.rules);
   if (isClosed !== undefined) return isClosed;
   const isInvalid = validityProblem(definition, place.date);
   if (isInvalid !== undefined) return isInvalid;
@@ -77,7 +81,6 @@ export function planAllocation(
   const found = state.series(wanted.prefix, place.period, place.scopeKey);
   const isEarlier = backdatingProblem(definition, found, place.day);
   if (isEarlier !== undefined) return isEarlier;
-  const periodStart = periodStartDays(place.date, definition);
   const reuse =
     found === undefined || found.pooled === 0 || wanted.contiguous || definition.gapPolicy !== "reuse"
       ? undefined
@@ -85,12 +88,9 @@ export function planAllocation(
           count,
           step: definition.step,
           steadyTime: context.steadyTime,
-          limits: reuseLimits(sequence, place.date, context.level),
+          limits: reuseLimits(sequence, place.date, context.rules),
         });
-  const floor = Math.max(
-    floorFor(ledger, found, periodStart),
-    highestOfOtherSpellings(state, { definition, place, scope, found }, given, context.level),
-  );
+  const floor = seriesFloor(state, sequence, { place, scope, found }, given, context.rules);
   // Completed in place below: spreading it into another object would take as long as everything above.
   const allocation: { -readonly [Name in keyof Allocation]: Allocation[Name] } = {
     sequence,
@@ -108,7 +108,7 @@ export function planAllocation(
   if (first === undefined || room < left) return exhausted(wanted, definition.maximum, room + count - left);
   const fresh = { first, last: first + (left - 1) * definition.step };
   const unfit =
-    definition.profile === "" ? undefined : profiledDrawProblem(definition, fresh, { ...place, scope }, context.level);
+    definition.profile === "" ? undefined : profiledDrawProblem(definition, fresh, { ...place, scope }, context.rules);
   allocation.fresh = fresh;
   return unfit ?? allocation;
 }
@@ -128,17 +128,17 @@ export function takeNumbers(
   const { definition, ledger } = sequence;
   const { prefix, count, scope } = wanted;
   const { time, index } = context;
-  if (created) createSequence(state, sequence, context.level);
+  if (created) createSequence(state, sequence, context.rules);
   const series = found ?? state.newSeries(prefix, place.period, place.scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
-  if (definition.scope !== "global") series.hasEqualText = context.level >= EQUAL_TEXT_LEVEL;
+  if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
   if (fresh !== undefined) {
     const { step } = definition;
     const fields = { range: fresh, count: count - (reuse?.count ?? 0), step, time };
     appendRange(series, fields, (run) => state.sealSegment(series, run));
     if (standing !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, standing);
   }
-  if (context.level >= DATE_ORDER_LEVEL) series.lastDay = place.day;
+  if (context.rules.dateRules) series.lastDay = place.day;
   if (reuse !== undefined) takeReused(state, allocation, series, reuse, context, standing);
   const ranges = rangesOf(reuse, fresh, definition.step);
   state.dates.touch(place.day);
@@ -172,7 +172,7 @@ function takeReused(
 ): void {
   for (const { first, last } of reused) {
     const step = runOf(state, series, first)?.step ?? 1;
-    takeFromPool(state, series, { first, last, step }, context.level);
+    takeFromPool(state, series, { first, last, step }, context.rules);
     assignSlots(state, allocation, series, { first, last, step }, context, standing ?? ISSUED);
   }
   series.issued += count;
@@ -185,7 +185,7 @@ function assignSlots(
   { sequence: { definition }, place }: Allocation,
   series: Series,
   { first, last, step }: SlotRange,
-  { index, ordinal, level }: CommandContext,
+  { index, ordinal, rules }: CommandContext,
   standing: Standing | typeof ISSUED,
 ): void {
   const life = { index, ordinal };
@@ -195,8 +195,8 @@ function assignSlots(
   putIntoPool(
     state,
     series,
-    { ...slots, stays: definition.gapPolicy !== "reuse", day: pooledDay(place.day, level) },
-    level,
+    { ...slots, stays: definition.gapPolicy !== "reuse", day: pooledDay(place.day, rules) },
+    rules,
   );
 }
 
@@ -211,15 +211,10 @@ function rangesOf(reuse: Reuse | undefined, fresh: NumberRange | undefined, step
 }
 
 /** Creates a sequence on its first draw. */
-export function createSequence(state: SequenceState, sequence: Sequence, level: number): void {
+export function createSequence(state: SequenceState, sequence: Sequence, rules: Rules): void {
   state.putDefinition(sequence);
-  if (level >= TYPO_CHECKS_LEVEL) state.indexLetterCase(sequence.definition.prefix);
+  if (rules.typoChecks) state.indexLetterCase(sequence.definition.prefix);
 }
-
-/** From this level on typos are refused: dates years from today, and a sequence in another letter case. */
-const TYPO_CHECKS_LEVEL = 2;
-/** From this level on, a series remembers the date of its last draw. */
-const DATE_ORDER_LEVEL = 3;
 
 /** A default sequence for an unknown prefix. It is only stored once the draw succeeds. */
 function newSequence(state: SequenceState, prefix: string, context: CommandContext): Sequence | Refused {
@@ -227,12 +222,12 @@ function newSequence(state: SequenceState, prefix: string, context: CommandConte
   if (problem !== undefined) return problem;
   const { autoCreate } = state.settings() ?? DEFAULT_SETTINGS;
   if (!autoCreate) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
-  const meant = context.level >= TYPO_CHECKS_LEVEL ? state.sequenceInOtherCase(prefix) : undefined;
+  const meant = context.rules.typoChecks ? state.sequenceInOtherCase(prefix) : undefined;
   if (meant !== undefined) {
     const detail = `there is no sequence ${prefix}, but there is ${meant}: letter case counts. Define ${prefix} if you mean another one`;
     return refused("NOT_FOUND", "prefix", detail);
   }
-  return buildSequence(state, initialDefinition(state, prefix, context.time), context.level);
+  return buildSequence(state, initialDefinition(state, prefix, context.time), context.rules);
 }
 
 /**

@@ -1,10 +1,15 @@
 import type { CommandContext } from "../apply-context.js";
+import { wereImported } from "../compat/old-rules.js";
+import { highestOfOtherSpellings } from "../compat/spellings.js";
 import { periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { numberRenderer } from "../format/render.js";
+import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
+import type { DocumentAndScope } from "../retries/earlier-draw.js";
+import { replay, toEarlierDraw } from "../retries/earlier-draw.js";
+import { findDocumentNumbers } from "../retries/retry.js";
 import {
-  FILL_LEVEL,
   FILLS_MAX,
   findOffStep,
   hasRoomFor,
@@ -13,26 +18,15 @@ import {
   type Parts,
   splitIntoParts,
 } from "../slots/fills.js";
-import { fillFrom, markOf, OFF_STEP_LEVEL, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
+import { fillFrom, markOf, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
-import { parseFingerprint } from "../state/idempotency-record.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
-import { CHANGED_START_LEVEL, NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
+import { NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePlace } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import type { DocumentAndScope } from "./earlier-draw.js";
-import { replay } from "./earlier-draw.js";
-import { findDocumentNumbers } from "./replay.js";
 import type { DrawPlace } from "./select-series.js";
-import { highestOfOtherSpellings } from "./series-spellings.js";
-
-/**
- * From this level on, a number that Folio drew only counts as a listed one if its document agrees or the series was restored,
- * and an import below the series' first number records the holes it leaves.
- */
-export const STRICT_IMPORT_LEVEL = 7;
 
 /** The numbers of one import command, and the series they belong to. */
 export interface ImportRequest {
@@ -51,17 +45,16 @@ export function importParts(state: SequenceState, old: ImportRequest, context: C
   const { given, sequence, place, documentRef, range, found } = old;
   const slots = { ...range, step: sequence.definition.step };
   const document =
-    documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, context.level);
+    documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, context.rules);
   const isAgreed = hasNumbers(document, place, range);
-  if (found === undefined || context.level < FILL_LEVEL) {
-    if (found === undefined || !wereImported(state, found, range)) {
-      return secondNumberProblem(old, document) ?? { known: [], skipped: [], unreached: slots };
-    }
-    return documentRef === "" || isAgreed
-      ? { known: [slots], skipped: [], unreached: undefined }
-      : importedForOtherDocument(old);
+  if (found === undefined || (!context.rules.fills && !wereImported(state, found, range))) {
+    return secondNumberProblem(old, document) ?? { known: [], skipped: [], unreached: slots };
   }
-  const parts = splitIntoParts(state, found, slots, context.level);
+  if (!context.rules.fills) {
+    const repeated = { known: [slots], skipped: [], unreached: undefined };
+    return documentRef === "" || isAgreed ? repeated : importedForOtherDocument(old);
+  }
+  const parts = splitIntoParts(state, found, slots, context.rules);
   if (parts.known.length + parts.skipped.length > PARTS_MAX) {
     return invalid("count", `these numbers span more than ${PARTS_MAX} runs and gaps: import fewer at a time`);
   }
@@ -80,20 +73,20 @@ function knownProblem(
   old: ImportRequest,
   series: Series,
   known: SlotRange,
-  { steadyTime, level }: CommandContext,
+  { steadyTime, rules }: CommandContext,
 ): Refused | undefined {
   const { first, last } = known;
-  const run = runOf(state, series, first, level);
+  const run = runOf(state, series, first, rules);
   if (run === undefined) {
     return refused("CONFLICT", "first", `${written(old, first)} lies between two steps of the sequence`);
   }
   const isImported = last <= (series.takenUntil ?? NO_FLOOR) || run === fillFrom(state, series, first);
   const mark = old.range.first === old.range.last ? markOf(state, series, first) : undefined;
-  const voidMatch = mark?.state === "void" ? matchVoidNumber(state, old, series, mark.change, level) : "no";
+  const voidMatch = mark?.state === "void" ? matchVoidNumber(state, old, series, mark.change, rules) : "no";
   if (voidMatch === "yes") return undefined;
   const problem = isImported
     ? undefined
-    : (twoSystemsProblem(old, series, first, level) ?? unusedProblem(state, old, series, known, steadyTime));
+    : (twoSystemsProblem(old, series, first, rules) ?? unusedProblem(state, old, series, known, steadyTime));
   if (problem !== undefined) return problem;
   if (old.documentRef === "" || voidMatch === "unknown") return undefined;
   if (isImported) return importedForOtherDocument(old, first);
@@ -110,22 +103,22 @@ function matchVoidNumber(
   old: ImportRequest,
   series: Series,
   voided: ChangePlace,
-  level: number,
+  rules: Rules,
 ): "yes" | "no" | "unknown" {
-  if (level < STRICT_IMPORT_LEVEL) return "unknown";
+  if (!rules.strictImports) return "unknown";
   const { prefix } = series;
-  const memo = state.documentDraw(prefix, old.documentRef);
-  if (memo === undefined) return "no";
-  const drawn = replay(state, { prefix, count: 1 }, { memo, request: parseFingerprint(memo.fingerprint) });
-  if (memo.epoch === series.epoch && hasNumbers(drawn, old.place, old.range)) return "yes";
-  return (memo.confirmedIndex ?? memo.place.index) >= voided.index ? "unknown" : "no";
+  const record = state.documentDraw(prefix, old.documentRef);
+  if (record === undefined) return "no";
+  const drawn = replay(state, { prefix, count: 1 }, toEarlierDraw(record));
+  if (record.epoch === series.epoch && hasNumbers(drawn, old.place, old.range)) return "yes";
+  return (record.confirmedIndex ?? record.place.index) >= voided.index ? "unknown" : "no";
 }
 
 /** After a restore, a full list has Folio's own numbers, too. Otherwise two systems issued the same number. */
-function twoSystemsProblem(old: ImportRequest, series: Series, counter: number, level: number): Refused | undefined {
-  if (level >= STRICT_IMPORT_LEVEL && series.wasRestored) return undefined;
+function twoSystemsProblem(old: ImportRequest, series: Series, counter: number, rules: Rules): Refused | undefined {
+  if (rules.strictImports && series.wasRestored) return undefined;
   if (!wasMoved(series, old.sequence.definition.start)) return drawnByFolio(old, series);
-  if (level < STRICT_IMPORT_LEVEL) return undefined;
+  if (!rules.strictImports) return undefined;
   const detail = `${written(old, counter)} was drawn here, so two systems may have issued it: if it is the same document, list it with the document_ref it was drawn for, or leave it out`;
   return refused("CONFLICT", "first", detail);
 }
@@ -157,14 +150,14 @@ function wasMoved({ segment, current, takenUntil }: Series, start: number): bool
  * The hole between numbers that are imported below everything the series knows, and what it knows. No reset or import has
  * recorded those slots as skipped.
  */
-export function holeAfter(state: SequenceState, old: ImportRequest, level: number): NumberRange | undefined {
+export function holeAfter(state: SequenceState, old: ImportRequest, rules: Rules): NumberRange | undefined {
   const { found, range } = old;
-  if (level < STRICT_IMPORT_LEVEL || found === undefined) return undefined;
+  if (!rules.strictImports || found === undefined) return undefined;
   const { prefix, version, step } = old.sequence.definition;
   const issuedFrom = runFrom(state, found, 0)?.first ?? found.current + 1;
   let knownFrom = Math.min(issuedFrom, state.dates.skipped(found)[0]?.first ?? issuedFrom);
-  // Slots that were skipped below level 7 are only indexed by their first one, which was `start` at the time.
-  const oldest = level < CHANGED_START_LEVEL ? version : 1;
+  // Slots that were skipped before `strictImports` are only indexed by their first one, which was `start` at the time.
+  const oldest = rules.gapsIgnoreStart ? 1 : version;
   for (let earlier = version; earlier >= oldest && knownFrom > range.last + 1; earlier--) {
     const { start } = state.definitionVersion(prefix, earlier);
     if (start < knownFrom && state.fills.isSlotIndexed(found, start)) knownFrom = start;
@@ -185,14 +178,14 @@ export function orderProblem(
   old: ImportRequest,
   { skipped, unreached }: Parts,
   floor: number,
-  level: number,
+  rules: Rules,
 ): Refused | undefined {
   const { found: series } = old;
   const fills = [...skipped];
   if (unreached !== undefined) {
     if (series !== undefined && hasDrawn(series)) {
       // A list may go beyond a safety distance, as long as nothing was drawn since.
-      if (level < FILL_LEVEL || series.current === series.segment?.last) return drawnByFolio(old, series);
+      if (!rules.fills || series.current === series.segment?.last) return drawnByFolio(old, series);
       fills.push(unreached);
     }
     const reached = Math.max(series?.current ?? NO_FLOOR, series?.guard ?? NO_FLOOR, floor);
@@ -203,9 +196,9 @@ export function orderProblem(
   }
   const added = unreached === undefined ? skipped : [...skipped, unreached];
   return (
-    offStepProblem(state, old, added, level) ??
-    fillProblem(state, old, fills, level) ??
-    behindProblem(state, old, level)
+    offStepProblem(state, old, added, rules) ??
+    fillProblem(state, old, fills, rules) ??
+    behindProblem(state, old, rules)
   );
 }
 
@@ -213,9 +206,9 @@ function offStepProblem(
   state: SequenceState,
   old: ImportRequest,
   added: readonly SlotRange[],
-  level: number,
+  rules: Rules,
 ): Refused | undefined {
-  if (level < OFF_STEP_LEVEL || old.found === undefined) return undefined;
+  if (!rules.offStepChecks || old.found === undefined) return undefined;
   for (const part of added) {
     const counter = findOffStep(state, old.found, old.range, part);
     if (counter === undefined) continue;
@@ -229,7 +222,7 @@ function fillProblem(
   state: SequenceState,
   old: ImportRequest,
   fills: readonly SlotRange[],
-  level: number,
+  rules: Rules,
 ): Refused | undefined {
   const { given, sequence, place, scope, found } = old;
   const { definition, ledger } = sequence;
@@ -238,7 +231,7 @@ function fillProblem(
   // A floor also leaves slots without a run, but other series have written their numbers.
   const floor = Math.max(
     reuseFloor(ledger, periodStartDays(place.date, definition)),
-    highestOfOtherSpellings(state, { definition, place, scope, found: undefined }, given, level),
+    highestOfOtherSpellings(state, { definition, place, scope, found: undefined }, given, rules),
   );
   if (first <= floor || !isOfEpoch(state, found, first, definition.start)) {
     const detail = `${written(old, first)} may have been issued before ${given.prefix} was redefined or reset by force`;
@@ -248,28 +241,21 @@ function fillProblem(
   return refused("CONFLICT", "first", `imports can fill at most ${FILLS_MAX} separate ranges of one series`);
 }
 
-function behindProblem(state: SequenceState, old: ImportRequest, level: number): Refused | undefined {
+function behindProblem(state: SequenceState, old: ImportRequest, rules: Rules): Refused | undefined {
   const {
     given: { behind },
     range: { first },
     found,
   } = old;
   if (behind === undefined) return undefined;
-  if (level >= FILL_LEVEL && behind >= first) {
+  if (rules.fills && behind >= first) {
     return refused("CONFLICT", "first", `${written(old, first)} follows ${written(old, behind)}: numbers must ascend`);
   }
-  const isThere =
-    level < FILL_LEVEL
-      ? found?.current === behind
-      : found !== undefined && runOf(state, found, behind, level) !== undefined;
+  const isThere = rules.fills
+    ? found !== undefined && runOf(state, found, behind, rules) !== undefined
+    : found?.current === behind;
   if (isThere) return undefined;
   return refused("CONFLICT", "behind", `${written(old, behind)} is to be taken over before ${written(old, first)}`);
-}
-
-function wereImported(state: SequenceState, series: Series, { first, last }: NumberRange): boolean {
-  if (series.takenUntil === undefined || last > series.takenUntil) return false;
-  const run = runOf(state, series, first);
-  return run !== undefined && last <= run.last;
 }
 
 function hasNumbers(

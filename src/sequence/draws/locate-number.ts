@@ -9,7 +9,7 @@ import {
 import type { Definition } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
 import { dayOfPeriod, periodEndDays } from "../definition/period.js";
-import { type DateValues, yearsShown } from "../definition/template/period-tokens.js";
+import { type DateValues, yearsShown } from "../definition/template/date-tokens.js";
 import type { ScopeValues, Template } from "../definition/template/template.js";
 import { numberReader, type ReadNumber } from "../format/parse.js";
 import { numberRenderer } from "../format/render.js";

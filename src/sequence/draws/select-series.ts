@@ -1,3 +1,4 @@
+import { highestOfOtherSpellings } from "../compat/spellings.js";
 import {
   type CivilDate,
   civilFromDays,
@@ -7,13 +8,18 @@ import {
   parseCivilDate,
 } from "../definition/civil-date.js";
 import { DEFINITION_SETTINGS, type Definition } from "../definition/definition.js";
-import { periodOf } from "../definition/period.js";
+import { periodOf, periodStartDays } from "../definition/period.js";
 import { dateTextProblem } from "../definition/template/date-tokens.js";
 import type { ScopeField, ScopeValues, Template } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
+import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
+import type { Sequence } from "../state/ledger.js";
+import { floorFor } from "../state/ledger.js";
+import type { NormalForms } from "../state/normalize.js";
 import type { Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
+import type { SequenceState } from "../state/state.js";
 import { isPrintable } from "../text.js";
 
 /** Which series a draw is for. */
@@ -44,6 +50,20 @@ export function drawPlace(
     period: periodOf(date, definition),
     scopeKey: scopeKeyOf(definition.scope, draw.scope),
   };
+}
+
+/** The counter that new numbers of a series must stay above, because other series may have issued the same texts. */
+export function seriesFloor(
+  state: Pick<SequenceState, "series">,
+  { definition, ledger }: Sequence,
+  { place, scope, found }: { place: Pick<DrawPlace, "date" | "period">; scope: ScopeValues; found: Series | undefined },
+  given: NormalForms & { readonly scope: ScopeValues },
+  rules: Rules,
+): number {
+  return Math.max(
+    floorFor(ledger, found, periodStartDays(place.date, definition)),
+    highestOfOtherSpellings(state, { definition, place, scope, found }, given, rules),
+  );
 }
 
 /**
@@ -78,7 +98,7 @@ export function validityProblem({ prefix, validFrom, validUntil }: Definition, d
 }
 
 /**
- * Refuses a date before the series' last one, if the sequence is chronological. For numbers from below level 3, only
+ * Refuses a date before the series' last one, if the sequence is chronological. For numbers from before `dateRules`, only
  * the day of the draw is known.
  */
 export function backdatingProblem(

@@ -2,8 +2,7 @@ import type { Definition } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
 import { type Stripping, strippingOrder } from "../definition/template/ambiguity.js";
 import { checkDigits } from "../definition/template/check-digits.js";
-import { yearOfEra } from "../definition/template/date-tokens.js";
-import { type DateValues, periodShown } from "../definition/template/period-tokens.js";
+import { type DateValues, periodShown, yearOfEra } from "../definition/template/date-tokens.js";
 import {
   type DateToken,
   EMPTY_SCOPE,

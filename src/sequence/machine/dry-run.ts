@@ -3,6 +3,7 @@ import type { CommandContext } from "../apply-context.js";
 import { UPGRADE_NEEDED_MESSAGE } from "../command.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
 import { TAKE_OVER, type TakenOver, type TakeOver } from "../commands/import.js";
+import type { Rules } from "../levels.js";
 import type { ConfigureDryRun } from "../query.js";
 import { type Refused, refused } from "../rejection.js";
 import type { Sequence } from "../state/ledger.js";
@@ -43,7 +44,7 @@ export function dryRunImport(
 ): readonly (TakenOver | Refused)[] {
   const tables = new SequenceTables(scratchOver(state));
   const entry = entryOf(context);
-  if (context.level < TAKE_OVER.level) return commands.map(() => refused("NOT_EXECUTED", "", UPGRADE_NEEDED_MESSAGE));
+  if (!context.rules.imports) return commands.map(() => refused("NOT_EXECUTED", "", UPGRADE_NEEDED_MESSAGE));
   return commands.map((command, ordinal) => TAKE_OVER.apply(tables, command, { ...entry, ordinal }));
 }
 
@@ -51,11 +52,11 @@ interface Moment {
   readonly time: number;
   /** The time by which reservations expire; default: `time`. */
   readonly steadyTime?: number;
-  readonly level: number;
+  readonly rules: Rules;
 }
 
-function entryOf({ time, level, steadyTime = time }: Moment): Omit<CommandContext, "ordinal"> {
-  return { time, level, steadyTime, stamp: time, index: 0 };
+function entryOf({ time, rules, steadyTime = time }: Moment): Omit<CommandContext, "ordinal"> {
+  return { time, rules, steadyTime, stamp: time, index: 0 };
 }
 
 /** A scratch layer over the state. Its writes never reach the state. */

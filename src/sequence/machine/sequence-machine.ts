@@ -13,12 +13,13 @@ import type { StateStore } from "../../raft/storage/state-store.js";
 import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
 import { NumberRenderers } from "../format/render.js";
+import { rulesAt } from "../levels.js";
 import { keylessProblem, keyProblem } from "../state/api-keys.js";
-import { keysAt } from "../state/idempotency-key-usage.js";
+import { keysAt } from "../state/idempotency-record.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { LastBackup } from "../state/state.js";
 import { CLUSTER } from "../text.js";
-import { AuditChain, CHAIN_LEVEL } from "./audit/chain.js";
+import { AuditChain } from "./audit/chain.js";
 import { auditEntryOf } from "./audit/record.js";
 import { decodeCommand, describeCommand } from "./codec/commands.js";
 import { decodeResult, encodeResult, outcomeOf, recordOf } from "./codec/results.js";
@@ -100,10 +101,11 @@ export class SequenceMachine implements Machine {
     invariant(context.steadyTime >= this.#steadyTime, "steady time never goes back");
     this.#steadyTime = context.steadyTime;
     const command = decodeCommand(payload);
-    const result = applyCommand(this.tables, command, context);
+    const ruled = withRules(context);
+    const result = applyCommand(this.tables, command, ruled);
     const kept = recordOf(result, command);
     const record = encodeResult(kept, this.#writer);
-    const audited = context.level < CHAIN_LEVEL ? undefined : auditEntryOf(command, kept, context, this.history);
+    const audited = ruled.rules.auditChain ? auditEntryOf(command, kept, context, this.history) : undefined;
     // Records about the cluster are in no sequence's chain, only in the journal's.
     const linked = audited === undefined || audited.prefix === CLUSTER ? undefined : audited;
     const touchedDays = this.tables.dates.takeTouched();
@@ -124,7 +126,11 @@ export class SequenceMachine implements Machine {
   /** Tries the command on scratch rows, which are discarded. */
   prepare(payload: Uint8Array, context: CommandContext): PrepareResult {
     this.tables.flush();
-    const result = applyCommand(new SequenceTables(scratchOver(this.#state)), decodeCommand(payload), context);
+    const result = applyCommand(
+      new SequenceTables(scratchOver(this.#state)),
+      decodeCommand(payload),
+      withRules(context),
+    );
     if (result.kind === "refused") return { verdict: "refuses", output: result.detail };
     if (result.kind !== "drawn") return { verdict: "acts", output: "" };
     const { definition, date, scope, ranges, replayed } = result;
@@ -172,4 +178,8 @@ export class SequenceMachine implements Machine {
   sweep(rowsMax: number): Promise<Swept> {
     return this.#sweep.run(rowsMax, this.#steadyTime);
   }
+}
+
+function withRules({ index, ordinal, time, steadyTime, stamp, level }: CommandContext) {
+  return { index, ordinal, time, steadyTime, stamp, rules: rulesAt(level) };
 }

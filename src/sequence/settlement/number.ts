@@ -1,13 +1,14 @@
 import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { indexInAudit } from "../draws/allocate.js";
+import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { correctedDay } from "../slots/slot-dates.js";
 import { FIRST_DRAW, isSamePlace, runOf, type SlotMark, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
 import { messageIdOf } from "../state/idempotency-record.js";
 import type { Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
-import { missingDocument } from "./document-holder.js";
+import { missingDocument } from "./reservation.js";
 import type { Settlement } from "./result.js";
 import { type SettledState, type Slots, settleSlots, settlingProblem } from "./transitions.js";
 
@@ -32,14 +33,14 @@ interface FoundSlot extends Omit<Slots, "stretches"> {
   readonly name: string;
 }
 
-export function findNumber(state: SequenceState, named: NumberRef, level: number): FoundSlot | Refused {
+export function findNumber(state: SequenceState, named: NumberRef, rules: Rules): FoundSlot | Refused {
   const { prefix, period, scopeKey, counter } = named;
   if (counter === undefined) return invalid("counter", "a counter or a full number says which number is meant");
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
   const name = named.fullNumber === "" ? `number ${counter} of ${prefix}` : named.fullNumber;
   const series = state.series(prefix, period, scopeKey);
-  const run = series && runOf(state, series, counter, level);
+  const run = series && runOf(state, series, counter, rules);
   const [slot] = series && run ? stretchesOf(state, series, { first: counter, last: counter, step: run.step }) : [];
   if (series === undefined || slot === undefined)
     return refused("NOT_FOUND", "counter", neverDrawn(name, series, counter));
@@ -61,7 +62,7 @@ export function settleNumber(
   to: SettledState,
   context: CommandContext,
 ): Settlement | Refused {
-  const found = findNumber(state, named, context.level);
+  const found = findNumber(state, named, context.rules);
   if ("kind" in found) return found;
   const { prefix, period, scopeKey } = named;
   const { sequence, series, slot, name, day } = found;
@@ -80,7 +81,7 @@ export function settleNumber(
   const confirmsReserved = to === "confirmed" && mark?.state === "reserved";
   const problem =
     settlingProblem(state, slots, to, context, () => name) ??
-    (confirmsReserved ? missingDocument(state, prefix, context.level) : undefined);
+    (confirmsReserved ? missingDocument(state, prefix, context.rules) : undefined);
   if (problem !== undefined) return problem;
   const change = settleSlots(state, slots, to, context);
   indexInAudit(state, sequence, context.index);

@@ -2,11 +2,16 @@ import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import { type CivilDate, daysFromCivil } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
+import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { indexInAudit, planAllocation, takeNumbers } from "../draws/allocate.js";
 import { dateOf } from "../draws/select-series.js";
 import { numberRenderer } from "../format/render.js";
+import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
+import { documentFingerprint } from "../retries/earlier-draw.js";
+import { findDocumentNumbers } from "../retries/retry.js";
 import { type ChangePlace, isSamePlace, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
+import { type NormalForms, normalizedDocument } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { type Reservation, type ReservedNumbers, reservedNumbers } from "../state/reservation.js";
 import type { NumberRange } from "../state/series.js";
@@ -44,9 +49,6 @@ export interface Holder {
   recordNumbers(numbers: Confirmation): void;
 }
 
-/** Below this level, confirming a reservation again returned its numbers even if they were void by then. */
-const VOID_STAYS_VOID_LEVEL = 7;
-
 const NO_HOLDER: Holder = {
   documentRef: "",
   ownsNumbers: () => true,
@@ -69,7 +71,7 @@ export function settleReservation(
   }
   const { drawn, prefix, settled } = reservation;
   const isWhole = named.counter === undefined && named.fullNumber === "";
-  if (isWhole && settled !== undefined) return replaySettlement(state, id, reservation, to, holder, context.level);
+  if (isWhole && settled !== undefined) return replaySettlement(state, id, reservation, to, holder, context.rules);
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("CONFLICT", "reservation", `the sequence ${prefix} was deleted since`);
   if (drawn === undefined) {
@@ -121,7 +123,7 @@ function replaySettlement(
   reservation: Reservation,
   to: Outcome,
   holder: Holder,
-  level: number,
+  rules: Rules,
 ): Settlement | Refused {
   const { settled, drawn, prefix } = reservation;
   invariant(settled !== undefined, "the reservation was settled");
@@ -137,7 +139,7 @@ function replaySettlement(
   const format = reservationFormat(state, reservation, drawn);
   const settlement = settlementOf({ reservation, drawn, ...format }, settled.ranges);
   const series = state.series(prefix, drawn.period, drawn.scopeKey);
-  if (to === "released" || level < VOID_STAYS_VOID_LEVEL || series?.epoch !== drawn.epoch) return settlement;
+  if (to === "released" || !rules.voidStaysVoid || series?.epoch !== drawn.epoch) return settlement;
   const voided = ownStretches(state, { series, ...format }, settled.ranges).find(({ mark }) => mark?.state === "void");
   if (voided === undefined) return settlement;
   const number = numberRenderer(format.definition, format.date, reservation.scope)(voided.first);
@@ -306,4 +308,52 @@ function belongsTo(life: ChangePlace | undefined, place: ChangePlace): boolean {
 function expiredProblem(id: string, freeAt: number, { steadyTime }: CommandContext, more: string): Refused {
   const seconds = Math.floor((steadyTime - freeAt) / 1000);
   return refused("CONFLICT", "reservation", `the time of the reservation ${id} was over ${seconds} s ago${more}`);
+}
+
+/** Why reserved numbers of the sequence cannot be confirmed without a document; undefined if they can. */
+export function missingDocument(state: SequenceState, prefix: string, rules: Rules): Refused | undefined {
+  if (!rules.confirmNeedsDocument || !state.sequence(prefix)?.definition.documentRequired) return undefined;
+  return invalid("documentRef", `documentRef is required by ${prefix}: confirm the reservation with the document's id`);
+}
+
+/** The document that a reservation is confirmed for. It gets the numbers as if they had been drawn for it. */
+export function documentHolder(
+  state: SequenceState,
+  given: NormalForms & { readonly documentRef: string },
+  { rules, index }: Pick<CommandContext, "rules" | "index">,
+): Holder {
+  const documentRef = normalizedDocument(given, rules);
+  const found = (prefix: string) =>
+    documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, prefix, scope: EMPTY_SCOPE }, rules);
+  return {
+    documentRef,
+    ownsNumbers: ({ prefix, place, ranges }) => {
+      if (documentRef === "") return true;
+      const drawn = found(prefix);
+      const [first] = ranges;
+      return (
+        drawn?.messageId === `${place.index}-${place.ordinal}` &&
+        drawn.ranges.some((range) => first !== undefined && range.first <= first.first && first.last <= range.last)
+      );
+    },
+    refusalToConfirm: (prefix) => {
+      if (documentRef === "") return missingDocument(state, prefix, rules);
+      const drawn = found(prefix);
+      if (drawn === undefined) return undefined;
+      const number = numberRenderer(drawn.definition, drawn.date, drawn.scope)(drawn.ranges[0]?.first ?? 0);
+      return refused("CONFLICT", "documentRef", `the document ${documentRef} has ${number} already`);
+    },
+    recordNumbers: ({ prefix, scope, documentDate, count, place, time, definitionVersion, epoch, ranges }) => {
+      if (documentRef === "") return;
+      state.putDocumentDraw(prefix, documentRef, {
+        fingerprint: documentFingerprint({ count, scope, documentDate }),
+        expiresAt: undefined,
+        place: { ...place, time },
+        definitionVersion,
+        epoch,
+        ranges,
+        confirmedIndex: index,
+      });
+    },
+  };
 }

@@ -2,9 +2,20 @@ import type { CommandContext } from "../apply-context.js";
 import { type CivilDate, civilFromDays } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod } from "../definition/period.js";
+import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
-import { isPoolFull, POOL_RANGES_MAX, putIntoPool, takeFromPool, tidyPool } from "../slots/pool.js";
-import { isClosedDay, NO_REUSE_LIMITS, pooledDay, type ReuseLimits, reuseLimits } from "../slots/reuse-limits.js";
+import {
+  isClosedDay,
+  isPoolFull,
+  NO_REUSE_LIMITS,
+  POOL_RANGES_MAX,
+  pooledDay,
+  putIntoPool,
+  type ReuseLimits,
+  reuseLimits,
+  takeFromPool,
+  tidyPool,
+} from "../slots/pool.js";
 import { frozenSlotProblem } from "../slots/slot-dates.js";
 import { FIRST_DRAW, type LastChange, markSlots, type Stretch, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
@@ -30,7 +41,7 @@ export function settlingProblem(
   state: SequenceState,
   { sequence, series, stretches, day }: Slots,
   to: SettledState,
-  { steadyTime, level }: CommandContext,
+  { steadyTime, rules }: CommandContext,
   nameOf: (counter: number) => string,
 ): Refused | undefined {
   for (const { first, mark } of stretches) {
@@ -39,10 +50,10 @@ export function settlingProblem(
     // A hard close lets open reservations be settled, and a confirmation changes no figure.
     if (from === "reserved" || to === "confirmed") continue;
     const change = `${nameOf(first)} can't be ${to === "void" ? "voided" : to}`;
-    const frozen = frozenSlotProblem(sequence, series, day, { field: "counter", change, level });
+    const frozen = frozenSlotProblem(sequence, series, day, { field: "counter", change, rules });
     if (frozen !== undefined) return frozen;
   }
-  if (to !== "released" || !isPoolFull(state, series, steadyTime, limitsOf(sequence, series, level))) return undefined;
+  if (to !== "released" || !isPoolFull(state, series, steadyTime, limitsOf(sequence, series, rules))) return undefined;
   const detail = `${POOL_RANGES_MAX} released numbers of the series wait to be drawn again, which is as many as may be`;
   return refused("NOT_EXECUTED", "", detail);
 }
@@ -60,25 +71,25 @@ export function settleSlots(
   state: SequenceState,
   { sequence, series, stretches, day }: Slots,
   to: SettledState,
-  { index, ordinal, steadyTime, level }: CommandContext,
+  { index, ordinal, steadyTime, rules }: CommandContext,
 ): Pick<Settlement, "earlier" | "isClosed"> {
   state.dates.touch(day);
   const change = { index, ordinal };
   const earlier: LastChange[] = [];
-  const limits = limitsOf(sequence, series, level);
+  const limits = limitsOf(sequence, series, rules);
   const isReusable = to === "released" && sequence.definition.gapPolicy === "reuse";
   if (series.pooled >= POOL_RANGES_MAX) tidyPool(state, series, steadyTime, limits);
   for (const { mark, ...slots } of stretches) {
     const { first, last } = slots;
     earlier.push({ first, last, ...(mark?.change ?? FIRST_DRAW) });
     if (mark?.state === "reserved" || mark?.state === "released") {
-      // A released slot that isn't in the pool was counted as a gap, unless level 6 lost it (slots/pool.ts).
-      const pooled = takeFromPool(state, series, slots, level);
+      // A released slot that isn't in the pool was counted as a gap, unless a torn range lost it (slots/pool.ts).
+      const pooled = takeFromPool(state, series, slots, rules);
       series.gaps = Math.max(0, series.gaps - (sizeOf(slots) - pooled));
     }
     if (to === "released") {
       if (isReusable && first > limits.floor) {
-        putIntoPool(state, series, { ...slots, freeAt: 0, stays: false, day: pooledDay(day, level) }, level);
+        putIntoPool(state, series, { ...slots, freeAt: 0, stays: false, day: pooledDay(day, rules) }, rules);
       } else series.gaps += sizeOf(slots);
     }
     markSlots(state, series, { ...slots, state: to, life: mark?.life ?? FIRST_DRAW, change, freeAt: 0 });
@@ -88,11 +99,11 @@ export function settleSlots(
   return isReusable && isClosedDay(limits, day) ? { earlier, isClosed: true } : { earlier };
 }
 
-function limitsOf(sequence: Sequence, { period }: Series, level: number): ReuseLimits {
+function limitsOf(sequence: Sequence, { period }: Series, rules: Rules): ReuseLimits {
   const date = dayIn(period, sequence.definition);
   return date === undefined
     ? { ...NO_REUSE_LIMITS, floor: Number.POSITIVE_INFINITY }
-    : reuseLimits(sequence, date, level);
+    : reuseLimits(sequence, date, rules);
 }
 
 /** A day in the period; undefined if the definition no longer has such periods. */

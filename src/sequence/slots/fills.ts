@@ -1,12 +1,9 @@
+import type { Rules } from "../levels.js";
 import type { NumberRange, Series } from "../state/series.js";
 import { indexFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { hasSlot, runFrom, runOf } from "./slots.js";
 
-/** From this level on an import may fill skipped slots. */
-export const FILL_LEVEL = 6;
-/** From this level on, a run only vouches for the listed numbers that lie on its own steps. */
-const ON_RUN_LEVEL = 8;
 /** The fills of a series are one row, which is written whole. */
 export const FILLS_MAX = 20_000;
 /** How often one command's numbers may alternate between known and skipped. */
@@ -22,7 +19,7 @@ export interface Parts {
 }
 
 /** Splits the range. Stops after more than PARTS_MAX parts. */
-export function splitIntoParts(state: SequenceState, series: Series, range: SlotRange, level: number): Parts {
+export function splitIntoParts(state: SequenceState, series: Series, range: SlotRange, rules: Rules): Parts {
   const { step } = range;
   const known: SlotRange[] = [];
   const skipped: SlotRange[] = [];
@@ -32,7 +29,7 @@ export function splitIntoParts(state: SequenceState, series: Series, range: Slot
     const isKnown = run !== undefined && run.first <= first;
     let until = run === undefined ? end : run.first - 1;
     if (isKnown) {
-      const isOnRun = run.step === step && (level < ON_RUN_LEVEL || hasSlot(run, first));
+      const isOnRun = run.step === step && (!rules.runsKeepSteps || hasSlot(run, first));
       until = isOnRun ? run.last : first;
     }
     const last = within(range, { first, last: Math.min(end, until) })?.last ?? first;

@@ -1,9 +1,13 @@
-import type { Series } from "../state/series.js";
+import type { CivilDate } from "../definition/civil-date.js";
+import { type Closing, closingIn, type Days } from "../definition/closed-periods.js";
+import { periodEndDays, periodStartDays } from "../definition/period.js";
+import { NEWEST_RULES, type Rules } from "../levels.js";
+import { reuseFloor, type Sequence } from "../state/ledger.js";
+import { NO_FLOOR, type Series } from "../state/series.js";
 import type { ChangePlace, LastChange, Pool, PoolRange } from "../state/slot-mark.js";
 import { indexFrom, replaceAlignedSlots, type SlotRange, sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { closeSameDays, isClosedDay, NO_REUSE_LIMITS, type ReuseLimits } from "./reuse-limits.js";
-import { OFF_STEP_LEVEL, stretchesOf } from "./slots.js";
+import { stretchesOf } from "./slots.js";
 
 export type { Pool, PoolRange } from "../state/slot-mark.js";
 
@@ -79,7 +83,7 @@ function* freePieces(
   for (let place = firstFree(pool, steadyTime, limits); place < ranges.length; place++) {
     const range = ranges[place] as PoolRange;
     if (range.stays || range.freeAt > steadyTime || range.last <= floor || isClosedDay(limits, range.day)) continue;
-    if (limits.level >= OFF_STEP_LEVEL && isTorn(range)) continue;
+    if (limits.rules.offStepChecks && isTorn(range)) continue;
     const { step, last } = range;
     const passed = range.first > floor ? 0 : Math.floor((floor - range.first) / step) + 1;
     for (const stretch of stretchesOf(state, series, { first: range.first + passed * step, last, step })) {
@@ -103,14 +107,14 @@ function addRanges(ranges: SlotRange[], { first, last, step }: SlotRange, stepIn
 }
 
 /** Adds slots that are not in the pool yet. */
-export function putIntoPool(state: SequenceState, series: Series, range: PoolRange, level: number): void {
-  changePool(state, series, range, range, level);
+export function putIntoPool(state: SequenceState, series: Series, range: PoolRange, rules: Rules): void {
+  changePool(state, series, range, range, rules);
 }
 
 /** Removes slots from the pool, and returns how many were in it. */
-export function takeFromPool(state: SequenceState, series: Series, range: SlotRange, level: number): number {
+export function takeFromPool(state: SequenceState, series: Series, range: SlotRange, rules: Rules): number {
   if (series.pooled === 0) return 0;
-  const taken = changePool(state, series, range, undefined, level);
+  const taken = changePool(state, series, range, undefined, rules);
   for (const { day } of taken) state.dates.touch(day);
   return taken.reduce((count, one) => count + sizeOf(one), 0);
 }
@@ -120,10 +124,10 @@ function changePool(
   series: Series,
   range: SlotRange,
   by: PoolRange | undefined,
-  level: number,
+  rules: Rules,
 ): readonly PoolRange[] {
   const pool = state.pool(series);
-  if (level >= OFF_STEP_LEVEL) {
+  if (rules.offStepChecks) {
     if (!pool.isRepaired) dropRanges(state, series, pool, isTorn);
     pool.isRepaired = true;
     splitAround(pool.ranges, range.first);
@@ -137,7 +141,7 @@ function changePool(
   return taken;
 }
 
-/** Below OFF_STEP_LEVEL, a range could be cut between two steps. It no longer says which slots it has, so they stay gaps. */
+/** Before `offStepChecks`, a range could be cut between two steps. It no longer says which slots it has, so they stay gaps. */
 function isTorn({ first, last, step }: SlotRange): boolean {
   return (last - first) % step !== 0;
 }
@@ -227,4 +231,44 @@ export function poolCounts(state: Pick<SequenceState, "pool">, series: Series, s
     else reserved += sizeOf(range);
   }
   return { released, reserved };
+}
+
+/** Which released numbers of a series are not drawn again. */
+export interface ReuseLimits {
+  /** Counters up to this one (sequence/definition-checks/uniqueness.ts). */
+  readonly floor: number;
+  /** Numbers dated in these closed periods. */
+  readonly closings: readonly Closing[];
+  /** The series' period. */
+  readonly days: Days;
+  readonly rules: Rules;
+}
+
+export const NO_REUSE_LIMITS: ReuseLimits = {
+  floor: NO_FLOOR,
+  closings: [],
+  days: { first: 0, last: 0 },
+  rules: NEWEST_RULES,
+};
+
+/** @param date any day of the series' period */
+export function reuseLimits({ definition, ledger, closings }: Sequence, date: CivilDate, rules: Rules): ReuseLimits {
+  const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
+  const floor = reuseFloor(ledger, days.first);
+  return { floor, closings: rules.closedNumbersStayGaps ? closings : NO_REUSE_LIMITS.closings, days, rules };
+}
+
+/** @param day undefined: pooled at an earlier level, so it may be any day of the series' period */
+export function isClosedDay({ closings, days }: ReuseLimits, day: number | undefined): boolean {
+  return closings.length > 0 && closingIn(closings, day === undefined ? days : { first: day, last: day }) !== undefined;
+}
+
+/** Whether `isClosedDay` answers alike for both. Closings are replaced, never changed in place. */
+function closeSameDays(one: Pick<ReuseLimits, "closings" | "days">, other: ReuseLimits): boolean {
+  return one.closings === other.closings && one.days.first === other.days.first && one.days.last === other.days.last;
+}
+
+/** The document date to store in the pool at this level. */
+export function pooledDay(day: number | undefined, rules: Rules): number | undefined {
+  return rules.closedNumbersStayGaps ? day : undefined;
 }

@@ -1,16 +1,9 @@
 import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil } from "../definition/civil-date.js";
-import {
-  ALL_DAYS,
-  closingIn,
-  type Days,
-  dayText,
-  FREEZE_LEVEL,
-  frozenProblem,
-  nearestDay,
-} from "../definition/closed-periods.js";
+import { ALL_DAYS, closingIn, type Days, dayText, frozenProblem, nearestDay } from "../definition/closed-periods.js";
 import { dayOfPeriod, periodEndDays, periodStartDays } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
+import type { Rules } from "../levels.js";
 import type { Refused } from "../rejection.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { type NumberRange, planReset, type Series } from "../state/series.js";
@@ -40,9 +33,9 @@ export function frozenSlotProblem(
   sequence: Sequence,
   series: Series,
   day: number | undefined,
-  { field, change, level }: { readonly field: string; readonly change: string; readonly level: number },
+  { field, change, rules }: { readonly field: string; readonly change: string; readonly rules: Rules },
 ): Refused | undefined {
-  if (level < FREEZE_LEVEL || sequence.closings.length === 0) return undefined;
+  if (!rules.hardCloseFreezes || sequence.closings.length === 0) return undefined;
   const days = day === undefined ? seriesDays(sequence, series) : { first: day, last: day };
   return frozenProblem(sequence, days, field, change);
 }
@@ -57,15 +50,15 @@ export function dateSkipped(
   state: SequenceState,
   series: Series,
   { first, last }: NumberRange,
-  { day, level }: { readonly day: number; readonly level: number },
+  { day, rules }: { readonly day: number; readonly rules: Rules },
 ): void {
-  if (level < FREEZE_LEVEL || first > last) return;
+  if (!rules.hardCloseFreezes || first > last) return;
   const skipped = state.dates.skipped(series);
   replaceSlots(skipped, { first, last }, { first, last, step: 1, day }, (one, other) => one.day === other.day);
   state.dates.putSkipped(series, skipped);
 }
 
-/** The days that skipped slots count for. Slots that were skipped below level 7 have an unknown day. */
+/** The days that skipped slots count for. Slots that were skipped before `hardCloseFreezes` have an unknown day. */
 export function skippedDays(
   state: SequenceState,
   series: Series,
@@ -90,11 +83,11 @@ export function frozenGapProblem(
   state: SequenceState,
   { sequence, found }: { readonly sequence: Sequence; readonly found: Series | undefined },
   ranges: readonly NumberRange[],
-  { field, level }: { readonly field: string; readonly level: number },
+  { field, rules }: { readonly field: string; readonly rules: Rules },
 ): Refused | undefined {
   if (found === undefined || sequence.closings.length === 0) return undefined;
   for (const day of skippedDays(state, found, ranges)) {
-    const problem = frozenSlotProblem(sequence, found, day, { field, change: "skipped numbers stay a gap", level });
+    const problem = frozenSlotProblem(sequence, found, day, { field, change: "skipped numbers stay a gap", rules });
     if (problem !== undefined) return problem;
   }
   return undefined;
@@ -110,15 +103,15 @@ export function frozenResetProblem(
     readonly floor: number;
   },
   newValue: number,
-  level: number,
+  rules: Rules,
 ): Refused | undefined {
   const { sequence, found, days, floor } = target;
   // Planned as if forced, so that the caller isn't told to try force in vain.
-  const plan = planReset(sequence.definition, found, floor, { newValue, force: true, level });
-  if (level < FREEZE_LEVEL || "kind" in plan) return undefined;
+  const plan = planReset(sequence.definition, found, floor, { newValue, force: true, rules });
+  if (!rules.hardCloseFreezes || "kind" in plan) return undefined;
   const { oldValue, newEpoch } = plan;
   const field = "newValue";
-  if (!newEpoch) return frozenGapProblem(state, target, [{ first: newValue + 1, last: oldValue }], { field, level });
+  if (!newEpoch) return frozenGapProblem(state, target, [{ first: newValue + 1, last: oldValue }], { field, rules });
   // Below a floor, series of other periods may have issued the same texts.
   const atRisk = newValue < reuseFloor(sequence.ledger, days.first) ? ALL_DAYS : days;
   return frozenProblem(sequence, atRisk, field, "numbers can't be issued again, not even with force");
@@ -134,12 +127,12 @@ export function dateReset(
   state: SequenceState,
   { sequence, series, days }: { readonly sequence: Sequence; readonly series: Series; readonly days: Days },
   skipped: NumberRange,
-  { time, level }: CommandContext,
+  { time, rules }: CommandContext,
 ): { readonly documentDate?: string } {
-  if (level < FREEZE_LEVEL || skipped.first > skipped.last) return {};
+  if (!rules.hardCloseFreezes || skipped.first > skipped.last) return {};
   const nearest = nearestDay(days, daysFromCivil(localDate(time, sequence.definition.zoneTransitions)));
   const closing = closingIn(sequence.closings, { first: nearest, last: nearest }, "hard");
   const day = closing === undefined ? nearest : closing.last < days.last ? closing.last + 1 : closing.first - 1;
-  dateSkipped(state, series, skipped, { day, level });
+  dateSkipped(state, series, skipped, { day, rules });
   return day === nearest ? {} : { documentDate: dayText(day) };
 }

@@ -1,4 +1,5 @@
 import { invariant } from "../../lib/assert.js";
+import { NEWEST_RULES } from "../levels.js";
 import type { Segment, Series } from "../state/series.js";
 import type { ChangePlace, SlotMark } from "../state/slot-mark.js";
 import { indexFrom, replaceAlignedSlots, type SlotRange } from "../state/slot-ranges.js";
@@ -19,20 +20,12 @@ const SLOTS_PER_ROW = 1024;
 
 type Runs = Pick<SequenceState, "sealedSegment"> & { readonly fills: Pick<Fills, "of"> };
 
-/**
- * With a step above 1, a number can lie between two others that are one step apart. Below this level, fills and pool ranges
- * were joined across such a number and hid it. From it on, imports can't create such numbers, and existing ones are found.
- */
-export const OFF_STEP_LEVEL = 7;
-
-/**
- * The run of this epoch in which the number was drawn or imported; undefined if it is in none.
- * @param level given where the result decides a command, so that old entries replay unchanged
- */
-export function runOf(state: Runs, series: Series, counter: number, level = OFF_STEP_LEVEL): Segment | undefined {
+/** The run of this epoch in which the number was drawn or imported; undefined if it is in none. */
+export function runOf(state: Runs, series: Series, counter: number, rules = NEWEST_RULES): Segment | undefined {
   const run = runFrom(state, series, counter);
   if (hasSlot(run, counter)) return run;
-  if (!series.hasFills || level < OFF_STEP_LEVEL) return undefined;
+  if (!series.hasFills || !rules.offStepChecks) return undefined;
+  // A fill from before `offStepChecks` may span a run, and hide it.
   const hidden = countedRunFrom(state, series, counter);
   return hasSlot(hidden, counter) ? hidden : undefined;
 }

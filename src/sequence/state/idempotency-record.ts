@@ -1,6 +1,6 @@
 import type { CommandPlace } from "../apply-context.js";
-import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
-import type { Draw, Drawn } from "./draw-request.js";
+import type { Draw } from "./draw-request.js";
+import type { Provenance } from "./provenance.js";
 import type { NumberRange } from "./series.js";
 
 /** What a retry needs to replay a draw. Keys, lanes and documents all store this record. */
@@ -17,21 +17,10 @@ export interface IdempotencyRecord {
   /** The entry that confirmed reserved numbers for a document; absent if they were drawn for it. */
   readonly confirmedIndex?: number;
   /**
-   * The operation that used the key (sequence/draws/idempotency-keys.ts). Absent below level 4, where the row's key
+   * The operation that used the key (sequence/retries/keys.ts). Absent before `keyPerCall`, where the row's key
    * implied it.
    */
   readonly call?: string;
-}
-
-/** The record for numbers that the command at this position drew. */
-export function toIdempotencyRecord(
-  fingerprint: string,
-  drawn: Drawn,
-  { index, ordinal, time }: CommandPlace,
-): IdempotencyRecord {
-  const { definition, epoch, ranges } = drawn;
-  const place = { index, ordinal, time };
-  return { fingerprint, expiresAt: undefined, place, definitionVersion: definition.version, epoch, ranges };
 }
 
 /** The namespace of an idempotency key, and the key itself. */
@@ -43,53 +32,11 @@ export interface KeyScope {
   readonly key: string;
 }
 
-/** The fields that a retry under a key must repeat: all except the provenance and the key. Short for plain draws. */
-export function keyFingerprint(draw: Draw): string {
-  // A single number is contiguous either way.
-  const size = draw.batch ? `${draw.count}${draw.contiguous ? " contiguous" : ""}` : "";
-  return (
-    size +
-    textsOf([draw.scope.site, draw.scope.partition, draw.scope.documentType, draw.documentDate, draw.documentRef])
-  );
-}
-
-/** The fields stored for a document. It doesn't matter whether they came in a single draw or a batch. */
-export function documentFingerprint(draw: Pick<Draw, "count" | "scope" | "documentDate">): string {
-  const size = draw.count === 1 ? "" : String(draw.count);
-  return size + textsOf([draw.scope.site, draw.scope.partition, draw.scope.documentType, draw.documentDate]);
-}
-
-/** The request fields in a fingerprint. */
-export interface RequestFields {
-  readonly scope: ScopeValues;
-  readonly documentDate: string;
-  /** Only in the fingerprint of a draw's key; "" otherwise. */
-  readonly documentRef: string;
-  /** The count and the way of drawing, as the fingerprint spells them. */
-  readonly size: string;
-}
-
-/** Parses a key's or a document's fingerprint. */
-export function parseFingerprint(fingerprint: string): RequestFields {
-  const end = fingerprint.indexOf("[");
-  if (end === -1) return { scope: EMPTY_SCOPE, documentDate: "", documentRef: "", size: fingerprint };
-  // Both kinds begin with these.
-  const [site = "", partition = "", documentType = "", documentDate = "", documentRef = ""] = JSON.parse(
-    fingerprint.slice(end),
-  ) as string[];
-  return { scope: { site, partition, documentType }, documentDate, documentRef, size: fingerprint.slice(0, end) };
-}
-
-/** "" if all texts are empty. Otherwise a JSON array, so that no two lists give the same text. */
-function textsOf(texts: readonly string[]): string {
-  return texts.every((text) => text === "") ? "" : JSON.stringify(texts);
-}
-
 export function messageIdOf(place: { readonly index: number; readonly ordinal: number }): string {
   return `${place.index}-${place.ordinal}`;
 }
 
-/** Which draw of a lane a numbered key stands for (../draws/lanes.ts). */
+/** Which draw of a lane a numbered key stands for (../retries/lanes.ts). */
 export interface LaneTurn {
   readonly turn: number;
   /** Differs between two copies of a client that continue from the same turn. */
@@ -102,11 +49,100 @@ export interface Lane {
   /** The lane's name, a space, and its caller's name. */
   readonly id: string;
   newest: LaneTurn;
-  memo: IdempotencyRecord;
+  record: IdempotencyRecord;
 }
 
 export interface Lanes {
   /** An expired lane may or may not have been swept: apply must not depend on that. */
   get(id: string): Lane | undefined;
   put(id: string, lane: Lane): void;
+}
+
+/** A call that may have an idempotency key. */
+export interface KeyedCall extends Pick<Draw, "prefix" | "idempotencyKey" | "documentRef" | "scope" | "decomposed"> {
+  readonly operation: "draw" | "batch" | "reserve" | "release";
+  readonly provenance: Pick<Provenance, "principal">;
+}
+
+/** An expired record counts as absent, whether or not its row has been swept. */
+export function isLive(record: IdempotencyRecord | undefined, steadyTime: number): record is IdempotencyRecord {
+  return (record?.expiresAt ?? 0) > steadyTime;
+}
+
+export const QUOTED_KEY = /^"(?:[^"\\]|\\["\\])+"$/;
+
+/** The IETF draft writes a key in quotes (RFC 8941 §3.3.3), but most callers send it plain. Both are the same key. */
+export function unquoteKey(key: string): string {
+  if (!QUOTED_KEY.test(key)) return key;
+  const plain = key.slice(1, -1).replace(/\\(["\\])/g, "$1");
+  // A doubly quoted key stays distinct from the singly quoted one.
+  return QUOTED_KEY.test(plain) ? key : plain;
+}
+
+/**
+ * Counts idempotency keys in buckets by their hour of expiry. Whole hours are dropped at once, by the entries' steady
+ * time, so every node has the same count whatever it has swept from disk. Keys that expired within the current hour
+ * still count.
+ */
+export interface KeyUsage {
+  /** Hours since the epoch -> keys that expire in that hour. */
+  readonly buckets: Map<number, number>;
+  total: number;
+  /** Buckets before this hour are forgotten. */
+  hour: number;
+  /** The time by which all keys from before `keyPerCall` have expired, ms; undefined if no key has been stored since. */
+  olderKeysEnd?: number | undefined;
+  /** Like `olderKeysEnd`, for `lanes`. */
+  lanelessKeysEnd?: number | undefined;
+}
+
+const HOUR_MS = 3_600_000;
+
+export function emptyKeyUsage(): KeyUsage {
+  return { buckets: new Map(), total: 0, hour: 0 };
+}
+
+/** Drops the buckets that are entirely in the past, and returns whether the usage changed. Free within one hour. */
+export function forgetExpired(usage: KeyUsage, time: number): boolean {
+  const hour = Math.floor(time / HOUR_MS);
+  if (hour <= usage.hour) return false;
+  usage.hour = hour;
+  for (const [bucket, count] of usage.buckets) {
+    if (bucket >= hour) continue;
+    usage.buckets.delete(bucket);
+    usage.total -= count;
+  }
+  return true;
+}
+
+export function countKey(usage: KeyUsage, expiresAt: number): void {
+  const bucket = Math.floor(expiresAt / HOUR_MS);
+  usage.buckets.set(bucket, (usage.buckets.get(bucket) ?? 0) + 1);
+  usage.total++;
+}
+
+/** Moves a counted key to its new expiry. @returns whether that is another bucket */
+export function recountKey(usage: KeyUsage, before: number, expiresAt: number): boolean {
+  const bucket = Math.floor(before / HOUR_MS);
+  if (bucket === Math.floor(expiresAt / HOUR_MS)) return false;
+  const left = (usage.buckets.get(bucket) ?? 0) - 1;
+  if (left > 0) usage.buckets.set(bucket, left);
+  else usage.buckets.delete(bucket);
+  usage.total--;
+  countKey(usage, expiresAt);
+  return true;
+}
+
+/** How many keys count at that time, for readers outside apply: it changes nothing. */
+export function keysAt(usage: KeyUsage, time: number): number {
+  const copy = { ...usage, buckets: new Map(usage.buckets) };
+  forgetExpired(copy, time);
+  return copy.total;
+}
+
+/** The time by which all current keys have expired, ms. */
+export function lastExpiry({ buckets }: KeyUsage): number {
+  let last = -1;
+  for (const bucket of buckets.keys()) last = Math.max(last, bucket);
+  return (last + 1) * HOUR_MS;
 }

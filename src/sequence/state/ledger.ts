@@ -33,7 +33,7 @@ export interface FormerSequence {
   readonly version: number;
   /** The generation of its last floor. */
   readonly generation: number;
-  /** The version of its first definition; 0 if it was deleted below level 7. */
+  /** The version of its first definition; 0 if it was deleted before `checksDeletedSeries`. */
   readonly firstVersion: number;
 }
 

@@ -1,11 +1,10 @@
 import type { ScopeValues } from "../definition/template/template.js";
+import type { Rules } from "../levels.js";
 
 /**
- * From this level on, sites and documents that look the same are the same: commands use the composed text (NFC), with
- * plain spaces and none at the ends. Apply never uses the platform's Unicode tables, so the node that receives a call
- * composes its texts.
+ * Sites and documents that look the same are the same: commands use the composed text (NFC), with plain spaces and none
+ * at the ends. Apply never uses the platform's Unicode tables, so the node that receives a call composes its texts.
  */
-export const EQUAL_TEXT_LEVEL = 2;
 
 /** The texts that identify counters and documents. */
 export interface Texts extends ScopeValues {
@@ -23,7 +22,6 @@ const ASCII = /^[\x20-\x7e]*$/;
 const BLANK = "[ \\u00a0\\u1680\\u2000-\\u200a\\u202f\\u205f\\u3000]";
 const BLANKS = new RegExp(BLANK, "g");
 const ENDS = new RegExp(`^${BLANK}+|${BLANK}+$`, "g");
-const NO_BREAK = "\u00a0";
 
 /** Computes the normal forms. Called by the node that receives a call, before the log. */
 export function normalForms(
@@ -49,8 +47,8 @@ interface Worded extends NormalForms {
 }
 
 /** The command's normalized scope. Returns the same object if nothing changes. */
-export function normalizedScope(command: Worded, level: number): ScopeValues {
-  if (level < EQUAL_TEXT_LEVEL) return command.scope;
+export function normalizedScope(command: Worded, rules: Rules): ScopeValues {
+  if (!rules.normalizesTexts) return command.scope;
   const { site, partition, documentType } = command.composed ?? command.scope;
   const scope = {
     site: withPlainBlanks(site),
@@ -64,33 +62,9 @@ export function normalizedScope(command: Worded, level: number): ScopeValues {
 }
 
 /** The command's normalized document reference. */
-export function normalizedDocument(draw: NormalForms & Pick<Texts, "documentRef">, level: number): string {
-  if (level < EQUAL_TEXT_LEVEL || draw.documentRef === "") return draw.documentRef;
+export function normalizedDocument(draw: NormalForms & Pick<Texts, "documentRef">, rules: Rules): string {
+  if (!rules.normalizesTexts || draw.documentRef === "") return draw.documentRef;
   return withPlainBlanks(draw.composed?.documentRef ?? draw.documentRef);
-}
-
-/** Whether a text stored below EQUAL_TEXT_LEVEL normalizes to `equal`. */
-export function looksEqual(earlier: string, equal: string, decomposed: string | undefined): boolean {
-  if (earlier === equal) return true;
-  const plain = withPlainBlanks(earlier);
-  return plain === equal || (decomposed !== undefined && plain === withPlainBlanks(decomposed));
-}
-
-/**
- * The other spellings under which data from below EQUAL_TEXT_LEVEL may hold the text: as sent, decomposed, with a space
- * at either end, or with no-break spaces.
- */
-export function otherSpellings(equal: string, ...known: readonly (string | undefined)[]): readonly string[] {
-  const spellings = new Set<string>();
-  for (const text of [equal, ...known]) {
-    if (text === undefined || text === "") continue;
-    const plain = withPlainBlanks(text);
-    for (const one of new Set([text, plain, plain.replaceAll(" ", NO_BREAK)])) {
-      spellings.add(one).add(`${one} `).add(` ${one}`).add(`${one}${NO_BREAK}`);
-    }
-  }
-  spellings.delete(equal);
-  return [...spellings];
 }
 
 function mapped(texts: Texts, change: (text: string) => string): Texts {

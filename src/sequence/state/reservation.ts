@@ -50,3 +50,8 @@ export function reservedNumbers(drawn: Drawn, { index, ordinal, time }: CommandP
   const scopeKey = scopeKeyOf(definition.scope, scope);
   return { period, epoch, ranges, scopeKey, definitionVersion: definition.version, place: { index, ordinal }, time };
 }
+
+/** Whether the reservation was released as a whole, or has expired without being settled. */
+export function isAbandoned({ settled, freeAt }: Reservation, steadyTime: number): boolean {
+  return settled === undefined ? freeAt <= steadyTime : settled.outcome === "released";
+}

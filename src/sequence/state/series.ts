@@ -1,5 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import type { Definition } from "../definition/definition.js";
+import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
 
 /** Inclusive, first <= last, in steps of the definition. */
@@ -30,11 +31,11 @@ export interface Series {
   issued: number;
   /** Entry time of the last draw, ms. */
   lastGenerated: number | undefined;
-  /** The date that the last draw was for, in days since 1970-01-01; undefined if that was before level 3. */
+  /** The date that the last draw was for, in days since 1970-01-01; undefined if that was before `dateRules`. */
   lastDay: number | undefined;
   /** The generation of the last floor that it applied (ledger.ts). */
   floorGeneration: number;
-  /** It has passed the series of other spellings of its scope (series-spellings.ts). */
+  /** It has passed the series of other spellings of its scope (compat/spellings.ts). */
   hasEqualText: boolean;
   /** The entry of the last draw; 0 before the first. */
   lastIndex: number;
@@ -148,9 +149,6 @@ export function appendRange(
   series.lastGenerated = draw.time;
 }
 
-/** From this level on, resets and imports record each hole once, whatever `start` was when the series began. */
-export const CHANGED_START_LEVEL = 8;
-
 /**
  * Plans a reset to `newValue`. Going back over skipped slots needs no force: they only stay skipped once a draw has
  * passed them.
@@ -159,7 +157,7 @@ export function planReset(
   slots: Slots,
   series: Series | undefined,
   floor: number,
-  reset: { readonly newValue: number; readonly force: boolean; readonly level: number },
+  reset: { readonly newValue: number; readonly force: boolean; readonly rules: Rules },
 ): SeriesReset | Refused {
   const { newValue } = reset;
   const guard = Math.max(series?.guard ?? NO_FLOOR, floor);
@@ -177,12 +175,12 @@ function skippedSlots(
   slots: Slots,
   series: Series | undefined,
   floor: number,
-  { newValue, level }: { readonly newValue: number; readonly level: number },
+  { newValue, rules }: { readonly newValue: number; readonly rules: Rules },
 ): NumberRange | undefined {
   const guard = series?.guard ?? NO_FLOOR;
   let drawn = series?.segment?.last ?? (series !== undefined && series.epoch > 0 ? guard : undefined);
   let { start } = slots;
-  if (series !== undefined && level >= CHANGED_START_LEVEL) {
+  if (series !== undefined && rules.gapsIgnoreStart) {
     // A series that exists continues from its counter, even below `start`.
     start = Math.min(start, series.current + slots.step);
     // After a deletion, a series begins with a later epoch although no reset began it.

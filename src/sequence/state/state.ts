@@ -1,7 +1,6 @@
 import type { Definition } from "../definition/definition.js";
 import type { KeyRing } from "./api-keys.js";
-import type { KeyUsage } from "./idempotency-key-usage.js";
-import type { IdempotencyRecord, KeyScope, Lanes } from "./idempotency-record.js";
+import type { IdempotencyRecord, KeyScope, KeyUsage, Lanes } from "./idempotency-record.js";
 import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
 import type { Segment, Series } from "./series.js";
@@ -71,12 +70,12 @@ export interface SequenceState {
 
   /** An expired record may or may not have been swept: apply must not depend on that. */
   keyedDraw(scope: KeyScope): IdempotencyRecord | undefined;
-  putKeyedDraw(scope: KeyScope, memo: IdempotencyRecord): void;
+  putKeyedDraw(scope: KeyScope, record: IdempotencyRecord): void;
   readonly lanes: Lanes;
   keyUsage(): KeyUsage;
   putKeyUsage(usage: KeyUsage): void;
   documentDraw(prefix: string, documentRef: string): IdempotencyRecord | undefined;
-  putDocumentDraw(prefix: string, documentRef: string, memo: IdempotencyRecord): void;
+  putDocumentDraw(prefix: string, documentRef: string, record: IdempotencyRecord): void;
 
   /** The newest entry that set the cluster's time back, or 0. The times of later entries ascend. */
   clockSetBackAt(): number;

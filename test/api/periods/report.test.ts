@@ -3,8 +3,8 @@ import type { Backend } from "../../../src/api/backend.js";
 import type { PeriodReport } from "../../../src/api/periods/report-schema.js";
 import { isJournalKey } from "../../../src/raft/state-machine/journal.js";
 import type { Days } from "../../../src/sequence/definition/closed-periods.js";
+import type { PeriodAnswer, PeriodReportAnswer } from "../../../src/sequence/query.js";
 import { LISTED_MAX } from "../../../src/sequence/report/period-records.js";
-import type { PeriodAnswer, PeriodReportAnswer } from "../../../src/sequence/report/query.js";
 import {
   batch,
   closePeriod,

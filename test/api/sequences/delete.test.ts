@@ -2,6 +2,7 @@ import t, { type Test } from "tap";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { applyCommand } from "../../../src/sequence/command.js";
 import type { Delete } from "../../../src/sequence/commands/delete.js";
+import { rulesAt } from "../../../src/sequence/levels.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { configure, draw, fullNumbers, NOBODY, voided, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
@@ -93,8 +94,8 @@ t.test("nothing is deleted before every member knows the command", async (t) => 
   world.configured("A", {});
   const { time } = world;
   const place = { index: 2, ordinal: 0, time, steadyTime: time, stamp: time };
-  t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, level: 1 }), { code: "NOT_EXECUTED" });
-  t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, level: 2 }), { kind: "deleted" });
+  t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, rules: rulesAt(1) }), { code: "NOT_EXECUTED" });
+  t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, rules: rulesAt(2) }), { kind: "deleted" });
 });
 
 t.test("a deleted sequence replays only the numbers that its documents still had", async (t) => {

@@ -1,7 +1,7 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { FILL_LEVEL } from "../../../src/sequence/slots/fills.js";
+import { rulesAt } from "../../../src/sequence/levels.js";
 import { until } from "../../cluster/harness/wait.js";
 import { folio } from "../harness/command-line.js";
 import { backUp, draw, leave, soloNode } from "../harness/single-node.js";
@@ -66,7 +66,7 @@ t.test("the caller's full list brings back the numbers drawn after the backup", 
   const [list, records] = [join(folder, "erp.csv"), join(folder, "SG.ndjson")];
   writeFileSync(list, "counter,order\n1,\n2,\n3,\n4,\n5,b5\n14,");
   t.same(await draw(node, "SG", 1), [14]);
-  await until(() => node.backend.cluster().level >= FILL_LEVEL);
+  await until(() => rulesAt(node.backend.cluster().level).fills);
   const imported = await folio(["import", "SG", list, "--write", "--reason", "restore"], env);
   t.match(JSON.parse(imported.stdout), { taken_over: 2, repeated: 4 });
   t.equal((await folio("next SG --document-ref b5 --plain", env)).stdout, "SG000005\n");

@@ -1,7 +1,11 @@
 import fc from "fast-check";
 import t from "tap";
-import { type DefinitionChange, defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import { PROFILE_NAMES, type ProfileName } from "../../../src/sequence/definition/profile-names.js";
+import {
+  type DefinitionChange,
+  defaultDefinition,
+  PROFILE_NAMES,
+  type ProfileName,
+} from "../../../src/sequence/definition/definition.js";
 import { declareUnusedBy } from "../../../src/sequence/definition-checks/profiles.js";
 import { holds } from "../holds.js";
 import {

@@ -1,7 +1,8 @@
 import fc from "fast-check";
 import t from "tap";
 import type { Draw } from "../../../src/sequence/command.js";
-import { drawAtLevel } from "../../../src/sequence/principal-aliases.js";
+import { drawForOlderMembers } from "../../../src/sequence/compat/keys.js";
+import { rulesAt } from "../../../src/sequence/levels.js";
 import { holds } from "../holds.js";
 import { batch, DAY_MS, draw, fullNumbers, NOBODY, NOWHERE, release, reserve, seed, World } from "../world.js";
 
@@ -349,9 +350,9 @@ t.test("before level 3 a key belongs to the API key that it came with", (t) => {
   world.level = 2;
   const key = { idempotencyKey: "k" };
   const named = draw("SG", { ...key, provenance: { ...NOBODY, principal: "erp" }, earlierPrincipals: ["key:1"] });
-  t.same(drawAtLevel(named, 2), draw("SG", { ...key, provenance: { ...NOBODY, principal: "key:1" } }));
-  t.equal(drawAtLevel(named, 3), named);
-  world.drawn(drawAtLevel(named, 2));
+  t.same(drawForOlderMembers(named, rulesAt(2)), draw("SG", { ...key, provenance: { ...NOBODY, principal: "key:1" } }));
+  t.equal(drawForOlderMembers(named, rulesAt(3)), named);
+  world.drawn(drawForOlderMembers(named, rulesAt(2)));
   t.match(world.drawn(named), { replayed: false }, "as older members decide it");
   t.end();
 });

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
-import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { NEWEST_RULES } from "../../../src/sequence/levels.js";
 import { runOf } from "../../../src/sequence/slots/slots.js";
 import {
   appendRange,
@@ -96,7 +96,7 @@ class Run {
     const plan = planReset(this.slots, this.#exists ? this.series : undefined, NO_FLOOR, {
       newValue,
       force,
-      level: NEWEST_LEVEL,
+      rules: NEWEST_RULES,
     });
     if ("kind" in plan) return plan;
     moveCounter(this.series, newValue, plan.newEpoch, (segment) => this.sealed.push(segment));
@@ -179,7 +179,7 @@ t.test("a series that took up a floor guards it", (t) => {
     planReset({ start: 1, step: 1, maximum: LAST }, series, NO_FLOOR, {
       newValue: 50,
       force: false,
-      level: NEWEST_LEVEL,
+      rules: NEWEST_RULES,
     }),
     {
       code: "CONFLICT",

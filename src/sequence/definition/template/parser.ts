@@ -1,3 +1,5 @@
+import type { Rule, Rules } from "../../levels.js";
+import { NEWEST_RULES, supports } from "../../levels.js";
 import { isPrintable } from "../../text.js";
 import type { CheckAlgorithm } from "./check-digits.js";
 import type { DateToken, ScopeField, TemplateItem, TemplateProblem } from "./template.js";
@@ -32,30 +34,29 @@ const TOKEN = /\{[A-Z]+(?::[^{}]*)?\}/i;
 const PRINTF_PIECE = /%%|%s|%\d*d|%.?|[^%]+/gu;
 const TOKEN_PIECE = /\{[^{}]*\}|[{}]|[^{}]+/g;
 const YEAR_WIDTH_MAX = 4;
-/** The date tokens, and the level that introduced each. */
-const DATE_TOKENS: ReadonlyMap<string, { readonly token: DateToken; readonly since: number }> = new Map([
-  ["YYYY", { token: "YYYY", since: 1 }],
-  ["YY", { token: "YY", since: 1 }],
-  ["MM", { token: "MM", since: 1 }],
-  ["DD", { token: "DD", since: 1 }],
-  ["DOY", { token: "DOY", since: 1 }],
-  ["WW", { token: "WW", since: 1 }],
-  ["Q", { token: "Q", since: 1 }],
-  ["FY", { token: "FY", since: 1 }],
-  ["FY:YY", { token: "FYYY", since: 3 }],
-  ["FY:START", { token: "FYSTART", since: 3 }],
-  ["FY:START:YY", { token: "FYSTARTYY", since: 3 }],
-  ["IYYY", { token: "IYYY", since: 3 }],
-  ["IY", { token: "IY", since: 3 }],
-  ["BBBB", { token: "BBBB", since: 3 }],
-  ["BB", { token: "BB", since: 3 }],
-  ["G", { token: "G", since: 3 }],
-  ["E", { token: "E", since: 3 }],
-  ["EE", { token: "EE", since: 3 }],
+/** The date tokens, and the rule that introduced each. */
+const DATE_TOKENS: ReadonlyMap<string, { readonly token: DateToken; readonly needs?: Rule }> = new Map([
+  ["YYYY", { token: "YYYY" }],
+  ["YY", { token: "YY" }],
+  ["MM", { token: "MM" }],
+  ["DD", { token: "DD" }],
+  ["DOY", { token: "DOY" }],
+  ["WW", { token: "WW" }],
+  ["Q", { token: "Q" }],
+  ["FY", { token: "FY" }],
+  ["FY:YY", { token: "FYYY", needs: "calendars" }],
+  ["FY:START", { token: "FYSTART", needs: "calendars" }],
+  ["FY:START:YY", { token: "FYSTARTYY", needs: "calendars" }],
+  ["IYYY", { token: "IYYY", needs: "calendars" }],
+  ["IY", { token: "IY", needs: "calendars" }],
+  ["BBBB", { token: "BBBB", needs: "calendars" }],
+  ["BB", { token: "BB", needs: "calendars" }],
+  ["G", { token: "G", needs: "calendars" }],
+  ["E", { token: "E", needs: "calendars" }],
+  ["EE", { token: "EE", needs: "calendars" }],
 ]);
 /** A fiscal year by both of its calendar years, such as 26-27, 2026/27 or 2026-2027. */
 const BOTH_YEARS = /^FY:(YY|YYYY)([-/._ ])(YY|YYYY)$/;
-const BOTH_YEARS_LEVEL = 3;
 const CHECKS: readonly string[] = ["luhn", "damm", "mod97"] satisfies CheckAlgorithm[];
 const SCOPE_FIELDS: ReadonlyMap<string, ScopeField> = new Map([
   ["SITE", "site"],
@@ -65,13 +66,9 @@ const SCOPE_FIELDS: ReadonlyMap<string, ScopeField> = new Map([
 
 /**
  * Parses a template in either notation.
- * @param level rejects tokens of later levels; omit it for a stored template
+ * @param rules tokens that they lack are rejected; omit it for a stored template
  */
-export function readNotation(
-  template: string,
-  prefix: string,
-  level = Number.POSITIVE_INFINITY,
-): Notation | TemplateProblem {
+export function readNotation(template: string, prefix: string, rules = NEWEST_RULES): Notation | TemplateProblem {
   if (template.length > TEMPLATE_LENGTH_MAX) return problem(`it has more than ${TEMPLATE_LENGTH_MAX} characters`);
   if (!isPrintable(template)) return problem("it holds a character that cannot be printed");
   const hasTokens = TOKEN.test(template);
@@ -79,7 +76,7 @@ export function readNotation(
     return problem("it mixes two notations: write either %s and %d or tokens such as {SEQ:6}");
   }
   const pieces =
-    hasTokens || !template.includes("%") ? tokenPieces(template, prefix, level) : printfPieces(template, prefix);
+    hasTokens || !template.includes("%") ? tokenPieces(template, prefix, rules) : printfPieces(template, prefix);
   if ("problem" in pieces) return pieces;
   const counters = pieces.filter(isCounter).length;
   if (counters === 0) return problem("it has no counter: it needs one {SEQ} or %d");
@@ -87,15 +84,14 @@ export function readNotation(
   return notation(pieces, hasTokens);
 }
 
-/** The lowest level that supports all of the template's tokens. */
-export function levelOfTemplate(template: string): number {
-  if (!TOKEN.test(template)) return 1;
-  const levels = (template.match(TOKEN_PIECE) ?? []).map((piece) => levelOfToken(piece.slice(1, -1)));
-  return Math.max(1, ...levels);
+/** The rule that introduced the template's newer tokens, if it has any. */
+export function templateNeeds(template: string): Rule | undefined {
+  const pieces = TOKEN.test(template) ? (template.match(TOKEN_PIECE) ?? []) : [];
+  return pieces.map((piece) => tokenNeeds(piece.slice(1, -1))).find((rule) => rule !== undefined);
 }
 
-function levelOfToken(name: string): number {
-  return BOTH_YEARS.test(name) ? BOTH_YEARS_LEVEL : (DATE_TOKENS.get(name)?.since ?? 1);
+function tokenNeeds(name: string): Rule | undefined {
+  return BOTH_YEARS.test(name) ? "calendars" : DATE_TOKENS.get(name)?.needs;
 }
 
 function isCounter({ items }: Piece): boolean {
@@ -115,22 +111,22 @@ function notation(pieces: readonly Piece[], hasTokens: boolean): Notation {
   };
 }
 
-function tokenPieces(template: string, prefix: string, level: number): Pieces {
+function tokenPieces(template: string, prefix: string, rules: Rules): Pieces {
   const pieces: Piece[] = [];
   for (const text of template.match(TOKEN_PIECE) ?? []) {
-    const items = text.startsWith("{") || text === "}" ? tokenItems(text, prefix, level) : [literal(text)];
+    const items = text.startsWith("{") || text === "}" ? tokenItems(text, prefix, rules) : [literal(text)];
     if ("problem" in items) return items;
     pieces.push({ text, items });
   }
   return pieces;
 }
 
-function tokenItems(text: string, prefix: string, level: number): readonly TemplateItem[] | TemplateProblem {
+function tokenItems(text: string, prefix: string, rules: Rules): readonly TemplateItem[] | TemplateProblem {
   if (text.length === 1) return problem("it has a brace without its partner");
   const name = text.slice(1, -1);
-  const dates = levelOfToken(name) <= level ? dateItems(name) : undefined;
+  const dates = supports(rules, tokenNeeds(name)) ? dateItems(name) : undefined;
   if (dates !== undefined) return dates;
-  const item = otherItem(text, prefix, level);
+  const item = otherItem(text, prefix, rules);
   return "problem" in item ? item : [item];
 }
 
@@ -146,7 +142,7 @@ function dateItems(name: string): readonly TemplateItem[] | undefined {
   ];
 }
 
-function otherItem(text: string, prefix: string, level: number): TemplateItem | TemplateProblem {
+function otherItem(text: string, prefix: string, rules: Rules): TemplateItem | TemplateProblem {
   const colon = text.indexOf(":");
   const name = text.slice(1, colon < 0 ? -1 : colon);
   const argument = colon < 0 ? undefined : text.slice(colon + 1, -1);
@@ -157,13 +153,12 @@ function otherItem(text: string, prefix: string, level: number): TemplateItem | 
   }
   if (argument === undefined && name === "PREFIX") return literal(prefix);
   const field = argument === undefined ? SCOPE_FIELDS.get(name) : undefined;
-  return field === undefined ? unknownToken(text, level) : { kind: "scope", field };
+  return field === undefined ? unknownToken(text, rules) : { kind: "scope", field };
 }
 
-/** Refusals are journalled, so the list of tokens in the message depends on the level. */
-function unknownToken(text: string, level: number): TemplateProblem {
-  const dates = [...DATE_TOKENS].flatMap(([name, { since }]) => (since <= level ? [`{${name}}`] : []));
-  if (level >= BOTH_YEARS_LEVEL) dates.push("{FY:YY-YY} {FY:YYYY-YY} {FY:YYYY-YYYY}");
+function unknownToken(text: string, rules: Rules): TemplateProblem {
+  const dates = [...DATE_TOKENS].flatMap(([name, { needs }]) => (supports(rules, needs) ? [`{${name}}`] : []));
+  if (rules.calendars) dates.push("{FY:YY-YY} {FY:YYYY-YY} {FY:YYYY-YYYY}");
   const tokens = `{PREFIX} {SEQ} {SEQ:6} ${dates.join(" ")} {SITE} {PARTITION} {TYPE} {CHECK:luhn|damm|mod97}`;
   return problem(`${text} is not a token; there are ${tokens}`);
 }

@@ -2,11 +2,12 @@ import type { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { StoredAuditHead, StoredAuditLink } from "../../../generated/folio/sequence/v1/sequence.js";
 import { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
 import { scanRows } from "../../../raft/state-machine/row-scan.js";
+import type { CommandContext } from "../../../raft/state-machine/state-machine.js";
 import { Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
-import type { CommandContext } from "../../apply-context.js";
 import { type AuditEntry, canonicalAuditLine, instantText } from "../../audit-line.js";
-import { dayText, FREEZE_LEVEL } from "../../definition/closed-periods.js";
+import { dayText } from "../../definition/closed-periods.js";
+import { rulesAt } from "../../levels.js";
 import type { ChainHead } from "../../query.js";
 import { monthText } from "../../report/records.js";
 import { auditHeadKey, auditHeadRange, auditKey, monthKey, prefixOfKey } from "../codec/row-keys.js";
@@ -44,9 +45,6 @@ interface OpenLink {
 export const EVERY_MONTH = "any";
 const [ENDS, CONTINUES] = [new Uint8Array(0), Uint8Array.of(1)];
 const UNKNOWN_DAY = [undefined];
-
-/** From this level on, records are chained. */
-export const CHAIN_LEVEL = 3;
 
 /**
  * Links each sequence's records into its own hash chain, so that they can be proved without the records of others. Every entry with
@@ -115,13 +113,13 @@ export class AuditChain {
         month,
         endedMonths: undefined,
         run,
-        continuesRun: level >= FREEZE_LEVEL,
+        continuesRun: rulesAt(level).monthIndex,
       };
       this.#openLinks.set(prefix, open);
     }
     open.records++;
     open.lines += `${canonicalAuditLine(command, { record: open.records, instant: this.#entry.instant })}\n`;
-    if (level >= FREEZE_LEVEL) this.#index(open, command, days);
+    if (rulesAt(level).monthIndex) this.#index(open, command, days);
   }
 
   #index(open: OpenLink, command: AuditEntry, days: readonly (number | undefined)[]): void {

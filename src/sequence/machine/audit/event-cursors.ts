@@ -3,7 +3,7 @@ import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
 
-/** A message id of an event or of a part, followed from level 4 on by a mark of the journal up to there. */
+/** A message id of an event or of a part, usually followed by a mark of the journal up to there. */
 const CURSOR = /^((\d{1,16})-(\d{1,9})(?:-\d{1,9})?)(?:~([0-9a-f]{8}))?$/;
 const MARK_LENGTH = 8;
 /** Clients that follow the journal keep asking for the newest marks, so those are cached. */

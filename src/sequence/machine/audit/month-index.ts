@@ -1,7 +1,7 @@
 import { invariant } from "../../../lib/assert.js";
 import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
-import { FREEZE_LEVEL } from "../../definition/closed-periods.js";
+import { rulesAt } from "../../levels.js";
 import { NumbersByDate } from "../../report/numbers-by-date.js";
 import { type ExportedRecord, monthText, readDay, readRanges } from "../../report/records.js";
 import { auditIndexOf, auditKey, auditRange, monthOfKey, monthRange } from "../codec/row-keys.js";
@@ -31,8 +31,8 @@ interface Selection {
 type SpansByMonth = ReadonlyMap<string, readonly Span[]>;
 
 /**
- * Finds the records that affect some months without reading the others. From level 7 on, the audit chain writes the index. Entries
- * from before are read once for each start of the node, and their index stays in memory.
+ * Finds the records that affect some months without reading the others. The audit chain writes the index. Entries from before
+ * `monthIndex` are read once for each start of the node, and their index stays in memory.
  */
 export class MonthIndex {
   readonly #state: StateStore;
@@ -117,7 +117,7 @@ export class MonthIndex {
       ...auditRange(prefix, { first: 0, last: this.#node.appliedIndex() }),
       limit: 1,
     });
-    if (head === undefined || decodeAuditRow(head).level >= FREEZE_LEVEL) return new Map();
+    if (head === undefined || rulesAt(decodeAuditRow(head).level).monthIndex) return new Map();
     const known = this.#unindexed.get(prefix);
     const newest = this.#machine.chain.head(prefix)?.index ?? this.#node.appliedIndex();
     if (known !== undefined && known.until >= newest) return known.months;
@@ -128,7 +128,7 @@ export class MonthIndex {
     const read = this.#entryReader(prefix, pause);
     scan: for await (const rows of this.#auditRows(prefix, [{ first: 1, last: newest }])) {
       for (const row of rows) {
-        if (decodeAuditRow(row).level >= FREEZE_LEVEL) {
+        if (rulesAt(decodeAuditRow(row).level).monthIndex) {
           until = Number.POSITIVE_INFINITY;
           break scan;
         }

@@ -2,6 +2,7 @@ import { type JournalEntry, type JournaledCommand, readJournal } from "../../../
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
+import { NEWEST_RULES } from "../../levels.js";
 import {
   type AuditFilter,
   type AuditQuery,
@@ -11,7 +12,7 @@ import {
   LATEST,
 } from "../../query.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
-import { EQUAL_TEXT_LEVEL, normalForms, normalizedDocument } from "../../state/normalize.js";
+import { normalForms, normalizedDocument } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
 import { CLUSTER } from "../../text.js";
 import { decodeProvenance, NO_PROVENANCE, prefixOfCommand } from "../codec/commands.js";
@@ -123,7 +124,7 @@ export class AuditReader {
     const among = isNearEnd ? undefined : await this.#documents.find(prefix, filter, pause);
     const clockSetBackAt = this.#machine.tables.clockSetBackAt();
     const within = spansOf(this.#state, filter, { newest: appliedIndex, clockSetBackAt });
-    // Before level 3, setting the clock back wrote no audit row.
+    // Before `clusterRecords`, setting the clock back wrote no audit row.
     const spans = prefix === CLUSTER ? withOwnSpan(clockSetBackAt, within) : within;
     const walk: Walk = { newest: this.#node.appliedIndex, prefix, newestFirst, spans, among };
     return { ...walk, after, start, appliedIndex };
@@ -225,5 +226,5 @@ function siteOf({ site, scopeKey = "" }: AuditRecord): string | undefined {
 
 /** Normalizes a document or site, so that spellings that look equal compare equal. */
 function equalText(documentRef: string): string {
-  return normalizedDocument({ documentRef, ...normalForms(EMPTY_SCOPE, documentRef) }, EQUAL_TEXT_LEVEL);
+  return normalizedDocument({ documentRef, ...normalForms(EMPTY_SCOPE, documentRef) }, NEWEST_RULES);
 }

@@ -20,10 +20,10 @@ import type { Series } from "../../state/series.js";
  * | m1/x/prefix | StoredFormerSequence: what a later sequence of a deleted one's name continues from |
  * | m1/s/prefix/period/scope | StoredSeries |
  * | m1/g/prefix/period/scope/epoch/ordinal | Segment: a finished run of the series |
- * | m1/k//call/principal/key | StoredMemo under an idempotency key; before level 4 m1/k/prefix/operation/principal/key |
+ * | m1/k//call/principal/key | StoredMemo under an idempotency key; before `keyPerCall` m1/k/prefix/operation/principal/key |
  * | m1/k//lane/principal/lane | StoredMemo of a lane's newest draw |
  * | m1/r/prefix/document | StoredMemo of a document, forever |
- * | m1/a/prefix/entry | the entry has something for the audit trail: StoredAuditLink; empty before level 3 |
+ * | m1/a/prefix/entry | the entry has something for the audit trail: StoredAuditLink; empty before `auditChain` |
  * | m1/h/prefix | StoredAuditHead |
  * | m1/n/prefix/entry | the entry explains something about a document; empty |
  * | m1/i/prefix/period/scope/epoch/first | StoredSlotIndex: the entry whose first new number that is, or that passed over it |

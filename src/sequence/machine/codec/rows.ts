@@ -5,7 +5,10 @@ import {
   StoredKeyRing,
   StoredKeyUsage,
   StoredLedger,
+  StoredMarks,
   StoredMemo,
+  StoredPool,
+  StoredReservation,
   StoredSeries,
 } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
@@ -13,11 +16,15 @@ import type { StateRow } from "../../../raft/storage/state-store.js";
 import type { Closing } from "../../definition/closed-periods.js";
 import { DEFINITION_SETTINGS, type Definition, hasKnownWords } from "../../definition/definition.js";
 import type { NumberFormat } from "../../definition/definition-template.js";
+import { EMPTY_SCOPE, presentScope } from "../../definition/template/template.js";
+import type { Pool } from "../../slots/pool.js";
+import type { SlotMark } from "../../slots/slots.js";
 import { KeyRing, NO_LIMITS } from "../../state/api-keys.js";
-import type { KeyUsage } from "../../state/idempotency-key-usage.js";
-import type { IdempotencyRecord, LaneTurn } from "../../state/idempotency-record.js";
+import type { IdempotencyRecord, KeyUsage, LaneTurn } from "../../state/idempotency-record.js";
 import type { FormUse, Ledger } from "../../state/ledger.js";
+import type { Reservation } from "../../state/reservation.js";
 import type { Series } from "../../state/series.js";
+import { MARKED_STATES } from "../../state/slot-states.js";
 import { seriesKey } from "./row-keys.js";
 
 /**
@@ -135,10 +142,14 @@ export function seriesOfRow({ key, value }: StateRow): Series {
   return series;
 }
 
-export function encodeIdempotencyRecord(memo: IdempotencyRecord, writer?: BinaryWriter, newest?: LaneTurn): Uint8Array {
-  const { fingerprint, expiresAt, definitionVersion, epoch, place, confirmedIndex = 0, call = "" } = memo;
+export function encodeIdempotencyRecord(
+  record: IdempotencyRecord,
+  writer?: BinaryWriter,
+  newest?: LaneTurn,
+): Uint8Array {
+  const { fingerprint, expiresAt, definitionVersion, epoch, place, confirmedIndex = 0, call = "" } = record;
   const { index, ordinal, time } = place;
-  const ranges = [...memo.ranges];
+  const ranges = [...record.ranges];
   return StoredMemo.encode(
     { fingerprint, expiresAt, index, ordinal, time, definitionVersion, epoch, ranges, confirmedIndex, call, newest },
     writer,
@@ -146,8 +157,8 @@ export function encodeIdempotencyRecord(memo: IdempotencyRecord, writer?: Binary
 }
 
 export function decodeIdempotencyRecord(bytes: Uint8Array): IdempotencyRecord {
-  const { index, ordinal, time, confirmedIndex, call, newest: _ofLane, ...memo } = StoredMemo.decode(bytes);
-  const placed = { ...memo, expiresAt: memo.expiresAt, place: { index, ordinal, time } };
+  const { index, ordinal, time, confirmedIndex, call, newest: _ofLane, ...record } = StoredMemo.decode(bytes);
+  const placed = { ...record, expiresAt: record.expiresAt, place: { index, ordinal, time } };
   const read = call === "" ? placed : { ...placed, call };
   return confirmedIndex === 0 ? read : { ...read, confirmedIndex };
 }
@@ -191,4 +202,67 @@ export function decodeKeyUsage(bytes: Uint8Array): KeyUsage {
     total += count;
   }
   return { buckets, total, hour, olderKeysEnd, lanelessKeysEnd };
+}
+
+/** Encodes and decodes marks, pools and reservations. A `writer` is left empty for reuse. */
+
+export function encodeMarks(marks: readonly SlotMark[], writer?: BinaryWriter): Uint8Array {
+  const stored = marks.map(({ first, last, state, life, change, freeAt }) => ({
+    first,
+    last,
+    state: MARKED_STATES.indexOf(state),
+    lifeIndex: life.index,
+    lifeOrdinal: life.ordinal,
+    ...change,
+    freeAt,
+  }));
+  return StoredMarks.encode({ marks: stored, step: marks[0]?.step ?? 0 }, writer).finish();
+}
+
+export function decodeMarks(bytes: Uint8Array): SlotMark[] {
+  const { marks, step } = StoredMarks.decode(bytes);
+  return marks.map(({ first, last, state: place, lifeIndex, lifeOrdinal, index, ordinal, freeAt }) => {
+    const state = MARKED_STATES[place];
+    invariant(state !== undefined, () => `a slot has a state that this node knows, not number ${place}`);
+    const life = { index: lifeIndex, ordinal: lifeOrdinal };
+    return { first, last, step, state, life, change: { index, ordinal }, freeAt };
+  });
+}
+
+export function encodePool({ ranges }: Pool, writer?: BinaryWriter): Uint8Array {
+  return StoredPool.encode({ ranges }, writer).finish();
+}
+
+export function decodePool(bytes: Uint8Array): Pool {
+  return { ranges: StoredPool.decode(bytes).ranges, earliest: undefined };
+}
+
+export function encodeReservation(reservation: Reservation, writer?: BinaryWriter): Uint8Array {
+  const { scope, drawn, settled } = reservation;
+  const stored = {
+    ...reservation,
+    scope: presentScope(scope),
+    drawn: drawn && { ...drawn, ...drawn.place, ranges: [...drawn.ranges] },
+    settled: settled && { ...settled, confirmed: settled.outcome === "confirmed", ranges: [...settled.ranges] },
+  };
+  return StoredReservation.encode(stored, writer).finish();
+}
+
+export function decodeReservation(bytes: Uint8Array): Reservation {
+  const { scope = EMPTY_SCOPE, decomposed, drawn, settled, ...stored } = StoredReservation.decode(bytes);
+  return {
+    ...stored,
+    scope,
+    decomposed,
+    drawn: drawn && numbersOf(drawn),
+    settled: settled && {
+      outcome: settled.confirmed ? "confirmed" : "released",
+      ranges: settled.ranges,
+      documentRef: settled.documentRef,
+    },
+  };
+}
+
+function numbersOf({ index, ordinal, ...drawn }: NonNullable<StoredReservation["drawn"]>): Reservation["drawn"] {
+  return { ...drawn, place: { index, ordinal } };
 }

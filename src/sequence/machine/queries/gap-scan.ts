@@ -18,10 +18,9 @@ import { indexFrom, type SlotRange, sizeOf, within } from "../../state/slot-rang
 import type { SlotState } from "../../state/slot-states.js";
 import type { Pause } from "../audit/reader.js";
 import { marksKey, marksRangeFrom, marksRangeUpTo, seriesKey, seriesRange } from "../codec/row-keys.js";
-import { seriesOfRow } from "../codec/rows.js";
-import { decodeMarks } from "../codec/slot-rows.js";
+import { decodeMarks, seriesOfRow } from "../codec/rows.js";
 import type { SequenceMachine } from "../sequence-machine.js";
-import { eachPrefix } from "../tables/prefixes.js";
+import { eachPrefix } from "../tables/documents.js";
 import { RepeatedNumberSearch, type RepeatedNumbers } from "./duplicates.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
 import type { SlotHistory, SlotLife } from "./slot-history.js";
@@ -235,7 +234,7 @@ export class GapScan {
       if (fill === undefined || fill.first >= next.first) break;
       if (place % RUNS_PER_SLICE === 0) await this.#pause();
       yield* partsWithin(skipped, { first, last: fill.first - 1 });
-      // A fill from level 6 may span the next run (slots/slots.ts). Its rest follows that run.
+      // A fill from before `offStepChecks` may span the next run (slots/slots.ts). Its rest follows that run.
       for await (const stretch of this.#inRun(series, fill, first, steadyTime)) {
         yield* partsWithin([stretch], { first, last: next.first - 1 });
       }

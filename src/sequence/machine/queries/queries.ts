@@ -5,13 +5,13 @@ import type { StateStore } from "../../../raft/storage/state-store.js";
 import { type CivilDate, daysFromCivil } from "../../definition/civil-date.js";
 import { isClosedForGood } from "../../definition/closed-periods.js";
 import { NumbersInUse, type SharedNumber } from "../../definition/overlap-index.js";
-import { periodOf, periodStartDays } from "../../definition/period.js";
+import { periodOf } from "../../definition/period.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
-import { numbersOfDocument } from "../../draws/replay.js";
-import { dateProblem, scopeProblem, validityProblem } from "../../draws/select-series.js";
-import { highestOfOtherSpellings } from "../../draws/series-spellings.js";
+import { dateProblem, scopeProblem, seriesFloor, validityProblem } from "../../draws/select-series.js";
 import type { NumberRenderers } from "../../format/render.js";
+import type { Rules } from "../../levels.js";
+import { rulesAt } from "../../levels.js";
 import type {
   AuditQuery,
   ChainHead,
@@ -27,10 +27,10 @@ import type {
   QueryAnswer,
   SharedNumbersQuery,
 } from "../../query.js";
+import { numbersOfDocument } from "../../retries/retry.js";
 import type { Gap, GapsAnswer, GapsQuery } from "../../slot-query.js";
-import { lowestFree, poolCounts } from "../../slots/pool.js";
-import { type ReuseLimits, reuseLimits } from "../../slots/reuse-limits.js";
-import { floorFor, type Sequence } from "../../state/ledger.js";
+import { lowestFree, poolCounts, type ReuseLimits, reuseLimits } from "../../slots/pool.js";
+import type { Sequence } from "../../state/ledger.js";
 import { normalForms, normalizedScope } from "../../state/normalize.js";
 import { currentCounter, nextCounter, roomFrom, type Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
@@ -74,8 +74,6 @@ type SequenceQuery = Exclude<
 /** A placeholder scope, for showing what numbers would look like. */
 const SOME_SCOPE: ScopeValues = { site: "SITE", partition: "PARTITION", documentType: "TYPE" };
 const PREVIEWED_NUMBERS = 3;
-/** From this level on, a cursor identifies its journal. */
-const CURSOR_LEVEL = 4;
 
 /** Answers queries from one node's applied state. A query without pages sees the state at the moment of the call. */
 export class SequenceQueries {
@@ -124,6 +122,7 @@ export class SequenceQueries {
     level: number = NEWEST_LEVEL,
     pause: Pause = this.#node.pause,
   ): Promise<QueryAnswer> {
+    const rules = rulesAt(level);
     if (query.kind === "definitions") return this.#definitions(query);
     if (query.kind === "dryRun") return this.#dryRun(query, now);
     if (query.kind === "sharedNumbers") return this.#sharedNumbers(query);
@@ -137,14 +136,14 @@ export class SequenceQueries {
     if (query.kind === "counterSearch") {
       return { kind: "number", numbers: await this.#survey(pause).withCounter(query, this.#steadyTime(now)) };
     }
-    if (query.kind === "events") return this.#newEvents(query, level, pause);
+    if (query.kind === "events") return this.#newEvents(query, rules, pause);
     if (query.kind === "audit") return this.#auditTrail(query, pause);
     if (query.kind === "export") return this.#exported(query, pause);
     if (query.kind === "checkpoints") return this.#checkpoints(query);
-    return this.#ofSequence(query, now, level, pause);
+    return this.#ofSequence(query, now, rules, pause);
   }
 
-  async #ofSequence(query: SequenceQuery, now: number, level: number, pause: Pause): Promise<QueryAnswer> {
+  async #ofSequence(query: SequenceQuery, now: number, rules: Rules, pause: Pause): Promise<QueryAnswer> {
     const { prefix } = query;
     const sequence = prefix === undefined ? undefined : this.#tables.sequence(prefix);
     if (query.kind === "validation" && (prefix === undefined || sequence !== undefined)) {
@@ -155,13 +154,13 @@ export class SequenceQueries {
     }
     switch (query.kind) {
       case "status":
-        return this.#status(this.#standing(sequence, query.scope, now, level), this.#steadyTime(now));
+        return this.#status(this.#standing(sequence, query.scope, now, rules), this.#steadyTime(now));
       case "preview":
-        return this.#preview(this.#standing(sequence, query.scope, now, level), query.count, this.#steadyTime(now));
+        return this.#preview(this.#standing(sequence, query.scope, now, rules), query.count, this.#steadyTime(now));
       case "importDryRun":
         return this.#importDryRun(query, now);
       case "document":
-        return { kind: "document", drawn: numbersOfDocument(this.#tables, query, level) };
+        return { kind: "document", drawn: numbersOfDocument(this.#tables, query, rules) };
       case "definition":
         return { kind: "definition", definition: sequence.definition };
       case "closings":
@@ -175,7 +174,7 @@ export class SequenceQueries {
           ? this.#survey(pause).gaps(query, this.#steadyTime(now))
           : new UnconfirmedScan(this.#survey(pause), this.#renderers).page(query, this.#steadyTime(now));
       case "counter":
-        return this.#numberAt(sequence, query, { now, level, pause });
+        return this.#numberAt(sequence, query, { now, rules, pause });
     }
   }
 
@@ -204,13 +203,13 @@ export class SequenceQueries {
   async #numberAt(
     { definition }: Sequence,
     query: CounterQuery,
-    { now, level, pause }: { readonly now: number; readonly level: number; readonly pause: Pause },
+    { now, rules, pause }: { readonly now: number; readonly rules: Rules; readonly pause: Pause },
   ): Promise<QueryAnswer> {
     const { counter, scope } = query;
     const isCurrent = query.period === "" && query.scopeKey === undefined;
     const period = isCurrent ? periodOf(localDate(now, definition.zoneTransitions), definition) : query.period;
     const scopeKey =
-      query.scopeKey ?? scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }, level));
+      query.scopeKey ?? scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }, rules));
     const slot = { period, scopeKey, counter };
     return { kind: "number", numbers: await this.#numbers.findSlot(query, slot, this.#steadyTime(now), pause) };
   }
@@ -260,7 +259,7 @@ export class SequenceQueries {
     return { prefix: "", record: index, link };
   }
 
-  async #newEvents(asked: EventsQuery, level: number, pause: Pause): Promise<QueryAnswer> {
+  async #newEvents(asked: EventsQuery, rules: Rules, pause: Pause): Promise<QueryAnswer> {
     const after = this.#cursors.messageIdOf(asked.after, this.#node.appliedIndex());
     if (after === undefined) return { kind: "foreignCursor" };
     const query = { ...asked, after };
@@ -268,7 +267,7 @@ export class SequenceQueries {
     const page = query.expand === true ? this.#eventNumbers.page(query, read) : read(query);
     const { records, next, reached, appliedIndex } = await page;
     // Older members only accept plain message ids.
-    const cursorOf = (messageId: string) => (level < CURSOR_LEVEL ? messageId : this.#cursors.write(messageId));
+    const cursorOf = (messageId: string) => (rules.markedCursors ? this.#cursors.write(messageId) : messageId);
     return {
       kind: "events",
       records: records.map((record) => ({ ...record, cursor: cursorOf(record.messageId) })),
@@ -279,11 +278,12 @@ export class SequenceQueries {
   }
 
   #dryRun({ commands, level }: DryRunQuery, time: number): QueryAnswer {
+    const rules = rulesAt(level);
     // Frequently changed state only becomes rows when it is flushed.
     this.#tables.flush();
     const steadyTime = this.#steadyTime(time);
-    const outcomes = dryRun(this.#state, commands, { time, steadyTime, level }, (tables, sequence) =>
-      this.#write(this.#standing(sequence, SOME_SCOPE, time, level, tables), PREVIEWED_NUMBERS, steadyTime, tables),
+    const outcomes = dryRun(this.#state, commands, { time, steadyTime, rules }, (tables, sequence) =>
+      this.#write(this.#standing(sequence, SOME_SCOPE, time, rules, tables), PREVIEWED_NUMBERS, steadyTime, tables),
     );
     return { kind: "dryRun", outcomes };
   }
@@ -304,24 +304,20 @@ export class SequenceQueries {
     this.#tables.flush();
     return {
       kind: "importDryRun",
-      results: dryRunImport(this.#state, commands, { time, steadyTime: this.#steadyTime(time), level }),
+      results: dryRunImport(this.#state, commands, { time, steadyTime: this.#steadyTime(time), rules: rulesAt(level) }),
     };
   }
 
-  #standing(sequence: Sequence, asked: ScopeValues, now: number, level: number, tables = this.#tables): Standing {
-    const { definition, ledger } = sequence;
+  #standing(sequence: Sequence, asked: ScopeValues, now: number, rules: Rules, tables = this.#tables): Standing {
+    const { definition } = sequence;
     const date = localDate(now, definition.zoneTransitions);
     const period = periodOf(date, definition);
     const given = { scope: asked, ...normalForms(asked, "") };
-    const scope = normalizedScope(given, level);
+    const scope = normalizedScope(given, rules);
     const series = tables.series(definition.prefix, period, scopeKeyOf(definition.scope, scope));
-    const place = { definition, place: { period }, scope, found: series };
-    const floor = Math.max(
-      floorFor(ledger, series, periodStartDays(date, definition)),
-      highestOfOtherSpellings(tables, place, given, level),
-    );
+    const floor = seriesFloor(tables, sequence, { place: { date, period }, scope, found: series }, given, rules);
     const next = nextCounter(definition, series?.current, floor);
-    return { sequence, date, period, scope, series, floor, next, limits: reuseLimits(sequence, date, level) };
+    return { sequence, date, period, scope, series, floor, next, limits: reuseLimits(sequence, date, rules) };
   }
 
   #status(standing: Standing, steadyTime: number): QueryAnswer {

@@ -156,7 +156,7 @@ export class SlotEvents {
     if (skipped === undefined) return undefined;
     if (outcome.kind === "takenOver") return { ...skipped, step: outcome.definition.step };
     const { version = 0 } = outcome;
-    // Before level 3 a reset did not say which definition was in force.
+    // The oldest resets do not say which definition was in force.
     return { ...skipped, step: version === 0 ? 1 : this.#machine.history.definitionVersion(prefix, version).step };
   }
 }

@@ -22,7 +22,7 @@ import {
   slotRange,
   slotRangeUpTo,
 } from "../codec/row-keys.js";
-import { decodeMarks } from "../codec/slot-rows.js";
+import { decodeMarks } from "../codec/rows.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { type SlotEvent, SlotEvents, type Taking } from "./slot-events.js";
 
@@ -123,7 +123,7 @@ export class SlotHistory {
     return rows;
   }
 
-  /** Whether the sequence has records from before level 3, whose resets aren't indexed by slot. */
+  /** Whether the sequence has records from before `indexesResets`, whose resets aren't indexed by slot. */
   async isOlder(prefix: string): Promise<boolean> {
     const range = { ...auditRange(prefix, { first: 0, last: Number.MAX_SAFE_INTEGER - 1 }), limit: 1 };
     const [row] = await scanRows(this.#state, range);

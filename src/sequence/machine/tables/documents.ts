@@ -1,12 +1,20 @@
 import { eachRow } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { type AuditKind, DOCUMENT_KINDS } from "../../audit-trail.js";
+import { otherSpellings } from "../../compat/spellings.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
+import { NEWEST_RULES } from "../../levels.js";
 import type { AuditFilter } from "../../query.js";
-import { EQUAL_TEXT_LEVEL, normalForms, normalizedDocument, otherSpellings } from "../../state/normalize.js";
-import { auditIndexOf, explanationRange, seriesRange } from "../codec/row-keys.js";
+import { normalForms, normalizedDocument } from "../../state/normalize.js";
+import {
+  auditIndexOf,
+  definitionRange,
+  explanationRange,
+  formerRange,
+  prefixOfKey,
+  seriesRange,
+} from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
-import { eachPrefix } from "./prefixes.js";
 import type { SequenceTables } from "./tables.js";
 
 const ROWS_PER_SCAN = 500;
@@ -40,7 +48,7 @@ export class DocumentEntries {
     if (documentRef === undefined || documentRef === "") return undefined;
     if (kinds.some((kind) => DOCUMENT_KINDS.includes(kind) && !REMEMBERED_KINDS.includes(kind))) return undefined;
     const forms = normalForms(EMPTY_SCOPE, documentRef);
-    const equal = normalizedDocument({ documentRef, ...forms }, EQUAL_TEXT_LEVEL);
+    const equal = normalizedDocument({ documentRef, ...forms }, NEWEST_RULES);
     const spellings = [equal, ...otherSpellings(equal, documentRef, forms.decomposed?.documentRef)];
     const entries = new Set<number>();
     for await (const one of prefix === undefined ? eachPrefix(this.#state, this.#tables, pause) : [prefix]) {
@@ -67,5 +75,21 @@ export class DocumentEntries {
       if (count > SERIES_MAX || epoch > 0 || endedIndex > 0) return true;
     }
     return false;
+  }
+}
+
+const PREFIXES_PER_SLICE = 100;
+
+/** The prefixes of all existing and deleted sequences, each once. */
+export async function* eachPrefix(
+  state: StateStore,
+  tables: SequenceTables,
+  pause: () => Promise<void>,
+): AsyncGenerator<string> {
+  for (const range of [definitionRange, formerRange]) {
+    for await (const { key } of eachRow(state, { ...range(""), limit: PREFIXES_PER_SLICE }, pause)) {
+      const prefix = prefixOfKey(key);
+      if (range === definitionRange || tables.sequence(prefix) === undefined) yield prefix;
+    }
   }
 }

@@ -2,7 +2,9 @@ import {
   StoredBackup,
   StoredClock,
   StoredCorrectedDate,
+  StoredFills,
   StoredFormerSequence,
+  StoredMemo,
   StoredPrefix,
   Segment as StoredSegment,
   StoredSettings,
@@ -19,14 +21,19 @@ import type { Template } from "../../definition/template/template.js";
 import type { Pool } from "../../slots/pool.js";
 import type { SlotMark } from "../../slots/slots.js";
 import type { KeyRing } from "../../state/api-keys.js";
-import { emptyKeyUsage, type KeyUsage } from "../../state/idempotency-key-usage.js";
-import type { IdempotencyRecord, KeyScope } from "../../state/idempotency-record.js";
+import {
+  emptyKeyUsage,
+  type IdempotencyRecord,
+  type KeyScope,
+  type KeyUsage,
+  type Lane,
+} from "../../state/idempotency-record.js";
 import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import { newSeries, type Segment, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
 import type { CorrectedDate, SkippedDay, SlotDates } from "../../state/slot-mark.js";
-import type { DefinitionListener, LastBackup, SequenceState } from "../../state/state.js";
+import type { DefinitionListener, Fills, LastBackup, SequenceState } from "../../state/state.js";
 import {
   auditKey,
   BACKUP_KEY,
@@ -36,6 +43,8 @@ import {
   definitionKey,
   documentKey,
   explanationKey,
+  filledSlotKey,
+  fillsKey,
   formerKey,
   KEY_RING_KEY,
   KEY_USAGE_KEY,
@@ -57,23 +66,19 @@ import {
   decodeKeyRing,
   decodeKeyUsage,
   decodeLedger,
+  decodeMarks,
+  decodePool,
+  decodeReservation,
   encodeClosings,
   encodeDefinition,
   encodeIdempotencyRecord,
   encodeKeyRing,
   encodeKeyUsage,
   encodeLedger,
-} from "../codec/rows.js";
-import {
-  decodeMarks,
-  decodePool,
-  decodeReservation,
   encodeMarks,
   encodePool,
   encodeReservation,
-} from "../codec/slot-rows.js";
-import { FillTable } from "./fills.js";
-import { LaneTable } from "./lanes.js";
+} from "../codec/rows.js";
 import { SeriesTable } from "./series.js";
 import { SharedZones } from "./zone-cache.js";
 
@@ -330,8 +335,8 @@ export class SequenceTables implements SequenceState {
     return bytes && decodeIdempotencyRecord(bytes);
   }
 
-  putKeyedDraw(scope: KeyScope, memo: IdempotencyRecord): void {
-    this.#state.put(keyedDrawKey(scope), encodeIdempotencyRecord(memo, this.#writer));
+  putKeyedDraw(scope: KeyScope, record: IdempotencyRecord): void {
+    this.#state.put(keyedDrawKey(scope), encodeIdempotencyRecord(record, this.#writer));
   }
 
   keyUsage(): KeyUsage {
@@ -348,8 +353,8 @@ export class SequenceTables implements SequenceState {
     return bytes && decodeIdempotencyRecord(bytes);
   }
 
-  putDocumentDraw(prefix: string, documentRef: string, memo: IdempotencyRecord): void {
-    this.#state.put(documentKey(prefix, documentRef), encodeIdempotencyRecord(memo, this.#writer));
+  putDocumentDraw(prefix: string, documentRef: string, record: IdempotencyRecord): void {
+    this.#state.put(documentKey(prefix, documentRef), encodeIdempotencyRecord(record, this.#writer));
   }
 
   clockSetBackAt(): number {
@@ -460,5 +465,75 @@ class DateTable implements SlotDates {
   clear(): void {
     this.#skipped.clear();
     this.#touched = [];
+  }
+}
+
+const LANES_KEPT = 10_000;
+
+/** Lanes stay decoded, so a busy one costs a row for each checkpoint instead of each draw. */
+class LaneTable extends Table<Lane> {
+  constructor(state: Pick<StateStore, "get" | "put">, writer: WireWriter) {
+    super({
+      capacity: LANES_KEPT,
+      load: (id) => {
+        const bytes = state.get(rowKey(id));
+        return bytes && decodeLane(id, bytes);
+      },
+      store: (id, { record, newest }) => state.put(rowKey(id), encodeIdempotencyRecord(record, writer, newest)),
+    });
+  }
+}
+
+/** Among the other keys, so that the same sweep deletes it. */
+function rowKey(id: string): string {
+  const space = id.indexOf(" ");
+  return keyedDrawKey({ prefix: "", operation: "lane", principal: id.slice(space + 1), key: id.slice(0, space) });
+}
+
+function decodeLane(id: string, bytes: Uint8Array): Lane {
+  const { newest } = StoredMemo.decode(bytes);
+  invariant(newest !== undefined, "a stored lane has a turn");
+  return { id, newest, record: decodeIdempotencyRecord(bytes) };
+}
+
+/** Fills stay decoded in memory and become rows in `flush`: an import changes the same row thousands of times. */
+class FillTable implements Fills {
+  readonly #state: Pick<StateStore, "get" | "put">;
+  readonly #runs: Table<Segment[]>;
+  readonly #writer: WireWriter;
+
+  constructor(state: Pick<StateStore, "get" | "put">, writer: WireWriter) {
+    this.#writer = writer;
+    this.#state = state;
+    this.#runs = storedUnderKey<Segment[]>(
+      state,
+      SERIES_KEPT,
+      (bytes) => StoredFills.decode(bytes).runs,
+      (runs) => StoredFills.encode({ runs }, this.#writer).finish(),
+    );
+  }
+
+  of(series: Series): Segment[] {
+    return (series.hasFills ? this.#runs.get(fillsKey(series)) : undefined) ?? [];
+  }
+
+  put(series: Series, runs: Segment[]): void {
+    this.#runs.put(fillsKey(series), runs);
+  }
+
+  index(series: Series, first: number, index: number): void {
+    this.#state.put(filledSlotKey(series, first), StoredSlotIndex.encode({ index }, this.#writer).finish());
+  }
+
+  isSlotIndexed(series: Series, first: number): boolean {
+    return this.#state.get(slotKey(series, first)) !== undefined;
+  }
+
+  flush(): void {
+    this.#runs.flush();
+  }
+
+  clear(): void {
+    this.#runs.clear();
   }
 }

@@ -1,7 +1,7 @@
 import type { DiskRow } from "../../../../src/raft/storage/disk.js";
 import { rowValue } from "../../../../src/raft/storage/row-checksum.js";
 import type { Draw } from "../../../../src/sequence/command.js";
-import { KEY_PER_CALL_LEVEL } from "../../../../src/sequence/draws/idempotency-keys.js";
+import { rulesAt } from "../../../../src/sequence/levels.js";
 import { keyedDrawKey } from "../../../../src/sequence/machine/codec/row-keys.js";
 import { decodeIdempotencyRecord } from "../../../../src/sequence/machine/codec/rows.js";
 import type { CommandResult, Drawn } from "../../../../src/sequence/result.js";
@@ -143,7 +143,7 @@ function rowsOfKey({ idempotencyKey: key, prefix, batch, provenance: { principal
   if (key === "") return [];
   const [own, other] = batch ? (["batch", "draw"] as const) : (["draw", "batch"] as const);
   const older = [own, other].map((operation) => keyedDrawKey({ principal, key, prefix, operation }));
-  if (level < KEY_PER_CALL_LEVEL) return older.slice(0, 1);
+  if (!rulesAt(level).keyPerCall) return older.slice(0, 1);
   return [keyedDrawKey({ principal, key, prefix, operation: "call" }), ...older];
 }
 

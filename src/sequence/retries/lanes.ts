@@ -1,13 +1,15 @@
 import type { CommandContext } from "../apply-context.js";
-import { earlierNames } from "../principal-aliases.js";
-import { type Refused, refused } from "../rejection.js";
+import { lanelessKeysEnd } from "../compat/keys.js";
+import type { Rules } from "../levels.js";
+import type { Refused } from "../rejection.js";
+import { refused } from "../rejection.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
-import { rememberedKey } from "../state/idempotency-key-quoting.js";
-import { recountKey } from "../state/idempotency-key-usage.js";
-import { keyFingerprint, type Lane, type LaneTurn, parseFingerprint } from "../state/idempotency-record.js";
+import type { Lane, LaneTurn } from "../state/idempotency-record.js";
+import { isLive, recountKey, unquoteKey } from "../state/idempotency-record.js";
 import type { SequenceState } from "../state/state.js";
-import { type EarlierDraw, isForgotten } from "./earlier-draw.js";
-import { addKey, isLive, keyExpiry, LANE_LEVEL, lanelessKeysEnd } from "./idempotency-keys.js";
+import type { EarlierDraw } from "./earlier-draw.js";
+import { isForgotten, keyFingerprint, toEarlierDraw } from "./earlier-draw.js";
+import { addKey, keyExpiry } from "./keys.js";
 
 /**
  * Clients number the keys that they generate: `~lane~turn~nonce`. A lane carries one draw at a time, and its client
@@ -22,27 +24,27 @@ export interface LaneDraw {
   readonly key: LaneTurn;
   /** undefined: the lane is new, or has expired. */
   readonly row: Lane | undefined;
-  /** Keys from before the level are still alive: the lane's earlier turns, or this one, may be among them. */
+  /** Only true shortly after an upgrade, while this turn or earlier ones may still be stored as ordinary keys. */
   readonly mayPredateLanes: boolean;
 }
 
 /** undefined: the draw has an ordinary key, or none. */
 export function findLane(state: SequenceState, draw: Draw, context: CommandContext): LaneDraw | undefined {
-  const { level, steadyTime } = context;
-  if (level < LANE_LEVEL || draw.idempotencyKey === "") return undefined;
-  const parts = NUMBERED_KEY.exec(rememberedKey(draw.idempotencyKey, level));
+  const { rules, steadyTime } = context;
+  if (!rules.lanes || draw.idempotencyKey === "") return undefined;
+  const parts = NUMBERED_KEY.exec(unquoteKey(draw.idempotencyKey));
   if (parts === null) return undefined;
   const id = `${parts[1]} ${draw.provenance.principal}`;
   let row = liveRow(state, id, steadyTime);
   // A caller that was renamed continues its lanes under the old name.
-  for (const name of earlierNames(draw, level)) row ??= liveRow(state, `${parts[1]} ${name}`, steadyTime);
+  for (const name of draw.earlierPrincipals ?? []) row ??= liveRow(state, `${parts[1]} ${name}`, steadyTime);
   const key = { turn: Number(parts[2]), nonce: parts[3] ?? "", prefix: draw.prefix };
-  return { id, key, row, mayPredateLanes: steadyTime < lanelessKeysEnd(state) };
+  return { id, key, row, mayPredateLanes: steadyTime < lanelessKeysEnd(state.keyUsage()) };
 }
 
 function liveRow(state: SequenceState, id: string, steadyTime: number): Lane | undefined {
   const row = state.lanes.get(id);
-  return isLive(row?.memo, steadyTime) ? row : undefined;
+  return isLive(row?.record, steadyTime) ? row : undefined;
 }
 
 /** The lane's newest draw, if the key is that draw's and it still has its numbers. */
@@ -50,13 +52,13 @@ export function findDrawInLane(
   state: SequenceState,
   draw: Draw,
   { key, row }: LaneDraw,
-  level: number,
+  rules: Rules,
 ): EarlierDraw | undefined {
   if (row === undefined) return undefined;
-  const { newest, memo } = row;
+  const { newest, record } = row;
   if (newest.turn !== key.turn || newest.nonce !== key.nonce || newest.prefix !== key.prefix) return undefined;
-  const earlier = { memo, request: parseFingerprint(memo.fingerprint) };
-  return isForgotten(state, draw, earlier, level) ? undefined : earlier;
+  const earlier = toEarlierDraw(record);
+  return isForgotten(state, draw, earlier, rules) ? undefined : earlier;
 }
 
 /** Refuses a turn that may have drawn before: its lane has moved on, or expired. */
@@ -77,9 +79,9 @@ export function advanceLane(
 ): void {
   const { index, ordinal, time, steadyTime } = context;
   // While `mayPredateLanes` holds, a missing row lets any turn draw, so no row may expire before that.
-  const expiresAt = Math.max(keyExpiry(state, steadyTime), lanelessKeysEnd(state));
+  const expiresAt = Math.max(keyExpiry(state, steadyTime), lanelessKeysEnd(state.keyUsage()));
   // Written out, because spreading a record would take longer than the rest of the draw.
-  const memo = {
+  const record = {
     fingerprint: keyFingerprint(draw),
     expiresAt,
     place: { index, ordinal, time },
@@ -89,13 +91,13 @@ export function advanceLane(
     call: draw.batch ? "batch" : "draw",
   };
   if (row === undefined) {
-    addKey(state, expiresAt, context);
-    state.lanes.put(id, { id, newest: key, memo });
+    addKey(state, expiresAt, context.rules);
+    state.lanes.put(id, { id, newest: key, record });
     return;
   }
   const usage = state.keyUsage();
-  if (recountKey(usage, row.memo.expiresAt ?? 0, expiresAt)) state.putKeyUsage(usage);
+  if (recountKey(usage, row.record.expiresAt ?? 0, expiresAt)) state.putKeyUsage(usage);
   row.newest = key;
-  row.memo = memo;
+  row.record = record;
   state.lanes.put(row.id, row);
 }

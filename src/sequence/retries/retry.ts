@@ -1,20 +1,28 @@
 import type { CommandContext } from "../apply-context.js";
+import { anyChangeMismatch } from "../compat/old-rules.js";
+import { findByOtherSpelling, isEqualScope } from "../compat/spellings.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
+import type { Rules } from "../levels.js";
 import type { Refused } from "../rejection.js";
+import { refused } from "../rejection.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
-import {
-  documentFingerprint,
-  keyFingerprint,
-  parseFingerprint,
-  toIdempotencyRecord,
-} from "../state/idempotency-record.js";
 import { normalForms, normalizedDocument } from "../state/normalize.js";
 import type { SequenceState } from "../state/state.js";
-import { documentMismatch, findDocumentDraw } from "./document-draw.js";
-import { type DocumentAndScope, type EarlierDraw, partlyEndedProblem, replay } from "./earlier-draw.js";
-import { KEY_PER_CALL_LEVEL, keyMismatch, rememberUnderKey } from "./idempotency-keys.js";
-import { findDrawByKey, isSameRequest, toKeyedCall } from "./idempotent-call.js";
-import { advanceLane, findDrawInLane, type LaneDraw, staleTurnProblem } from "./lanes.js";
+import type { DocumentAndScope, EarlierDraw } from "./earlier-draw.js";
+import {
+  documentFingerprint,
+  isForgotten,
+  keyFingerprint,
+  parseFingerprint,
+  partlyEndedProblem,
+  rangeText,
+  replay,
+  toEarlierDraw,
+  toIdempotencyRecord,
+} from "./earlier-draw.js";
+import { findDrawByKey, isSameRequest, keyMismatch, rememberUnderKey, toKeyedCall } from "./keys.js";
+import type { LaneDraw } from "./lanes.js";
+import { advanceLane, findDrawInLane, staleTurnProblem } from "./lanes.js";
 
 /** A draw that may be a retry. */
 interface Attempt {
@@ -36,9 +44,9 @@ export function replayIfRetry(
   context: CommandContext,
 ): Drawn | Refused | undefined {
   const { draw, given, lane } = attempt;
-  const document = draw.documentRef === "" ? undefined : findDocumentDraw(state, draw, given, context.level);
+  const document = draw.documentRef === "" ? undefined : findDocumentDraw(state, draw, given, context.rules);
   const keyed = findByKey(state, attempt, context, document);
-  if (keyed !== undefined) return replayByKey(state, attempt, keyed, context.level);
+  if (keyed !== undefined) return replayByKey(state, attempt, keyed, context.rules);
   if (document !== undefined) return replayByDocument(state, attempt, document, context);
   return lane && staleTurnProblem(lane);
 }
@@ -51,7 +59,7 @@ function findByKey(
 ): EarlierDraw | undefined {
   if (draw.idempotencyKey === "") return undefined;
   if (lane !== undefined) {
-    const newest = findDrawInLane(state, draw, lane, context.level);
+    const newest = findDrawInLane(state, draw, lane, context.rules);
     if (newest !== undefined || !lane.mayPredateLanes) return newest;
   }
   return findDrawByKey(state, draw, given, context, document);
@@ -61,11 +69,11 @@ function replayByKey(
   state: SequenceState,
   { draw, given }: Attempt,
   earlier: EarlierDraw,
-  level: number,
+  rules: Rules,
 ): Drawn | Refused {
-  const mismatch = isSameRequest(earlier.memo, draw, given) ? undefined : keyMismatch(level);
-  // From this level on the key may stand for a release, which has no drawn numbers to check.
-  if (mismatch !== undefined && level >= KEY_PER_CALL_LEVEL) return mismatch;
+  const mismatch = isSameRequest(earlier.record, draw, given) ? undefined : keyMismatch(rules);
+  // The key may stand for a release, which has no drawn numbers to check.
+  if (mismatch !== undefined && rules.keyPerCall) return mismatch;
   return partlyEndedProblem(state, draw.prefix, earlier, "idempotencyKey") ?? mismatch ?? replay(state, draw, earlier);
 }
 
@@ -76,14 +84,46 @@ function replayByDocument(
   context: CommandContext,
 ): Drawn | Refused {
   const problem =
-    documentMismatch(state, draw, earlier, context.level) ??
+    documentMismatch(state, draw, earlier, context.rules) ??
     partlyEndedProblem(state, draw.prefix, earlier, "documentRef");
   if (problem !== undefined) return problem;
   // At the limit of keys this one is dropped, and the document still answers.
   if (draw.idempotencyKey !== "" && lane === undefined) {
-    rememberUnderKey(state, toKeyedCall(draw), { ...earlier.memo, fingerprint: keyFingerprint(draw) }, context);
+    rememberUnderKey(state, toKeyedCall(draw), { ...earlier.record, fingerprint: keyFingerprint(draw) }, context);
   }
   return replay(state, draw, earlier);
+}
+
+/**
+ * The draw that numbered the document, as long as any of its numbers still belong to it.
+ * @param given the draw's texts before normalization
+ */
+function findDocumentDraw(
+  state: SequenceState,
+  draw: DocumentAndScope,
+  given: DocumentAndScope,
+  rules: Rules,
+): EarlierDraw | undefined {
+  const { prefix, documentRef } = draw;
+  const record = state.documentDraw(prefix, documentRef) ?? findByOtherSpelling(state, draw, given, rules);
+  if (record === undefined) return undefined;
+  const earlier = toEarlierDraw(record);
+  return isForgotten(state, draw, earlier, rules) ? undefined : earlier;
+}
+
+/** Refuses a draw that asks for something other than what its document already has. */
+function documentMismatch(state: SequenceState, draw: Draw, earlier: EarlierDraw, rules: Rules): Refused | undefined {
+  const { fingerprint, ranges } = earlier.record;
+  const wanted = documentFingerprint(draw);
+  if (fingerprint === wanted) return undefined;
+  if (!rules.documentsKeepNumbers) return anyChangeMismatch(draw.prefix);
+  // The date may differ.
+  const { size, scope } = parseFingerprint(fingerprint);
+  if (size === parseFingerprint(wanted).size && isEqualScope(scope, draw)) return undefined;
+  const span = { first: ranges.at(0)?.first ?? 0, last: ranges.at(-1)?.last ?? 0 };
+  const numbers = rangeText(state, draw.prefix, earlier, span);
+  const detail = `this document has ${numbers} already, drawn for another count, site, partition or type`;
+  return refused("IDEMPOTENCY_MISMATCH", "documentRef", detail);
 }
 
 /** Stores a new draw under its key and its document, if it has them. */
@@ -110,20 +150,20 @@ export function rememberDraw(
 export function numbersOfDocument(
   state: SequenceState,
   { prefix, documentRef }: Pick<Draw, "prefix" | "documentRef">,
-  level: number,
+  rules: Rules,
 ): Drawn | undefined {
   return findDocumentNumbers(
     state,
     { prefix, documentRef, scope: EMPTY_SCOPE, ...normalForms(EMPTY_SCOPE, documentRef) },
-    level,
+    rules,
   );
 }
 
 /** Like `numbersOfDocument`, for apply, which must not normalize Unicode itself. */
-export function findDocumentNumbers(state: SequenceState, given: DocumentAndScope, level: number): Drawn | undefined {
+export function findDocumentNumbers(state: SequenceState, given: DocumentAndScope, rules: Rules): Drawn | undefined {
   const { prefix } = given;
-  const earlier = findDocumentDraw(state, { ...given, documentRef: normalizedDocument(given, level) }, given, level);
+  const earlier = findDocumentDraw(state, { ...given, documentRef: normalizedDocument(given, rules) }, given, rules);
   if (earlier === undefined) return undefined;
-  const { size } = parseFingerprint(earlier.memo.fingerprint);
+  const { size } = parseFingerprint(earlier.record.fingerprint);
   return replay(state, { prefix, count: size === "" ? 1 : Number(size) }, earlier);
 }

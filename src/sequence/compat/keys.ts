@@ -1,0 +1,92 @@
+import type { CommandContext } from "../apply-context.js";
+import type { Rules } from "../levels.js";
+import type { EarlierDraw } from "../retries/earlier-draw.js";
+import { isForgotten, parseFingerprint } from "../retries/earlier-draw.js";
+import { isSamePlace } from "../slots/slots.js";
+import type { Draw } from "../state/draw-request.js";
+import type { IdempotencyRecord, KeyedCall, KeyScope, KeyUsage } from "../state/idempotency-record.js";
+import { isLive, lastExpiry, messageIdOf, QUOTED_KEY, unquoteKey } from "../state/idempotency-record.js";
+import { isAbandoned } from "../state/reservation.js";
+import type { SequenceState } from "../state/state.js";
+
+/** Callers without a name are named after their API key. */
+const KEY_NAME = /^key:/;
+
+/** Before `lastingNames`, keys belonged to the API key: older members would not find what the caller drew before it had a name. */
+export function drawForOlderMembers(draw: Draw, rules: Rules): Draw {
+  if (draw.earlierPrincipals === undefined || rules.lastingNames) return draw;
+  const { earlierPrincipals, ...rest } = draw;
+  const principal = earlierPrincipals.find((name) => KEY_NAME.test(name)) ?? draw.provenance.principal;
+  return { ...rest, provenance: { ...draw.provenance, principal } };
+}
+
+/**
+ * The live records of a key that were stored before `keyPerCall`, when single draws and batches had separate keys. They
+ * count until they expire, those of the call's own operation first.
+ */
+export function olderKeyRecords(
+  state: SequenceState,
+  call: KeyedCall,
+  { steadyTime, rules }: CommandContext,
+): readonly IdempotencyRecord[] {
+  if (rules.keyPerCall && olderKeysEnd(state.keyUsage()) <= steadyTime) return [];
+  const scope = olderKeyScope(call, rules);
+  const live = (operation: KeyScope["operation"]) =>
+    spellingsOf(call.idempotencyKey, rules)
+      .map((key) => state.keyedDraw({ ...scope, operation, key }))
+      .filter((record) => isLive(record, steadyTime));
+  if (!rules.keyPerCall) return live(scope.operation);
+  const operations = [scope.operation, scope.operation === "batch" ? "draw" : "batch"] as const;
+  return operations.flatMap((operation) => live(operation).map((record) => ({ ...record, call: operation })));
+}
+
+/** Where a key was stored before `keyPerCall`. */
+export function olderKeyScope({ operation, prefix, provenance, idempotencyKey }: KeyedCall, rules: Rules): KeyScope {
+  const key = rules.unquotesKeys ? unquoteKey(idempotencyKey) : idempotencyKey;
+  return { principal: provenance.principal, operation: operation === "batch" ? "batch" : "draw", prefix, key };
+}
+
+/** The spellings to look a key up by, its own first. Quoted keys from before `unquotesKeys` still count. */
+function spellingsOf(key: string, rules: Rules): readonly string[] {
+  if (!rules.unquotesKeys) return [key];
+  const plain = unquoteKey(key);
+  if (plain !== key) return [key, plain];
+  return QUOTED_KEY.test(key) ? [key] : [key, `"${key.replace(/["\\]/g, "\\$&")}"`];
+}
+
+/** Before `keysFollowDocuments`, a key whose document had lost its numbers looked in the period of the retry's date. */
+export function resolveKeyByOldRules(
+  state: SequenceState,
+  call: KeyedCall,
+  record: IdempotencyRecord,
+  document: EarlierDraw | undefined,
+  { steadyTime, rules }: CommandContext,
+): EarlierDraw | undefined {
+  const origin = document !== undefined && isSamePlace(document.record.place, record.place) ? document.record : record;
+  const heldAt = record.call === "reserve" && rules.heldKeys ? steadyTime : undefined;
+  const earlier = { record, request: parseFingerprint(origin.fingerprint), heldAt };
+  if (record.call === "release") return earlier;
+  if (record.call === "reserve") {
+    const reservation = state.reservation(messageIdOf(record.place));
+    const isOver = reservation === undefined || isAbandoned(reservation, steadyTime);
+    if (reservation?.late === true) return isOver ? undefined : earlier;
+    if (isOver && (!rules.heldKeys || state.sequence(call.prefix) === undefined)) return undefined;
+  }
+  return isForgotten(state, call, earlier, rules) ? undefined : earlier;
+}
+
+/** The first key after an upgrade notes when the keys from before it end. */
+export function noteOlderKeys(usage: KeyUsage, rules: Rules): void {
+  if (rules.keyPerCall) usage.olderKeysEnd = olderKeysEnd(usage);
+  if (rules.lanes) usage.lanelessKeysEnd = lanelessKeysEnd(usage);
+}
+
+/** The time by which all keys from before `keyPerCall` have expired. */
+function olderKeysEnd(usage: KeyUsage): number {
+  return usage.olderKeysEnd ?? lastExpiry(usage);
+}
+
+/** The time by which all keys from before `lanes` have expired. Until then, a numbered key may be among them. */
+export function lanelessKeysEnd(usage: KeyUsage): number {
+  return usage.lanelessKeysEnd ?? lastExpiry(usage);
+}

@@ -1,0 +1,25 @@
+import type { Days } from "../definition/closed-periods.js";
+import { dayText } from "../definition/closed-periods.js";
+import type { Refused } from "../rejection.js";
+import { refused } from "../rejection.js";
+import { runOf } from "../slots/slots.js";
+import type { NumberRange, Series } from "../state/series.js";
+import type { SequenceState } from "../state/state.js";
+
+/** Before `fills`, a list could only repeat numbers that one run of earlier imports holds. */
+export function wereImported(state: SequenceState, series: Series, { first, last }: NumberRange): boolean {
+  if (series.takenUntil === undefined || last > series.takenUntil) return false;
+  const run = runOf(state, series, first);
+  return run !== undefined && last <= run.last;
+}
+
+/** Before `hardCloseFreezes`, any hard close refused a reopening, and a refusal named the days that were asked for. */
+export function closedForGood(prefix: string, { first, last }: Days): Refused {
+  return refused("CONFLICT", "period", `${prefix} is closed for good from ${dayText(first)} to ${dayText(last)}`);
+}
+
+/** Before `documentsKeepNumbers`, a document's retry had to repeat even its date. */
+export function anyChangeMismatch(prefix: string): Refused {
+  const detail = `this document has its numbers from ${prefix} already, and they were drawn with another request`;
+  return refused("IDEMPOTENCY_MISMATCH", "documentRef", detail);
+}

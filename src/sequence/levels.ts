@@ -1,0 +1,111 @@
+/**
+ * What came with which level (src/raft/state-machine/feature-levels.ts). No other file of this machine knows a level:
+ * they ask `context.rules`. Every rule is on in a current cluster, so read each flag as `true`. A flag is only off while
+ * older members are left, or an old log is replayed.
+ */
+const SINCE = {
+  /** Dates years from today, and a new prefix that differs from another only in letter case, are rejected. */
+  typoChecks: 2,
+  /** Sites and documents that look the same are the same (state/normalize.ts). */
+  normalizesTexts: 2,
+  /** An idempotency key is the same with and without quotes. */
+  unquotesKeys: 2,
+  /** A document keeps its number when its date changes. Keys and documents forget numbers that they have lost. */
+  documentsKeepNumbers: 2,
+  deletion: 2,
+  clockSetBack: 2,
+
+  /** Numbers can be reserved, confirmed, released and voided. */
+  settlement: 3,
+  closedPeriods: 3,
+  imports: 3,
+  apiKeys: 3,
+  /** Idempotency keys belong to the caller, under its current and former names, and not to its API key. */
+  lastingNames: 3,
+  /** Members, backups and the clock have records. */
+  clusterRecords: 3,
+  auditChain: 3,
+  /** Resets are indexed by the slots that they skip. */
+  indexesResets: 3,
+  /** `profile` is enforced, and no longer free text. */
+  profiles: 3,
+  /** Limits for document dates, and `chronological`. A series remembers the date of its last draw. */
+  dateRules: 3,
+  /** Weeks, quarters, fiscal years from any day, and their tokens. */
+  calendars: 3,
+  /** A cluster has a default time zone, and a definition knows whether its zone was chosen. */
+  chosenZones: 3,
+
+  /** An idempotency key stands for one call to one sequence, whatever the operation. */
+  keyPerCall: 4,
+  /** Limits of an API key must fit its role, and a restricted key changes nothing of the cluster. */
+  strictKeyLimits: 4,
+  /** A fiscal year and a calendar year of one name have separate counters. */
+  datedYears: 4,
+  /** An import without dates doesn't count as dated on the day of the import. */
+  assumedDates: 4,
+  /** An event cursor identifies its journal. */
+  markedCursors: 4,
+
+  explanations: 5,
+  documentRequired: 5,
+
+  /** Numbered keys share a row (retries/lanes.ts). */
+  lanes: 6,
+  /** A reservation's key follows each of its numbers, and the time limit is no part of the request. */
+  heldKeys: 6,
+  /** An import may fill skipped slots. */
+  fills: 6,
+  /** `document_required` also covers reservations. */
+  confirmNeedsDocument: 6,
+  /** The pool knows its numbers' dates, and those of closed periods are not reused. */
+  closedNumbersStayGaps: 6,
+
+  /** A hard close freezes the numbers and gaps of its days, and ends with the day of the close. */
+  hardCloseFreezes: 7,
+  /** Records are indexed by the months that they affect, and an explanation counts for its document's day. */
+  monthIndex: 7,
+  dateCorrections: 7,
+  /** A list may only name a drawn number with its document, or after a restore. An import records the hole after it. */
+  strictImports: 7,
+  /** With a step above 1, imports can't put a number between two that are one step apart, and such numbers are found. */
+  offStepChecks: 7,
+  /** A key that was sent with a document finds its numbers through that document. */
+  keysFollowDocuments: 7,
+  /** A deleted sequence only replays numbers that are still in use. */
+  checksDeletedSeries: 7,
+  /** A reservation can't be confirmed again once one of its numbers is void. */
+  voidStaysVoid: 7,
+
+  /** Resets and imports record each hole once, whatever `start` was when the series began. */
+  gapsIgnoreStart: 8,
+  /** A run only vouches for the listed numbers that lie on its own steps. */
+  runsKeepSteps: 8,
+} as const;
+
+export type Rule = keyof typeof SINCE;
+export type Rules = Readonly<Record<Rule, boolean>>;
+
+const BY_LEVEL = new Map<number, Rules>();
+
+export function rulesAt(level: number): Rules {
+  let rules = BY_LEVEL.get(level);
+  if (rules === undefined) {
+    const flags = Object.entries(SINCE).map(([rule, since]) => [rule, level >= since]);
+    rules = Object.freeze(Object.fromEntries(flags) as Rules);
+    BY_LEVEL.set(level, rules);
+  }
+  return rules;
+}
+
+export const NEWEST_RULES = rulesAt(Number.POSITIVE_INFINITY);
+
+/** Whether a command, a setting or a token is available. @param needs undefined if it always was */
+export function supports(rules: Rules, needs: Rule | undefined): boolean {
+  return needs === undefined || rules[needs];
+}
+
+/** The lowest level that has all of these rules. */
+export function levelFor(needs: readonly (Rule | undefined)[]): number {
+  return needs.reduce((level, rule) => (rule === undefined ? level : Math.max(level, SINCE[rule])), 1);
+}

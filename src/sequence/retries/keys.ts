@@ -1,0 +1,166 @@
+import type { CommandContext } from "../apply-context.js";
+import { noteOlderKeys, olderKeyRecords, olderKeyScope, resolveKeyByOldRules } from "../compat/keys.js";
+import type { Rules } from "../levels.js";
+import type { Refused } from "../rejection.js";
+import { refused } from "../rejection.js";
+import { isSamePlace } from "../slots/slots.js";
+import type { Draw } from "../state/draw-request.js";
+import type { IdempotencyRecord, KeyedCall, KeyScope } from "../state/idempotency-record.js";
+import { countKey, forgetExpired, isLive, messageIdOf, unquoteKey } from "../state/idempotency-record.js";
+import { isAbandoned } from "../state/reservation.js";
+import { DEFAULT_SETTINGS } from "../state/settings.js";
+import type { SequenceState } from "../state/state.js";
+import type { EarlierDraw } from "./earlier-draw.js";
+import { isForgotten, keyFingerprint, parseFingerprint, toEarlierDraw } from "./earlier-draw.js";
+
+/**
+ * The earlier call that used this key; undefined if the key is free.
+ * @param document the draw of the document that the call names
+ */
+export function findCallByKey(
+  state: SequenceState,
+  call: KeyedCall,
+  context: CommandContext,
+  document?: EarlierDraw,
+): EarlierDraw | undefined {
+  const { steadyTime, rules } = context;
+  const own = rules.keyPerCall ? state.keyedDraw(keyScope(call)) : undefined;
+  const older = olderKeyRecords(state, call, context);
+  for (const record of isLive(own, steadyTime) ? [own, ...older] : older) {
+    const earlier = rules.keysFollowDocuments
+      ? resolveKey(state, call, record, document, context)
+      : resolveKeyByOldRules(state, call, record, document, context);
+    if (earlier !== undefined) return earlier;
+  }
+  return undefined;
+}
+
+/** Keys are per sequence, because programs number an order's invoice and its delivery note under one key. */
+function keyScope({ prefix, provenance: { principal }, idempotencyKey }: KeyedCall): KeyScope {
+  return { principal, operation: "call", prefix, key: unquoteKey(idempotencyKey) };
+}
+
+/** The call that a key's record stands for; undefined if it has lost all its numbers, which frees the key. */
+function resolveKey(
+  state: SequenceState,
+  call: KeyedCall,
+  record: IdempotencyRecord,
+  document: EarlierDraw | undefined,
+  { steadyTime, rules }: CommandContext,
+): EarlierDraw | undefined {
+  if (record.call === "release") return toEarlierDraw(record);
+  const origin = findOrigin(state, call.prefix, record, document?.record);
+  if (origin === undefined) return undefined;
+  const heldAt = record.call === "reserve" ? steadyTime : undefined;
+  const earlier = { record, request: parseFingerprint(origin.fingerprint), heldAt };
+  if (record.call === "reserve") {
+    const reservation = state.reservation(messageIdOf(record.place));
+    // A late reservation has no numbers to look at.
+    if (reservation?.late === true) return isAbandoned(reservation, steadyTime) ? undefined : earlier;
+    // A deleted sequence's reservation can't be settled any more.
+    if (state.sequence(call.prefix) === undefined) return undefined;
+  }
+  return isForgotten(state, call, earlier, rules) ? undefined : earlier;
+}
+
+/**
+ * The record that was written when the key's numbers were drawn. Only that record names their series: a key that was sent
+ * with a document may belong to a retry with another date, so it leads to the document's record.
+ * @param current the record of the document that the current call names, under whichever spelling
+ * @returns undefined if the document has drawn again since, which means that it had lost the key's numbers
+ */
+function findOrigin(
+  state: SequenceState,
+  prefix: string,
+  keyed: IdempotencyRecord,
+  current: IdempotencyRecord | undefined,
+): IdempotencyRecord | undefined {
+  if (current !== undefined && isSamePlace(current.place, keyed.place)) return current;
+  const { documentRef } = parseFingerprint(keyed.fingerprint);
+  if (documentRef === "") return keyed;
+  const document = state.documentDraw(prefix, documentRef);
+  return document !== undefined && isSamePlace(document.place, keyed.place) ? document : undefined;
+}
+
+/** Like `findCallByKey`, but also looks under the caller's former names. */
+export function findDrawByKey(
+  state: SequenceState,
+  draw: Draw,
+  given: Draw,
+  context: CommandContext,
+  document: EarlierDraw | undefined,
+): EarlierDraw | undefined {
+  const own = findCallByKey(state, toKeyedCall(draw), context, document);
+  if (own !== undefined || !context.rules.lastingNames) return own;
+  for (const principal of draw.earlierPrincipals ?? []) {
+    const earlier = findCallByKey(state, toKeyedCall(draw, { principal }), context, document);
+    // Callers may have shared a name, such as "anonymous": a different request was another caller's.
+    if (earlier !== undefined && isSameRequest(earlier.record, draw, given)) return earlier;
+  }
+  return undefined;
+}
+
+/** @param given the draw before normalization, which is how the oldest keys store it */
+export function isSameRequest({ call, fingerprint }: IdempotencyRecord, draw: Draw, given: Draw): boolean {
+  if (call !== undefined && call !== toKeyedCall(draw).operation) return false;
+  return fingerprint === keyFingerprint(draw) || (given !== draw && fingerprint === keyFingerprint(given));
+}
+
+export function toKeyedCall(draw: Draw, provenance: KeyedCall["provenance"] = draw.provenance): KeyedCall {
+  const { batch, prefix, idempotencyKey, documentRef, scope, decomposed } = draw;
+  return { operation: batch ? "batch" : "draw", prefix, provenance, idempotencyKey, documentRef, scope, decomposed };
+}
+
+/** Stores the record under the call's key for the retention time. Does nothing at the limit of keys. */
+export function rememberUnderKey(
+  state: SequenceState,
+  call: KeyedCall,
+  record: IdempotencyRecord,
+  { steadyTime, rules }: CommandContext,
+): void {
+  if (!hasRoom(state, steadyTime)) return;
+  const expiresAt = keyExpiry(state, steadyTime);
+  addKey(state, expiresAt, rules);
+  if (rules.keyPerCall) state.putKeyedDraw(keyScope(call), { ...record, expiresAt, call: call.operation });
+  else state.putKeyedDraw(olderKeyScope(call, rules), { ...record, expiresAt });
+}
+
+/** The expiry of a key that is used at this steady time. */
+export function keyExpiry(state: SequenceState, steadyTime: number): number {
+  return steadyTime + (state.settings() ?? DEFAULT_SETTINGS).idempotencyRetentionMs;
+}
+
+/** Counts a new key or lane toward the limit. */
+export function addKey(state: SequenceState, expiresAt: number, rules: Rules): void {
+  const usage = state.keyUsage();
+  noteOlderKeys(usage, rules);
+  countKey(usage, expiresAt);
+  state.putKeyUsage(usage);
+}
+
+/** Whether another key fits, not counting expired ones. */
+function hasRoom(state: SequenceState, steadyTime: number): boolean {
+  const usage = state.keyUsage();
+  if (forgetExpired(usage, steadyTime)) state.putKeyUsage(usage);
+  return usage.total < (state.settings() ?? DEFAULT_SETTINGS).idempotencyKeysMax;
+}
+
+/** Refuses a new key at the limit. */
+export function keyLimitRefusal(
+  state: SequenceState,
+  idempotencyKey: string,
+  { steadyTime, rules }: CommandContext,
+): Refused | undefined {
+  if (idempotencyKey === "" || hasRoom(state, steadyTime)) return undefined;
+  // Refusals are journalled, so their wording belongs to the level.
+  const detail = !rules.lanes
+    ? "as many idempotency keys are remembered as may be: try again later"
+    : "the cluster has reached IDEMPOTENCY_KEYS_MAX: send a document_ref instead of a key, or retry when older keys have expired; to use fewer keys, keep one client for the whole program";
+  return refused("NOT_EXECUTED", "idempotencyKey", detail);
+}
+
+export function keyMismatch(rules: Rules): Refused {
+  const detail = "this idempotency key was used with another request before";
+  const advice = rules.keyPerCall ? ": take a new key for each request" : "";
+  return refused("IDEMPOTENCY_MISMATCH", "idempotencyKey", detail + advice);
+}
