@@ -191,9 +191,9 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/sequence/machine/tables/tables.js",
-        find: "this.#state.put(keyedDrawKey(scope), encodeIdempotencyRecord(memo, this.#writer));",
+        find: "this.#state.put(keyedDrawKey(scope), encodeIdempotencyRecord(record, this.#writer));",
         replace:
-          "(this.forgetful ??= new Map()).set(keyedDrawKey(scope), encodeIdempotencyRecord(memo, this.#writer));",
+          "(this.forgetful ??= new Map()).set(keyedDrawKey(scope), encodeIdempotencyRecord(record, this.#writer));",
       },
       {
         file: "src/sequence/machine/tables/tables.js",
