@@ -7,7 +7,7 @@ import type { TrustedProxies } from "./auth/trusted-proxies.js";
 import type { RequestLog } from "./observability/request-log.js";
 import { documentation } from "./openapi/routes.js";
 import { enableTls, listenEverywhere } from "./rest/listen.js";
-import { clientAddress } from "./rest/request-context.js";
+import { clientAddress, onFinished } from "./rest/request-context.js";
 import { endConnectionsOnClose } from "./rest/shutdown.js";
 import type { RestApp } from "./rest/types.js";
 
@@ -63,14 +63,9 @@ export function setUpListener(app: RestApp, listener: ListenerOptions, drainMs: 
 function logRequests(app: RestApp, { requests, proxies }: ListenerOptions): void {
   if (requests === undefined) return;
   const { log, edge } = requests;
-  app.addHook("onResponse", (request, reply, done) => {
-    const { id, method, url, problem, routeOptions } = request;
-    const { statusCode: status, elapsedTime } = reply;
-    log.logOnly(
-      { edge, method, route: routeOptions.url ?? "", status, problem: problem?.code, seconds: elapsedTime / 1000 },
-      () => ({ request_id: id, caller: clientAddress(request, proxies), url }),
-    );
-    done();
+  onFinished(app, (call, request) => {
+    const described = () => ({ request_id: request.id, caller: clientAddress(request, proxies), url: request.url });
+    log.logOnly({ ...call, edge }, described);
   });
 }
 

@@ -1,7 +1,7 @@
 import { ApiKeys, type ClusterKeys } from "../api/auth/api-keys.js";
 import { EventTickets } from "../api/auth/event-tickets.js";
 import type { KnownTokens } from "../api/auth/jwt.js";
-import { FixedWindowLimiter } from "../api/auth/rate-limit.js";
+import { RateLimiter } from "../api/auth/rate-limit.js";
 import type { KeyTokens } from "../api/auth/token-issuer.js";
 import { TrustedProxies, UNIX_SOCKET } from "../api/auth/trusted-proxies.js";
 import type { Administration, Backend, SecurityWarning } from "../api/backend.js";
@@ -54,7 +54,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   const keys = { clients: config.apiKeys, admins: config.adminApiKeys };
   const access = new ApiKeys(keys, parts.keys, keyTokens ?? ofProvider);
   const window = { limit: config.rateLimitMax, windowMs: config.rateLimitWindowMs, now: systemClock.monotonic };
-  const limiter = config.rateLimitEnabled ? new FixedWindowLimiter(window) : undefined;
+  const limiter = config.rateLimitEnabled ? new RateLimiter(window) : undefined;
   const { requestDeadlineMs } = config;
   const { backend, administration, metrics, tracing } = parts;
   const isBehindWorkers = workers !== undefined;

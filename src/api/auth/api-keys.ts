@@ -1,7 +1,8 @@
 import { hash, timingSafeEqual } from "node:crypto";
+import { normalizeIP } from "@fastify/rate-limit";
 import type { NamedKey } from "./caller-name.js";
 import type { Bearer, KnownTokens } from "./jwt.js";
-import { FixedWindowLimiter } from "./rate-limit.js";
+import { RateLimiter } from "./rate-limit.js";
 import { isRole, mayActAs, type Role } from "./roles.js";
 
 /** The principal of calls that need no key and carry none. */
@@ -104,7 +105,7 @@ export class ApiKeys {
 
   /** Undefined: callers send keys only. */
   readonly tokens: KnownTokens | undefined;
-  readonly #keyLimiter: FixedWindowLimiter;
+  readonly #keyLimiter: RateLimiter;
 
   /**
    * @param cluster default: no cluster keys
@@ -113,7 +114,7 @@ export class ApiKeys {
    */
   constructor(keys: KeySettings, cluster: ClusterKeys = NO_KEYS, tokens?: KnownTokens, now = () => performance.now()) {
     this.tokens = tokens;
-    this.#keyLimiter = new FixedWindowLimiter({ limit: Number.POSITIVE_INFINITY, windowMs: MINUTE_MS, now });
+    this.#keyLimiter = new RateLimiter({ limit: Number.POSITIVE_INFINITY, windowMs: MINUTE_MS, now });
     this.#cluster = cluster;
     this.replace(keys);
   }
@@ -279,4 +280,16 @@ function unknownKey(): Authorisation {
 
 function refused(code: "UNAUTHENTICATED" | "FORBIDDEN", detail: string, principal?: string): Authorisation {
   return { ok: false, refusal: { code, detail, ...(principal !== undefined && { principal }) } };
+}
+
+const IPV6_SUBNET_BITS = 64;
+
+/**
+ * The budget that a call counts against: its key's if that is valid, otherwise its address's, so that guessing keys is
+ * limited.
+ * @param address without the port. IPv6 addresses are grouped by /64.
+ */
+export function budgetKey(authorisation: Authorisation, address: string): string {
+  if (authorisation.ok && authorisation.principal !== ANONYMOUS) return authorisation.principal;
+  return `address:${normalizeIP(address, IPV6_SUBNET_BITS)}`;
 }

@@ -6,63 +6,77 @@ export interface Spent {
   /** Calls in this window so far, this one included; may exceed the limit. */
   readonly current: number;
   readonly remaining: number;
-  /** The time until the window ends; always positive. */
+  /** The time until the caller's budget is full again; always positive. */
   readonly resetMs: number;
 }
 
-/** REST and gRPC share one limiter, so that a caller has one budget at each node. */
-export interface RateLimiter {
+export interface RateLimit {
   /** Calls per window. */
   readonly limit: number;
   readonly windowMs: number;
-  spend(key: string): Spent;
-}
-
-/** Further callers in the same window share one budget, so that memory stays bounded. */
-const CALLERS_MAX = 100_000;
-const OTHERS = "others";
-
-export interface FixedWindow {
-  readonly limit: number;
-  readonly windowMs: number;
-  /** A monotonic clock, in ms. */
+  /**
+   * When a budget is refilled: for all callers at the same time (the default), one window after the caller's first call,
+   * or steadily, as in a token bucket.
+   */
+  readonly refill?: "together" | "after-first-call" | "steadily";
+  /** The clock, in ms. */
   readonly now: () => number;
 }
 
-/** Counts calls per caller in windows of fixed length that begin at the same time for all. */
-export class FixedWindowLimiter implements RateLimiter {
-  readonly #window: FixedWindow;
-  readonly #counts = new Map<string, number>();
-  #windowEnd = Number.NEGATIVE_INFINITY;
+interface Budget {
+  used: number;
+  updatedAt: number;
+  fullAt: number;
+}
 
-  constructor(window: FixedWindow) {
-    this.#window = window;
+/** Further callers share one budget, so that memory stays bounded. */
+const CALLERS_MAX = 100_000;
+const OTHERS = "others";
+
+/** Counts calls per caller. REST and gRPC share one limiter, so that a caller has one budget at each node. */
+export class RateLimiter {
+  readonly #budgets = new Map<string, Budget>();
+  #sweepAt = Number.NEGATIVE_INFINITY;
+
+  constructor(readonly options: RateLimit) {}
+
+  spend(key: string, time = this.options.now()): Spent {
+    const { limit, windowMs, refill } = this.options;
+    const budget = this.#find(key, time);
+    if (refill === "steadily") budget.used = Math.max(0, budget.used - ((time - budget.updatedAt) * limit) / windowMs);
+    const current = budget.used + 1;
+    const allowed = current <= limit;
+    // A rejected call takes no token from a bucket.
+    if (allowed || refill !== "steadily") budget.used = current;
+    if (refill === "steadily") budget.fullAt = time + (budget.used * windowMs) / limit;
+    budget.updatedAt = time;
+    return { allowed, limit, current, remaining: Math.max(0, limit - current), resetMs: budget.fullAt - time };
   }
 
-  get limit(): number {
-    return this.#window.limit;
+  /** The budgets that aren't full, by caller. */
+  active(): ReadonlyMap<string, Readonly<Budget>> {
+    this.#sweep(this.options.now());
+    return this.#budgets;
   }
 
-  get windowMs(): number {
-    return this.#window.windowMs;
+  reset(): void {
+    this.#budgets.clear();
   }
 
-  spend(key: string): Spent {
-    const { limit, windowMs, now } = this.#window;
-    const time = now();
-    if (time >= this.#windowEnd) {
-      this.#counts.clear();
-      this.#windowEnd = (Math.floor(time / windowMs) + 1) * windowMs;
-    }
-    const counted = this.#counts.has(key) || this.#counts.size < CALLERS_MAX ? key : OTHERS;
-    const current = (this.#counts.get(counted) ?? 0) + 1;
-    this.#counts.set(counted, current);
-    return {
-      allowed: current <= limit,
-      limit,
-      current,
-      remaining: Math.max(0, limit - current),
-      resetMs: this.#windowEnd - time,
-    };
+  #find(key: string, time: number): Budget {
+    if (time >= this.#sweepAt) this.#sweep(time);
+    const counted = this.#budgets.has(key) || this.#budgets.size < CALLERS_MAX ? key : OTHERS;
+    const known = this.#budgets.get(counted);
+    if (known !== undefined && time < known.fullAt) return known;
+    const { windowMs, refill = "together" } = this.options;
+    const budget = { used: 0, updatedAt: time, fullAt: refill === "together" ? this.#sweepAt : time + windowMs };
+    this.#budgets.set(counted, budget);
+    return budget;
+  }
+
+  #sweep(time: number): void {
+    const { windowMs } = this.options;
+    this.#sweepAt = (Math.floor(time / windowMs) + 1) * windowMs;
+    for (const [key, { fullAt }] of this.#budgets) if (time >= fullAt) this.#budgets.delete(key);
   }
 }

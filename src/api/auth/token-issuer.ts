@@ -1,10 +1,68 @@
-import { decodeProtectedHeader, errors, jwtVerify, SignJWT } from "jose";
+import { decodeProtectedHeader, errors, type JWTPayload, jwtVerify, SignJWT } from "jose";
 import type { Bearer, KnownTokens } from "./jwt.js";
 
-const TOKEN_SECONDS = 3600;
 const ALGORITHM = "HS256";
-const NAME = "folio-key";
-const TOKEN_LENGTH_MAX = 2048;
+
+interface SignerSettings {
+  /** All nodes share it. */
+  readonly secret: string;
+  readonly issuer: string;
+  readonly audience: string;
+  /** The header's `typ`. */
+  readonly type: "JWT" | "at+jwt";
+  readonly lifetimeSeconds: number;
+  readonly clockToleranceSeconds: number;
+  readonly lengthMax: number;
+}
+
+/** Signs and verifies tokens (JWT, RFC 7519). Every node with the same secret accepts them. */
+export class TokenSigner {
+  readonly #settings: SignerSettings;
+  readonly #key: Uint8Array;
+  readonly #now: () => number;
+
+  /** @param now ms since the epoch */
+  constructor(settings: SignerSettings, now: () => number) {
+    this.#settings = settings;
+    this.#key = new TextEncoder().encode(settings.secret);
+    this.#now = now;
+  }
+
+  /** @param claims gets the time of issue in seconds @returns `expiresAt` in ms since the epoch */
+  async sign(
+    claims: (issuedAt: number) => JWTPayload,
+  ): Promise<{ readonly token: string; readonly expiresAt: number }> {
+    const { issuer: iss, audience: aud, type: typ, lifetimeSeconds } = this.#settings;
+    const iat = Math.floor(this.#now() / 1000);
+    const exp = iat + lifetimeSeconds;
+    const jwt = new SignJWT({ iss, aud, ...claims(iat), iat, exp }).setProtectedHeader({ alg: ALGORITHM, typ });
+    return { token: await jwt.sign(this.#key), expiresAt: exp * 1000 };
+  }
+
+  /** The library checks signature, issuer and audience before expiry, so an expired token was issued here. */
+  async verify(
+    token: string,
+  ): Promise<{ readonly payload: JWTPayload } | { readonly fault: string; readonly isExpired?: boolean }> {
+    const { issuer, audience, clockToleranceSeconds: clockTolerance, lengthMax } = this.#settings;
+    if (token.length > lengthMax) return { fault: "the token is too long" };
+    const rules = { issuer, audience, clockTolerance, algorithms: [ALGORITHM], requiredClaims: ["exp", "sub"] };
+    try {
+      return await jwtVerify(token, this.#key, { ...rules, currentDate: new Date(this.#now()) });
+    } catch (error) {
+      if (!(error instanceof errors.JOSEError)) throw error;
+      return { fault: error.message, isExpired: error instanceof errors.JWTExpired };
+    }
+  }
+}
+
+const KEY_TOKENS = {
+  issuer: "folio-key",
+  audience: "folio-key",
+  type: "at+jwt",
+  lifetimeSeconds: 3600,
+  clockToleranceSeconds: 0,
+  lengthMax: 2048,
+} as const;
 
 /**
  * Issues tokens that stand for a cluster key for an hour, for programs that can use OAuth but can't send a key. A token
@@ -13,8 +71,7 @@ const TOKEN_LENGTH_MAX = 2048;
 export class KeyTokens implements KnownTokens {
   /** Enabling these tokens doesn't make credentials mandatory. Only keys do. */
   readonly areNeeded: boolean;
-  readonly #key: Uint8Array;
-  readonly #now: () => number;
+  readonly #signer: TokenSigner;
   readonly #others: KnownTokens | undefined;
 
   /**
@@ -23,42 +80,21 @@ export class KeyTokens implements KnownTokens {
    * @param others verifies an identity provider's tokens
    */
   constructor(secret: string, now: () => number, others?: KnownTokens) {
-    this.#key = new TextEncoder().encode(secret);
-    this.#now = now;
+    this.#signer = new TokenSigner({ ...KEY_TOKENS, secret }, now);
     this.#others = others;
     this.areNeeded = others?.areNeeded === true;
   }
 
   /** @param keyId the id of a cluster key */
   async issue(keyId: string): Promise<{ readonly token: string; readonly seconds: number }> {
-    const issuedAt = Math.floor(this.#now() / 1000);
-    const token = await new SignJWT({})
-      .setProtectedHeader({ alg: ALGORITHM, typ: "at+jwt" })
-      .setIssuer(NAME)
-      .setAudience(NAME)
-      .setSubject(keyId)
-      .setIssuedAt(issuedAt)
-      .setExpirationTime(issuedAt + TOKEN_SECONDS)
-      .sign(this.#key);
-    return { token, seconds: TOKEN_SECONDS };
+    const { token } = await this.#signer.sign(() => ({ sub: keyId }));
+    return { token, seconds: KEY_TOKENS.lifetimeSeconds };
   }
 
   async bearer(token: string): Promise<Bearer> {
     if (this.#others !== undefined && !isSignedHere(token)) return this.#others.bearer(token);
-    if (token.length > TOKEN_LENGTH_MAX) return { fault: "the token is too long" };
-    try {
-      const { payload } = await jwtVerify(token, this.#key, {
-        algorithms: [ALGORITHM],
-        issuer: NAME,
-        audience: NAME,
-        requiredClaims: ["exp", "sub"],
-        currentDate: new Date(this.#now()),
-      });
-      return { keyId: payload.sub ?? "" };
-    } catch (error) {
-      if (error instanceof errors.JOSEError) return { fault: error.message };
-      throw error;
-    }
+    const verified = await this.#signer.verify(token);
+    return "fault" in verified ? { fault: verified.fault } : { keyId: verified.payload.sub ?? "" };
   }
 }
 

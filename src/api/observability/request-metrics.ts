@@ -2,14 +2,14 @@ import type { Registry } from "prom-client";
 import { BufferedCounter, BufferedDurations, type Observe, type Series } from "./buffered-metrics.js";
 
 /** A finished REST or gRPC request. */
-export interface FinishedRequest {
+export interface FinishedRequest<Status = string | number> {
   readonly edge: "rest" | "grpc";
   /** GET, or an RPC's name. */
   readonly method: string;
   /** The route's pattern, such as /api/v1/status/:prefix; "" for RPCs. */
   readonly route: string;
   /** 200, or OK. */
-  readonly status: string | number;
+  readonly status: Status;
   /** The problem's code; undefined if the request succeeded. */
   readonly problem: string | undefined;
   readonly seconds: number;

@@ -1,8 +1,10 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { TrustedProxies } from "../auth/trusted-proxies.js";
 import type { ProposeOptions } from "../backend.js";
+import type { FinishedRequest } from "../observability/request-metrics.js";
 import type { Caller } from "../schema/caller.js";
 import { invalidField } from "../schema/problem.js";
+import type { RestApp } from "./types.js";
 
 export function requestCaller(request: FastifyRequest): Caller {
   const { principal, earlierPrincipals, id: requestId, isAdministrator, keyId, readablePrefixes, span } = request;
@@ -24,6 +26,23 @@ export function clientAddress(request: FastifyRequest, proxies: TrustedProxies |
   return proxies === undefined
     ? peer
     : proxies.clientAddress(peer, forwardedFor === undefined ? undefined : String(forwardedFor));
+}
+
+/**
+ * Reports each finished request, for metrics and logs.
+ * @param noRoute the route label of requests that matched none
+ */
+export function onFinished(
+  app: RestApp,
+  report: (call: FinishedRequest<number>, request: FastifyRequest) => void,
+  noRoute = "",
+): void {
+  app.addHook("onResponse", (request, { statusCode: status, elapsedTime }, done) => {
+    const { method, problem, routeOptions } = request;
+    const route = routeOptions.url ?? noRoute;
+    report({ edge: "rest", method, route, status, problem: problem?.code, seconds: elapsedTime / 1000 }, request);
+    done();
+  });
 }
 
 const WAIT_PREFERENCE = /(?:^|[,;]\s*)wait=(\d{1,6}(?:\.\d{1,3})?)(?:$|[\s,;])/;

@@ -4,13 +4,14 @@ import { type FastifyRequest, fastify } from "fastify";
 import { ConnectionLimit } from "../../lib/net/connection-limit.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import { RequestLog, requestIdGenerator } from "../observability/request-log.js";
+import type { FinishedRequest } from "../observability/request-metrics.js";
 import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../schema/fields.js";
 import { invalidField, type Problem } from "../schema/problem.js";
 import { BODY_LIMIT_BYTES, frameworkProblem, handleClientError, handleErrors } from "./error-handler.js";
 import { PARAMETER_LENGTH_MAX } from "./hooks/not-found.js";
 import { acceptJsonOnly } from "./json-body.js";
 import { enableTls, listenEverywhere } from "./listen.js";
-import { clientAddress } from "./request-context.js";
+import { clientAddress, onFinished } from "./request-context.js";
 import { endConnectionsOnClose } from "./shutdown.js";
 import type { RestApp, RestOptions } from "./types.js";
 import { requestValidator } from "./validator.js";
@@ -123,26 +124,18 @@ function logResponses(app: RestApp, options: ServerOptions): void {
       done();
     });
   }
-  app.addHook("onResponse", (request, reply, done) => {
-    const { id, method, url, problem, headers } = request;
-    const call = {
-      edge: "rest",
-      method,
-      route: request.routeOptions.url ?? NO_ROUTE,
-      status: reply.statusCode,
-      problem: problem?.code,
-      seconds: reply.elapsedTime / 1000,
-    } as const;
+  const report = (call: FinishedRequest, request: FastifyRequest): void => {
+    const { id, url, problem, headers } = request;
     const described = () => ({ request_id: id, caller: clientAddress(request, options.proxies), url });
     log.answered(call, described, request.span);
-    if (problem === undefined) return done();
+    if (problem === undefined) return;
     const { access = "reader" } = request.routeOptions.config;
     // A caller with invalid credentials isn't anonymous.
     const isAnonymous = headers["x-api-key"] === undefined && headers.authorization === undefined;
     const who = request.principal === ANONYMOUS && !isAnonymous ? {} : { principal: request.principal };
     log.refused(call, described, { role: access, problem, ...who });
-    done();
-  });
+  };
+  onFinished(app, report, NO_ROUTE);
 }
 
 type Serializer = (response: unknown) => string;

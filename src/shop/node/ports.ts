@@ -6,12 +6,11 @@ import { systemClock } from "../../raft/system-clock.js";
 import { StockAccess } from "../api/inventory/access.js";
 import { buildStockApp } from "../api/inventory/app.js";
 import { KEY_RETENTION_MS } from "../api/inventory/backend.js";
-import { buildMetricsApp } from "../api/inventory/metrics-app.js";
+import { buildMetricsApp } from "../api/inventory/base-app.js";
 import { CallLimit } from "../api/inventory/rate-limit.js";
 import { StockMetrics } from "../api/inventory/stock-metrics.js";
-import { buildServiceApp } from "../api/orders/app.js";
+import { buildServiceApp, serviceLimiter } from "../api/orders/app.js";
 import type { OrdersPort } from "../api/orders/backend.js";
-import { TokenBuckets } from "../api/orders/token-buckets.js";
 import { buildStoreApp } from "../api/store/app.js";
 import type { UserDirectory } from "../api/users/directory.js";
 import { RemoteUsers } from "../api/users/remote-directory.js";
@@ -39,7 +38,7 @@ export async function servicePorts({ config, portOptions }: Host, orders: Orders
       orders,
       directory: name === "orders" ? await userDirectoryOf(config.orders) : undefined,
       tokens: await tokensOf(config.orders),
-      limit: new TokenBuckets(settings.rateLimit, systemClock.monotonic),
+      limit: serviceLimiter(settings.rateLimit, systemClock.monotonic),
     });
     ports.push({ name: `${name}Port`, port: settings.port, app });
   }

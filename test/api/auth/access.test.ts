@@ -1,7 +1,7 @@
 import type { InjectOptions } from "fastify";
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
+import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 import { call, definition, startTestServer } from "../harness/rest.js";
 
 const CLIENT_CALLS: readonly InjectOptions[] = [
@@ -96,7 +96,7 @@ t.test("the journal knows a caller by the name of the key, never by the key", as
 
 function limiterOf(limit: number) {
   let time = 0;
-  const limiter = new FixedWindowLimiter({ limit, windowMs: 1000, now: () => time });
+  const limiter = new RateLimiter({ limit, windowMs: 1000, now: () => time });
   return { limiter, advance: (ms: number) => (time += ms) };
 }
 

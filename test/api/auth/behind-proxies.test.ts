@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import t, { type Test } from "tap";
-import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
+import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 import { TrustedProxies } from "../../../src/api/auth/trusted-proxies.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { call, startTestServer } from "../harness/rest.js";
@@ -10,8 +10,8 @@ const PROXY = "10.0.0.5";
 const URL = "/api/v1/next/SG";
 const proxies = new TrustedProxies([PROXY]);
 
-function limiterOf(limit: number): FixedWindowLimiter {
-  return new FixedWindowLimiter({ limit, windowMs: 1000, now: () => 0 });
+function limiterOf(limit: number): RateLimiter {
+  return new RateLimiter({ limit, windowMs: 1000, now: () => 0 });
 }
 
 t.test("callers behind a trusted proxy have budgets of their own, and the log knows them", async (t) => {

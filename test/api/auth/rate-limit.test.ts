@@ -1,10 +1,10 @@
 import t from "tap";
-import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
-import { budgetKey } from "../../../src/api/auth/rate-limit-key.js";
+import { budgetKey } from "../../../src/api/auth/api-keys.js";
+import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 
 t.test("a window lets `limit` calls pass per caller and then starts anew for all", async (t) => {
   let time = 10_500;
-  const limiter = new FixedWindowLimiter({ limit: 2, windowMs: 1000, now: () => time });
+  const limiter = new RateLimiter({ limit: 2, windowMs: 1000, now: () => time });
   t.same(limiter.spend("a"), { allowed: true, limit: 2, current: 1, remaining: 1, resetMs: 500 });
   t.match(limiter.spend("a"), { allowed: true, remaining: 0 });
   t.match(limiter.spend("a"), { allowed: false, remaining: 0, current: 3 });
@@ -16,7 +16,7 @@ t.test("a window lets `limit` calls pass per caller and then starts anew for all
 });
 
 t.test("more callers than it keeps share one budget", async (t) => {
-  const limiter = new FixedWindowLimiter({ limit: 1, windowMs: 1000, now: () => 0 });
+  const limiter = new RateLimiter({ limit: 1, windowMs: 1000, now: () => 0 });
   for (let caller = 0; caller < 100_000; caller++) limiter.spend(`caller ${caller}`);
   t.match(limiter.spend("one more"), { allowed: true });
   t.match(limiter.spend("and one more"), { allowed: false });

@@ -1,7 +1,7 @@
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { createMetrics } from "../../../src/node/telemetry/metrics/registry.js";
-import { buildMetricsApp } from "../../../src/shop/api/inventory/metrics-app.js";
+import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
 import { call, startTestServer } from "../harness/rest.js";
 
 t.test("a node that serves is live, ready and healthy", async (t) => {

@@ -1,7 +1,7 @@
 import { Metadata, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
+import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 import {
   GetNextRequest,
   GetStatusRequest,
@@ -188,7 +188,7 @@ t.test("without administrators' keys their calls are refused to all", async (t) 
 });
 
 t.test("a rate-limited call learns when to retry; health checks aren't limited", async (t) => {
-  const limiter = new FixedWindowLimiter({ limit: 2, windowMs: 60_000, now: () => 5000 });
+  const limiter = new RateLimiter({ limit: 2, windowMs: 60_000, now: () => 5000 });
   const server = await startTestServer(t, { limiter });
   for (let count = 0; count < 5; count += 1) await responseOf((done) => server.client.health({}, done));
   await responseOf((done) => server.client.getNext(draw, done));

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type ClientDuplexStream, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
+import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 import {
   type StreamedAnswer,
   StreamNextRequest,
@@ -167,7 +167,7 @@ t.test("only so many draws are under way on a stream", async (t) => {
 
 t.test("a key is needed where a GetNext needs one, and each draw spends from its budget", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: [] });
-  const limiter = new FixedWindowLimiter({ limit: 2, windowMs: 60_000, now: () => 0 });
+  const limiter = new RateLimiter({ limit: 2, windowMs: 60_000, now: () => 0 });
   const server = await startTestServer(t, { access, limiter });
   t.match(await answersOf(server, [drawOf("a")]), { code: status.UNAUTHENTICATED, answers: [] });
   const metadata = new Metadata();

@@ -1,5 +1,5 @@
 import t from "tap";
-import { FixedWindowLimiter } from "../../../src/api/auth/rate-limit.js";
+import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const HOST = "folio.example:8080";
@@ -66,7 +66,7 @@ t.test("a link of another site may lead to what only reads", async (t) => {
 });
 
 t.test("a refused page doesn't count against a rate limit", async (t) => {
-  const limiter = new FixedWindowLimiter({ limit: 1, windowMs: 1000, now: () => 0 });
+  const limiter = new RateLimiter({ limit: 1, windowMs: 1000, now: () => 0 });
   const { app } = await startTestServer(t, { limiter });
   const foreign = { "sec-fetch-site": "cross-site" };
   for (let round = 0; round < 3; round++) {

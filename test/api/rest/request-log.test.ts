@@ -6,7 +6,7 @@ import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { DenialLog } from "../../../src/api/observability/denial-log.js";
 import { RequestLog } from "../../../src/api/observability/request-log.js";
 import { RequestMetrics } from "../../../src/api/observability/request-metrics.js";
-import { TokenBuckets } from "../../../src/shop/api/orders/token-buckets.js";
+import { serviceLimiter } from "../../../src/shop/api/orders/app.js";
 import { startStockServer } from "../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../shop/api/orders/services.js";
 import { call, definition, startTestServer } from "../harness/rest.js";
@@ -82,7 +82,7 @@ t.test("so do those for users, orders and who changed them, for refusals, too", 
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
   const requests = { log: new RequestLog({ logger, logRequests: true }), edge: "services" };
-  const { users, orders, audits } = await startServices(t, { requests, limit: new TokenBuckets(1, () => 0) });
+  const { users, orders, audits } = await startServices(t, { requests, limit: serviceLimiter(1, () => 0) });
   await users("GET", "/api/v1/users/7", undefined, { "x-request-id": "r-1" });
   await orders("POST", "/api/v1/orders", {});
   await orders("OPTIONS", "/api/v1/orders");

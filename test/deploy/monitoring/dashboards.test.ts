@@ -6,7 +6,7 @@ import t, { type Test } from "tap";
 import { stringify } from "yaml";
 import { FolioClient } from "../../../src/client/index.js";
 import { registerCertificateGauge } from "../../../src/node/telemetry/metrics/scraped.js";
-import { buildMetricsApp } from "../../../src/shop/api/inventory/metrics-app.js";
+import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
 import { StockMetrics } from "../../../src/shop/api/inventory/stock-metrics.js";
 import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";

@@ -1,8 +1,7 @@
 import rateLimit, { type FastifyRateLimitStoreCtor } from "@fastify/rate-limit";
 import type { FastifyContextConfig, FastifyRequest, onRequestHookHandler } from "fastify";
-import { ANONYMOUS, type Authorisation, type CallerAccess, tokenIn } from "../../auth/api-keys.js";
+import { ANONYMOUS, type Authorisation, budgetKey, type CallerAccess, tokenIn } from "../../auth/api-keys.js";
 import type { RateLimiter } from "../../auth/rate-limit.js";
-import { budgetKey } from "../../auth/rate-limit-key.js";
 import type { Role } from "../../auth/roles.js";
 import { checkRestrictions } from "../../endpoint/restricted-keys.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
@@ -156,8 +155,8 @@ async function limitRates(
   { access, limiter, proxies }: Pick<RestOptions, "access" | "proxies"> & { readonly limiter: RateLimiter },
 ): Promise<void> {
   await app.register(rateLimit, {
-    max: limiter.limit,
-    timeWindow: limiter.windowMs,
+    max: limiter.options.limit,
+    timeWindow: limiter.options.windowMs,
     enableDraftSpec: true,
     store: sharedStore(limiter),
     keyGenerator: (request) =>

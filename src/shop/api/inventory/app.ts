@@ -3,7 +3,7 @@ import type { DenialLog } from "../../../api/observability/denial-log.js";
 import { describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import { configuredOriginCheck, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
 import { collectMethods } from "../../../api/rest/hooks/not-found.js";
-import { clientAddress } from "../../../api/rest/request-context.js";
+import { clientAddress, onFinished } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import type { Problem } from "../../../api/schema/problem.js";
 import { stockRoutes } from "../products/routes.js";
@@ -97,19 +97,15 @@ function ownCalls(options: StockServerOptions) {
 /** Counts requests. This hook comes first, so that refused requests count too. */
 function measure(api: RestApp, { metrics, proxies }: StockServerOptions): void {
   api.decorateRequest("eventsGiven", 0);
-  api.addHook("onResponse", (request, reply, done) => {
-    const { method, routeOptions, body, eventsGiven: events } = request;
-    const storeId = (body as { readonly storeId?: unknown } | undefined)?.storeId;
+  onFinished(api, (call, request) => {
+    const { storeId } = Object(request.body);
+    const address = clientAddress(request, proxies);
     metrics?.answered({
-      method,
-      route: routeOptions.url ?? "",
-      status: reply.statusCode,
-      address: clientAddress(request, proxies),
+      ...call,
+      address,
       storeId: typeof storeId === "string" ? storeId : "",
-      events,
-      seconds: reply.elapsedTime / 1000,
+      events: request.eventsGiven,
     });
-    done();
   });
 }
 

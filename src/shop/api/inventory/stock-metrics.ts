@@ -2,21 +2,17 @@ import { STATUS_CODES } from "node:http";
 import { BlockList, isIP } from "node:net";
 import { Counter, Histogram, type Registry } from "prom-client";
 import { DURATION_BUCKETS_SECONDS } from "../../../api/observability/buffered-metrics.js";
+import type { FinishedRequest } from "../../../api/observability/request-metrics.js";
 import { isLoopback } from "../../../lib/net/loopback.js";
 
 /** A finished request to the inventory port. */
-export interface StockCall {
-  readonly method: string;
-  /** The route pattern, such as /v1/inventory/:productId. */
-  readonly route: string;
-  readonly status: number;
+export interface StockCall extends FinishedRequest<number> {
   /** The client's address. */
   readonly address: string;
   /** The store that the caller named. */
   readonly storeId: string;
   /** The number of events in the response. */
   readonly events: number;
-  readonly seconds: number;
 }
 
 /** Callers choose addresses and store ids, so values beyond this many share one label. */

@@ -1,10 +1,12 @@
 import { randomUUID } from "node:crypto";
+import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { ApiKeys } from "../../../api/auth/api-keys.js";
+import { RateLimiter } from "../../../api/auth/rate-limit.js";
 import type { DenialLog } from "../../../api/observability/denial-log.js";
 import { createPluginApp, describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import { requireMonitoringKey } from "../../../api/rest/hooks/monitoring-auth.js";
-import { clientAddress } from "../../../api/rest/request-context.js";
+import { clientAddress, onFinished } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { rejectUnsupportedHeaders } from "../../../api/rest/validator.js";
 import { Problem } from "../../../api/schema/problem.js";
@@ -19,8 +21,6 @@ import { auditRoutes } from "./audit-routes.js";
 import type { OrdersPort } from "./backend.js";
 import { PLAIN, WITH_TOKENS } from "./dialects.js";
 import { orderRoutes } from "./order-routes.js";
-import { countCalls } from "./service-metrics.js";
-import type { TokenBuckets } from "./token-buckets.js";
 
 export type ServiceName = "user-service" | "order-service" | "audit-log-service";
 
@@ -37,7 +37,7 @@ export interface ServiceOptions extends ListenerOptions, Reporting {
   /** Logs refused changes. */
   readonly refusals?: DenialLog | undefined;
   /** undefined: calls are not limited. */
-  readonly limit: TokenBuckets | undefined;
+  readonly limit: RateLimiter | undefined;
   /** The keys that may read metrics; undefined if everyone may. */
   readonly monitors?: ApiKeys | undefined;
   readonly version: string;
@@ -106,6 +106,11 @@ function calls({ service, orders, directory, tokens, callers }: ServiceOptions) 
   };
 }
 
+/** The older services allow `perSecond` calls a second for each address, in bursts of twice as many. */
+export function serviceLimiter(perSecond: number, now: () => number): RateLimiter {
+  return new RateLimiter({ limit: perSecond * 2, windowMs: 2000, refill: "steadily", now });
+}
+
 function requestIdOf(given: string | string[] | undefined): string {
   const isGood = typeof given === "string" && given !== "" && given.length <= REQUEST_ID_LENGTH_MAX;
   return isGood ? given : randomUUID();
@@ -121,10 +126,56 @@ const TITLES: Readonly<Record<ServiceName, string>> = {
 function admit(app: RestApp, { limit, proxies }: ServiceOptions): void {
   app.addHook("onRequest", async (request, reply) => {
     reply.headers(CORS).header("x-request-id", request.id);
-    if (limit?.take(clientAddress(request, proxies)) === false) {
+    if (limit?.spend(clientAddress(request, proxies)).allowed === false) {
       throw new Problem("RATE_LIMIT_EXCEEDED", "too many requests: try again later");
     }
     if (request.method === "OPTIONS") return reply.code(204).send();
     return undefined;
   });
+}
+
+/**
+ * Counts requests under the metric names of the older services. `path` is the route pattern, such as
+ * `/api/v1/users/:id`.
+ */
+function countCalls(app: RestApp, prefix: string, directory: UserDirectory | undefined): Registry {
+  const registry = new Registry();
+  const registers = [registry];
+  if (directory !== undefined) {
+    new Gauge({
+      name: `${prefix}_circuit_breaker_state`,
+      help: "0: the service is asked, 1: tried again, 2: not asked.",
+      labelNames: ["service"],
+      registers,
+      collect() {
+        this.set({ service: "user-service" }, directory.circuit);
+      },
+    });
+  }
+  const requests = new Counter({
+    name: `${prefix}_requests_total`,
+    help: "Calls answered.",
+    labelNames: ["method", "path", "status"],
+    registers,
+  });
+  const duration = new Histogram({
+    name: `${prefix}_request_duration_seconds`,
+    help: "From the first byte of a call to the last of its answer.",
+    labelNames: ["method", "path"],
+    registers,
+  });
+  const errors = new Counter({
+    name: `${prefix}_errors_total`,
+    help: "Calls that were refused or failed.",
+    labelNames: ["type"],
+    registers,
+  });
+  // Prometheus only sees the first error as an increase if the counter started at 0.
+  for (const type of ["client_error", "server_error"]) errors.inc({ type }, 0);
+  onFinished(app, ({ method, route: path, status, seconds }) => {
+    requests.inc({ method, path, status });
+    duration.observe({ method, path }, seconds);
+    if (status >= 400) errors.inc({ type: status < 500 ? "client_error" : "server_error" });
+  });
+  return registry;
 }

@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { errors, jwtVerify, SignJWT } from "jose";
+import { TokenSigner } from "../../../api/auth/token-issuer.js";
 
 /** The settings for callers who log in with a client id and secret instead of sending a key. */
 export interface LoginSettings {
@@ -34,21 +34,20 @@ export type TokenBearer =
   /** `hasEnded`: the token was issued here and has expired, so no other verifier need be tried. */
   | { readonly fault: string; readonly hasEnded?: boolean };
 
-const ALGORITHM = "HS256";
-const CLOCK_TOLERANCE_SECONDS = 30;
-const TOKEN_LENGTH_MAX = 8192;
+const LOGIN_TOKENS = { type: "JWT", clockToleranceSeconds: 30, lengthMax: 8192 } as const;
 
-/** Issues and verifies tokens (JWT, RFC 7519). Every node with the same secret accepts them. */
+/** Issues and verifies the tokens of callers who log in. */
 export class LoginTokens {
   readonly #settings: LoginSettings;
-  readonly #key: Uint8Array;
-  readonly #now: () => number;
+  readonly #signer: TokenSigner;
 
   /** @param now ms since the epoch */
   constructor(settings: LoginSettings, now: () => number) {
     this.#settings = settings;
-    this.#key = new TextEncoder().encode(settings.secret);
-    this.#now = now;
+    this.#signer = new TokenSigner(
+      { ...settings, ...LOGIN_TOKENS, lifetimeSeconds: settings.lifetimeMinutes * 60 },
+      now,
+    );
   }
 
   /** @param roles the roles requested; default: all of the client's */
@@ -68,38 +67,15 @@ export class LoginTokens {
     return (await this.#issue(serviceSubject, serviceRoles)).token;
   }
 
-  async #issue(subject: string, roles: readonly string[]): Promise<Login> {
-    const { issuer, audience, lifetimeMinutes } = this.#settings;
-    const issuedAt = Math.floor(this.#now() / 1000);
-    const expiresAt = issuedAt + lifetimeMinutes * 60;
-    const token = await new SignJWT({ roles })
-      .setProtectedHeader({ alg: ALGORITHM, typ: "JWT" })
-      .setIssuer(issuer)
-      .setAudience(audience)
-      .setSubject(subject)
-      .setIssuedAt(issuedAt)
-      .setNotBefore(issuedAt)
-      .setExpirationTime(expiresAt)
-      .sign(this.#key);
-    return { token, expiresAt: expiresAt * 1000, roles };
+  async #issue(sub: string, roles: readonly string[]): Promise<Login> {
+    return { ...(await this.#signer.sign((nbf) => ({ roles, sub, nbf }))), roles };
   }
 
   async bearer(token: string): Promise<TokenBearer> {
-    if (token.length > TOKEN_LENGTH_MAX) return { fault: "the token is too long" };
-    const { issuer, audience } = this.#settings;
-    try {
-      const { payload } = await jwtVerify(token, this.#key, {
-        ...{ issuer, audience, algorithms: [ALGORITHM], requiredClaims: ["exp", "sub"] },
-        clockTolerance: CLOCK_TOLERANCE_SECONDS,
-        currentDate: new Date(this.#now()),
-      });
-      return { subject: payload.sub ?? "", roles: [payload["roles"]].flat().map(String) };
-    } catch (error) {
-      // The library checks signature, issuer and audience before expiry.
-      if (error instanceof errors.JWTExpired) return { fault: "it has expired: log in again", hasEnded: true };
-      if (error instanceof errors.JOSEError) return { fault: error.message };
-      throw error;
-    }
+    const verified = await this.#signer.verify(token);
+    if ("fault" in verified)
+      return verified.isExpired ? { fault: "it has expired: log in again", hasEnded: true } : verified;
+    return { subject: verified.payload.sub ?? "", roles: [verified.payload["roles"]].flat().map(String) };
   }
 }
 

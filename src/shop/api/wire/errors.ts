@@ -3,7 +3,7 @@ import type { Logger } from "pino";
 import type { DenialLog, DeniedChange } from "../../../api/observability/denial-log.js";
 import type { ListenerOptions } from "../../../api/plugin-app.js";
 import { fromFastifyError } from "../../../api/rest/error-handler.js";
-import { clientAddress } from "../../../api/rest/request-context.js";
+import { clientAddress, onFinished } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem, type ProblemCode, toProblem } from "../../../api/schema/problem.js";
 import { InvariantViolation } from "../../../lib/assert.js";
@@ -43,13 +43,11 @@ export function logRefusals(
   { refusals, proxies }: ListenerOptions & { readonly refusals?: DenialLog | undefined },
   describe: (request: FastifyRequest, problem: Problem) => Pick<DeniedChange, "role" | "code">,
 ): void {
-  app.addHook("onResponse", (request, _reply, done) => {
-    if (request.problem !== undefined) {
-      const { status, message: detail, principal } = request.problem;
-      const caller = clientAddress(request, proxies);
-      refusals?.answered(request, { status, detail, principal, caller, ...describe(request, request.problem) });
-    }
-    done();
+  onFinished(app, (_call, request) => {
+    if (request.problem === undefined) return;
+    const { status, message: detail, principal } = request.problem;
+    const caller = clientAddress(request, proxies);
+    refusals?.answered(request, { status, detail, principal, caller, ...describe(request, request.problem) });
   });
 }
 

@@ -2,7 +2,7 @@ import t from "tap";
 import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import { encodeCommand } from "../../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../../src/sequence/machine/sequence-machine.js";
-import { TokenBuckets } from "../../../../src/shop/api/orders/token-buckets.js";
+import { serviceLimiter } from "../../../../src/shop/api/orders/app.js";
 import { reset } from "../../../sequence/world.js";
 import { type Services, startServices, stockUp } from "./services.js";
 
@@ -40,7 +40,7 @@ t.test("a user's life", async (t) => {
 });
 
 t.test("a whole flow uses the ids that the answers name, and who asks too often is told so", async (t) => {
-  const limit = new TokenBuckets(100, () => 0);
+  const limit = serviceLimiter(100, () => 0);
   const { users, orders } = await startServices(t, { limit });
   const idIn = ({ body }: { readonly body: { readonly data?: unknown } }) => (body.data as { readonly id: number }).id;
   const user = idIn(await users("POST", "/api/v1/users", USER));
@@ -273,7 +273,7 @@ t.test("metrics are for those who watch, where they have keys", async (t) => {
 
 t.test("an address has so many calls a second, and twice as many at once", async (t) => {
   let now = 0;
-  const { users } = await startServices(t, { limit: new TokenBuckets(5, () => now) });
+  const { users } = await startServices(t, { limit: serviceLimiter(5, () => now) });
   const statuses = async (calls: number) => {
     const answers = await Promise.all(Array.from({ length: calls }, () => users("GET", "/health")));
     return answers.filter(({ status }) => status === 429).length;
