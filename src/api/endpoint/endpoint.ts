@@ -1,4 +1,4 @@
-import type { FastifyContextConfig, FastifyReply } from "fastify";
+import type { FastifyContextConfig, FastifyReply, FastifyRequest } from "fastify";
 import type { Static, TObject, TProperties, TSchema } from "typebox";
 import type { Role } from "../auth/roles.js";
 import type { EndpointContext, NodeServices } from "./context.js";
@@ -73,6 +73,34 @@ interface RpcDefinition<Rpc extends RpcName, Request extends TProperties> extend
   handler(request: Fields<Request>, context: EndpointContext): Promise<RpcResponse<Rpc>>;
 }
 
+/**
+ * A plugin's route, whose wire format an older system prescribes. Each part of its request has its own schema, and the
+ * dialect that it is mounted with writes its response: see `addDialectRoutes`.
+ */
+export interface DialectEndpoint<
+  Params extends TSchema = TSchema,
+  Query extends TSchema = TSchema,
+  Body extends TSchema = TSchema,
+> extends Pick<Route, "config" | "bodyBytesMax" | "status" | "summary" | "description"> {
+  /** The operationId in /openapi.json. */
+  readonly name?: string;
+  /** Relative to the prefix of its scope. */
+  readonly route: `${"GET" | "POST" | "PUT" | "DELETE"} /${string}`;
+  readonly access: Role | "anyone";
+  readonly tag?: string;
+  readonly params?: Params;
+  readonly query?: Query;
+  readonly headers?: TObject;
+  readonly body?: Body;
+  /** The schemas for /openapi.json, by status. */
+  readonly responses?: Readonly<Record<number, TSchema>>;
+  /** @returns the result, or `reply` if it has sent the response itself */
+  handler(
+    request: FastifyRequest<{ Params: Static<Params>; Querystring: Static<Query>; Body: Static<Body> }>,
+    reply: FastifyReply,
+  ): Promise<object>;
+}
+
 export interface RouteEndpoint<
   Name extends string = string,
   Rpc extends RpcName = RpcName,
@@ -93,6 +121,9 @@ export type Endpoint = RouteEndpoint | RpcEndpoint;
  * Declares a call with one request and one response. The route, the RPC and the entry in /openapi.json are all built from
  * the declaration, and `request` is the only check of the fields. List the result in endpoints.ts.
  */
+export function defineEndpoint<Params extends TSchema, Query extends TSchema, Body extends TSchema>(
+  definition: DialectEndpoint<Params, Query, Body> & { readonly request?: never },
+): DialectEndpoint;
 export function defineEndpoint<
   const Name extends string,
   Request extends TProperties,

@@ -1,13 +1,14 @@
+import { addDialectRoutes } from "../../api/rest/route.js";
 import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
 import { Problem } from "../../api/schema/problem.js";
-import { auditRoutes } from "./orders/audit-routes.js";
+import { auditEndpoints } from "./orders/audit-routes.js";
 import type { ShopDependencies } from "./orders/backend.js";
 import { PLAIN } from "./orders/dialects.js";
-import { orderRoutes } from "./orders/order-routes.js";
-import { stockRoutes } from "./products/routes.js";
-import { releaseHeld, startUserChecks } from "./users/checks.js";
-import { userRoutes } from "./users/routes.js";
-import { useEnvelopes } from "./wire/envelope.js";
+import { orderEndpoints } from "./orders/order-routes.js";
+import { stockRoutes } from "./products/change-routes.js";
+import { releaseHeld, startUserChecks } from "./users/directory.js";
+import { userEndpoints } from "./users/routes.js";
+import { ENVELOPE, useEnvelopes } from "./wire/envelope.js";
 import type { Reporting } from "./wire/errors.js";
 
 /** The routes for users, orders and stock on the node's own REST port, which uses the node's keys. */
@@ -37,8 +38,10 @@ function register(app: RestApp, options: ShopDependencies & Reporting): void {
   });
   // Keys say who may call here, so there is no login.
   // Users of another service have that service's ids, which local users would collide with.
-  if (options.directory === undefined) userRoutes(app, options.orders, PLAIN);
-  orderRoutes(app, { ...options, dialect: PLAIN });
-  auditRoutes(app, options.orders);
+  if (options.directory === undefined) addDialectRoutes(app, ENVELOPE, userEndpoints(options.orders, PLAIN));
+  addDialectRoutes(app, ENVELOPE, [
+    ...orderEndpoints({ ...options, dialect: PLAIN }),
+    ...auditEndpoints(options.orders),
+  ]);
   stockRoutes(app, options.stock);
 }

@@ -1,5 +1,6 @@
 import type { FastifyRequest } from "fastify";
 import { ApiKeys, type KeySettings } from "../../../api/auth/api-keys.js";
+import type { Role } from "../../../api/auth/roles.js";
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import { Problem } from "../../../api/schema/problem.js";
 
@@ -66,13 +67,18 @@ export interface KnownCallers {
 export async function authenticate(
   request: FastifyRequest,
   { access, callers }: KnownCallers,
-  { needed, otherwise }: { readonly needed: "reader" | "drawer" | "operator"; readonly otherwise?: string | undefined },
+  { needed, otherwise }: { readonly needed: Role; readonly otherwise?: string | undefined },
 ): Promise<void> {
   const { authorization, "x-api-key": sent } = request.headers;
   const key = typeof sent === "string" ? sent : otherwise;
   const known = await callers?.find({ authorization, key }, needed);
   request.keyId = known?.keyId;
-  const ask = { reader: "reader", drawer: "caller", operator: "administrator" } as const;
+  const ask = {
+    reader: "reader",
+    drawer: "caller",
+    operator: "administrator",
+    administrator: "administrator",
+  } as const;
   request.principal = known?.principal ?? access[ask[needed]](key);
 }
 

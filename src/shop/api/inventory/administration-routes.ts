@@ -1,109 +1,132 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { instantText } from "../../../api/endpoint/number-formatter.js";
-import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
-import { stockAuthorOf } from "../wire/route-options.js";
+import { stockAuthorOf } from "../wire/field-schemas.js";
 import type { StockPort } from "./backend.js";
 import type { CallLimit } from "./rate-limit.js";
-import { refuseLostChanges } from "./read-only-fields.js";
-import { administrationResponse, noteRefusal, sendJson, sendResults } from "./replies.js";
 import {
   type AllotmentBody,
   allotmentsBody,
   creationBody,
   deleteBody,
   type ProductBody,
+  refuseLostChanges,
   settingsBody,
   shareQuery,
 } from "./requests.js";
-import { RESPONSES } from "./responses.js";
+import { administrationResponse, noteRefusal, RESPONSES, sendResults } from "./responses.js";
 
 type FaultDetail = Readonly<Record<"field" | "issue", string>>;
 
-const LIMIT_ROUTES = "/v1/admin/rate-limit";
+const administration = { access: "operator", tag: "administration" } as const;
 
-/** Registers the routes that create, change and delete products. */
-export function administrationRoutes(app: RestApp, stock: StockPort): void {
-  const route = (summary: string) => ({ summary, tags: ["administration"], response: RESPONSES.administration });
-  app.post(
-    "/v1/admin/products/create",
-    { schema: { ...route("Create products"), body: creationBody } },
-    async (request, reply) => {
-      const products = listOf(request.body.products, "products").map((product) => ({
-        productId: product.productId ?? "",
-        name: product.name ?? "",
-        available: product.available ?? 0,
-        price: product.price ?? 0,
-        version: product.initialVersion ?? product.version ?? 0,
-      }));
-      refuseFaults([...products.flatMap(productFaults), ...products.flatMap(nameFaults)]);
-      const command: StockCommand["body"] = { $case: "create", value: { products } };
-      return run(stock, command, {
-        request,
-        reply,
-        ids: products.map(({ productId }) => productId),
-        done: "Creations",
-      });
-    },
-  );
-  app.put(
-    "/v1/admin/products/set",
-    { schema: { ...route("Set fields of products"), body: settingsBody } },
-    async (request, reply) => {
-      const given = listOf(request.body.products, "products");
-      refuseFaults([...given.flatMap(productFaults), ...given.flatMap(emptyFaults)]);
-      await refuseLostChanges(given, ["setAside"], (productId) => stock.product(productId));
-      const products = given.map(({ productId = "", name, available, price, version }) => ({
-        ...{ productId, name, available, price, version },
-      }));
-      const command: StockCommand["body"] = { $case: "set", value: { products } };
-      return run(stock, command, { request, reply, ids: products.map(({ productId }) => productId), done: "Updates" });
-    },
-  );
-  app.delete(
-    "/v1/admin/products/delete",
-    { schema: { ...route("Delete products"), body: deleteBody } },
-    async (request, reply) => {
-      const productIds = listOf(request.body.productIds, "productIds");
-      refuseFaults(
-        productIds.flatMap((productId, place) => (productId === "" ? fault("productIds", place, "", "is empty") : [])),
-      );
-      const command: StockCommand["body"] = { $case: "delete", value: { productIds: [...productIds] } };
-      return run(stock, command, { request, reply, ids: productIds, done: "Deletions" });
-    },
-  );
+/** Creates, changes and deletes products. */
+export function administrationEndpoints(stock: StockPort): readonly DialectEndpoint[] {
+  return [
+    defineEndpoint({
+      ...administration,
+      route: "POST /v1/admin/products/create",
+      summary: "Create products",
+      body: creationBody,
+      responses: RESPONSES.administration,
+      handler: async (request, reply) => {
+        const products = listOf(request.body.products, "products").map((product) => ({
+          productId: product.productId ?? "",
+          name: product.name ?? "",
+          available: product.available ?? 0,
+          price: product.price ?? 0,
+          version: product.initialVersion ?? product.version ?? 0,
+        }));
+        refuseFaults([...products.flatMap(productFaults), ...products.flatMap(nameFaults)]);
+        const command: StockCommand["body"] = { $case: "create", value: { products } };
+        return run(stock, command, {
+          request,
+          reply,
+          ids: products.map(({ productId }) => productId),
+          done: "Creations",
+        });
+      },
+    }),
+    defineEndpoint({
+      ...administration,
+      route: "PUT /v1/admin/products/set",
+      summary: "Set fields of products",
+      body: settingsBody,
+      responses: RESPONSES.administration,
+      handler: async (request, reply) => {
+        const given = listOf(request.body.products, "products");
+        refuseFaults([...given.flatMap(productFaults), ...given.flatMap(emptyFaults)]);
+        await refuseLostChanges(given, ["setAside"], (productId) => stock.product(productId));
+        const products = given.map(({ productId = "", name, available, price, version }) => ({
+          productId,
+          name,
+          available,
+          price,
+          version,
+        }));
+        const command: StockCommand["body"] = { $case: "set", value: { products } };
+        return run(stock, command, {
+          request,
+          reply,
+          ids: products.map(({ productId }) => productId),
+          done: "Updates",
+        });
+      },
+    }),
+    defineEndpoint({
+      ...administration,
+      route: "DELETE /v1/admin/products/delete",
+      summary: "Delete products",
+      body: deleteBody,
+      responses: RESPONSES.administration,
+      handler: async (request, reply) => {
+        const productIds = listOf(request.body.productIds, "productIds");
+        refuseFaults(
+          productIds.flatMap((productId, place) =>
+            productId === "" ? fault("productIds", place, "", "is empty") : [],
+          ),
+        );
+        const command: StockCommand["body"] = { $case: "delete", value: { productIds: [...productIds] } };
+        return run(stock, command, { request, reply, ids: productIds, done: "Deletions" });
+      },
+    }),
+  ];
 }
 
-/** Registers the routes that list and set stores' shares. */
-export function allotmentRoutes(app: RestApp, stock: StockPort): void {
-  app.get(
-    "/v1/admin/allotments",
-    { schema: { summary: "What is set aside for stores", tags: ["administration"], querystring: shareQuery } },
-    async ({ query }, reply) => sendJson(reply, 200, { allotments: await stock.shares(query.storeId ?? "") }),
-  );
-  app.put(
-    "/v1/admin/allotments/set",
-    {
-      schema: {
-        summary: "Set stock aside for stores",
-        description: "A store sells its share also while it is cut off from the others. To ask again does no harm.",
-        tags: ["administration"],
-        body: allotmentsBody,
-        response: RESPONSES.administration,
+/** Lists and sets stores' shares. */
+export function allotmentEndpoints(stock: StockPort): readonly DialectEndpoint[] {
+  return [
+    defineEndpoint({
+      ...administration,
+      route: "GET /v1/admin/allotments",
+      summary: "What is set aside for stores",
+      query: shareQuery,
+      handler: async ({ query }) => ({ allotments: await stock.shares(query.storeId ?? "") }),
+    }),
+    defineEndpoint({
+      ...administration,
+      route: "PUT /v1/admin/allotments/set",
+      summary: "Set stock aside for stores",
+      description: "A store sells its share also while it is cut off from the others. To ask again does no harm.",
+      body: allotmentsBody,
+      responses: RESPONSES.administration,
+      handler: async (request, reply) => {
+        const given = listOf(request.body.allotments, "allotments");
+        refuseFaults(given.flatMap(allotmentFaults));
+        const allotments = given.map(({ storeId = "", productId = "", quantity = 0, force = false }) => ({
+          storeId,
+          productId,
+          quantity,
+          force,
+        }));
+        const ids = allotments.map(({ productId }) => productId);
+        return run(stock, { $case: "allot", value: { allotments } }, { request, reply, ids, done: "Updates" });
       },
-    },
-    async (request, reply) => {
-      const given = listOf(request.body.allotments, "allotments");
-      refuseFaults(given.flatMap(allotmentFaults));
-      const allotments = given.map(({ storeId = "", productId = "", quantity = 0, force = false }) => ({
-        ...{ storeId, productId, quantity, force },
-      }));
-      const ids = allotments.map(({ productId }) => productId);
-      return run(stock, { $case: "allot", value: { allotments } }, { request, reply, ids, done: "Updates" });
-    },
-  );
+    }),
+  ];
 }
 
 function allotmentFaults({ storeId = "", productId = "", quantity }: AllotmentBody, place: number): FaultDetail[] {
@@ -171,16 +194,27 @@ function emptyFaults({ name, available, price }: ProductBody, place: number): Fa
   return isEmpty ? fault("products", place, "", "has none of name, available and price") : [];
 }
 
-/** Registers the routes that show and reset the rate limit. */
-export function limitRoutes(app: RestApp, limit: CallLimit | undefined): void {
-  const route = (summary: string) => ({ schema: { summary, tags: ["administration"], response: RESPONSES.limits } });
-  app.get(`${LIMIT_ROUTES}/status`, route("How calls are limited"), async (_request, reply) =>
-    sendJson(reply, 200, present(limit).status()),
-  );
-  app.post(`${LIMIT_ROUTES}/reset`, route("Count all calls anew"), async (_request, reply) => {
-    present(limit).reset();
-    return sendJson(reply, 200, { message: "all counts begin anew", timestamp: instantText(Date.now()) });
-  });
+/** Shows and resets the rate limit. */
+export function limitEndpoints(limit: CallLimit | undefined): readonly DialectEndpoint[] {
+  return [
+    defineEndpoint({
+      ...administration,
+      route: "GET /v1/admin/rate-limit/status",
+      summary: "How calls are limited",
+      responses: RESPONSES.limits,
+      handler: async () => present(limit).status(),
+    }),
+    defineEndpoint({
+      ...administration,
+      route: "POST /v1/admin/rate-limit/reset",
+      summary: "Count all calls anew",
+      responses: RESPONSES.limits,
+      handler: async () => {
+        present(limit).reset();
+        return { message: "all counts begin anew", timestamp: instantText(Date.now()) };
+      },
+    }),
+  ];
 }
 
 /** @throws Problem */

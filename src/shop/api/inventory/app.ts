@@ -1,23 +1,24 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Role } from "../../../api/auth/roles.js";
 import type { DenialLog } from "../../../api/observability/denial-log.js";
 import { describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import { configuredOriginCheck, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
 import { collectMethods } from "../../../api/rest/hooks/not-found.js";
 import { clientAddress, onFinished } from "../../../api/rest/request-context.js";
+import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import type { Problem } from "../../../api/schema/problem.js";
-import { stockRoutes } from "../products/routes.js";
+import { stockRoutes } from "../products/change-routes.js";
 import { useEnvelopes } from "../wire/envelope.js";
 import { handleErrors, logRefusals, type Reporting } from "../wire/errors.js";
 import { authenticate, type KnownCallers } from "./access.js";
-import { administrationRoutes, allotmentRoutes, limitRoutes } from "./administration-routes.js";
+import { administrationEndpoints, allotmentEndpoints, limitEndpoints } from "./administration-routes.js";
 import type { StockPort } from "./backend.js";
 import { plainApp, refuseOtherMethods } from "./base-app.js";
-import { productRoutes } from "./product-routes.js";
 import type { CallLimit } from "./rate-limit.js";
-import { sendJson, shownProblem } from "./replies.js";
+import { JSON_LINE, shownProblem } from "./responses.js";
+import { productEndpoints, updateEndpoint } from "./routes.js";
 import type { StockMetrics } from "./stock-metrics.js";
-import { updateRoutes } from "./update-routes.js";
 
 export interface StockServerOptions extends ListenerOptions, Reporting, KnownCallers {
   readonly stock: StockPort;
@@ -41,7 +42,6 @@ declare module "fastify" {
 }
 
 const DRAIN_MS = 5000;
-const ADMINISTRATION = "/v1/admin/";
 
 /**
  * Builds the server for callers of the older inventory system, with that system's paths, fields, codes and headers. It
@@ -66,17 +66,19 @@ export async function buildStockApp(options: StockServerOptions): Promise<RestAp
     hasKeys: true,
   });
   app.get("/health", { schema: { summary: "Whether this port answers" } }, async (_request, reply) =>
-    sendJson(reply, 200, { status: "healthy" }),
+    JSON_LINE.send(reply, { status: "healthy" }),
   );
   const calls = collectMethods(app);
   await app.register((api: RestApp, _options, done) => {
     measure(api, options);
     admit(api, options);
-    productRoutes(api, stock, closing.signal);
-    updateRoutes(api, stock, keyRetentionMs);
-    administrationRoutes(api, stock);
-    allotmentRoutes(api, stock);
-    limitRoutes(api, limit);
+    addDialectRoutes(api, JSON_LINE, [
+      ...productEndpoints(stock, closing.signal),
+      updateEndpoint(stock, keyRetentionMs),
+      ...administrationEndpoints(stock),
+      ...allotmentEndpoints(stock),
+      ...limitEndpoints(limit),
+    ]);
     done();
   });
   refuseOtherMethods(app, calls);
@@ -123,10 +125,9 @@ function admit(api: RestApp, options: StockServerOptions): void {
   });
 }
 
-/** The role that a request needs. It is chosen by route, because a URL can be written in many ways. */
-function roleOf({ routeOptions, method }: FastifyRequest): "reader" | "drawer" | "operator" {
-  if (routeOptions.config.access === "operator" || routeOptions.url?.startsWith(ADMINISTRATION)) return "operator";
-  return method === "GET" ? "reader" : "drawer";
+/** The role that a request needs. One that matches no endpoint can still be logged as refused. */
+function roleOf({ routeOptions }: FastifyRequest): Role {
+  return routeOptions.config.access ?? "drawer";
 }
 
 function sendError(reply: FastifyReply, problem: Problem): FastifyReply {
@@ -134,5 +135,5 @@ function sendError(reply: FastifyReply, problem: Problem): FastifyReply {
     problem,
     roleOf(reply.request) === "operator" ? "invalid_request" : "bad_request",
   );
-  return sendJson(reply, status, error);
+  return JSON_LINE.send(reply.code(status), error);
 }

@@ -11,7 +11,7 @@ import { rejectStrayQueries, strayValidator } from "../../../api/rest/validator.
 import { invalidFields } from "../../../api/schema/problem.js";
 import { strayLog } from "../../../api/schema/unknown-fields.js";
 import { COSTLY_NAMES } from "../wire/costly-names.js";
-import { JSON_TYPE } from "./replies.js";
+import { JSON_TYPE } from "./responses.js";
 
 /** A call for events may wait a minute. */
 const SILENCE_MS = 90_000;

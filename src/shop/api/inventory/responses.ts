@@ -1,4 +1,139 @@
+import { Readable } from "node:stream";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import { type TSchema, Type } from "typebox";
+import { instantText } from "../../../api/endpoint/number-formatter.js";
+import type { Dialect } from "../../../api/rest/route.js";
+import { yieldToEventLoop } from "../../../api/rest/scheduler.js";
+import { Problem } from "../../../api/schema/problem.js";
+import type { Outcome } from "../../domain/inventory/outcome.js";
+import type { Product, StockEvent } from "../../domain/inventory/state.js";
+import { isUnavailable } from "../wire/errors.js";
+
+export const JSON_TYPE = "application/json";
+
+/**
+ * The older inventory system's dialect: compact JSON in field order, with a final newline. Callers search the text for
+ * `"version":` followed by digits.
+ */
+export const JSON_LINE: Dialect = {
+  send: (reply, body) => reply.header("content-type", JSON_TYPE).send(`${JSON.stringify(body)}\n`),
+};
+
+/** This many results are serialized between two yields. */
+const RESULTS_PER_SLICE = 500;
+
+interface ResultList<Result> {
+  /** The fields before and after the results. */
+  readonly before?: object;
+  readonly behind: object;
+  readonly results: readonly Result[];
+  readonly shown: (result: Result, place: number) => object;
+}
+
+/** Like `JSON_LINE`, for a list of any length. It yields to other requests while it serializes. */
+export async function sendResults<Result>(
+  reply: FastifyReply,
+  { before = {}, behind, results, shown }: ResultList<Result>,
+): Promise<FastifyReply> {
+  const written = [Buffer.from(JSON.stringify({ ...before, results: [] }).slice(0, -"]}".length))];
+  for (let from = 0; from < results.length; from += RESULTS_PER_SLICE) {
+    if (from > 0) await yieldToEventLoop();
+    const slice = results.slice(from, from + RESULTS_PER_SLICE).map((result, place) => shown(result, from + place));
+    written.push(Buffer.from(`${from === 0 ? "" : ","}${JSON.stringify(slice).slice(1, -1)}`));
+  }
+  written.push(Buffer.from(`],${JSON.stringify(behind).slice(1)}\n`));
+  reply.code(200).header("content-type", JSON_TYPE);
+  if (results.length <= RESULTS_PER_SLICE) return reply.send(Buffer.concat(written));
+  // Allocating one buffer for the whole response would take longer than writing it in pieces.
+  const length = written.reduce((sum, piece) => sum + piece.length, 0);
+  return reply.header("content-length", length).send(Readable.from(written, { objectMode: false }));
+}
+
+/**
+ * Formats a problem as the older inventory system did. @param invalid the code for a bad request, which differs by
+ * route
+ */
+export function shownProblem(problem: Problem, invalid: "bad_request" | "invalid_request") {
+  const { message, errors, older } = problem;
+  const issues = errors.map(({ field, expected }) => ({ field, issue: `expected ${expected}` }));
+  const details = older.details ?? (issues.length === 0 ? undefined : issues);
+  const status = older.status ?? (isUnavailable(problem) ? 503 : problem.status);
+  return { status, error: { code: older.code ?? ERROR_CODES[status] ?? invalid, message, details } };
+}
+
+const ERROR_CODES: Readonly<Record<number, string>> = {
+  401: "unauthorized",
+  403: "forbidden",
+  404: "not_found",
+  429: "rate_limit_exceeded",
+  500: "internal_error",
+  503: "unavailable",
+};
+
+/** Marks the request for the refusal log if its sender was not authorized. */
+export function noteRefusal(request: FastifyRequest, [first]: readonly Outcome[]): void {
+  if (first?.refusal === "unauthenticated") request.problem = new Problem("UNAUTHENTICATED", first.detail);
+}
+
+export function productResponse(product: Product): object {
+  const { productId, name, available, version, lastUpdated, price, setAside } = product;
+  const shown = { productId, name, available, version, lastUpdated: instantText(lastUpdated), price };
+  return setAside === 0 ? shown : { ...shown, setAside };
+}
+
+export function eventResponse({ kind, product, time, documentNumber }: StockEvent, offset: number): object {
+  return {
+    offset,
+    timestamp: instantText(time),
+    eventType: kind,
+    productId: product.productId,
+    data: productResponse(product),
+    version: product.version,
+    ...(documentNumber === "" ? {} : { documentNumber }),
+  };
+}
+
+interface ShownOutcome {
+  readonly productId: string;
+  readonly newQuantity: number;
+  readonly newVersion: number;
+  readonly applied: boolean;
+  readonly lastUpdated: string;
+  readonly documentNumber: string;
+  readonly errorType: string;
+  readonly errorMessage: string;
+}
+
+function outcomeFields(productId: string, outcome: Outcome): ShownOutcome {
+  const { refusal, detail, quantity, version, lastUpdated, documentNumber } = outcome;
+  return {
+    productId,
+    newQuantity: quantity,
+    newVersion: version,
+    applied: refusal === "",
+    lastUpdated: lastUpdated === 0 ? "" : instantText(lastUpdated),
+    documentNumber,
+    errorType: refusal,
+    errorMessage: detail,
+  };
+}
+
+/** The response to a single update. Empty, 0 and false fields are left out. */
+export function updateResponse(productId: string, outcome: Outcome): object {
+  const fields = Object.entries(outcomeFields(productId, outcome));
+  return Object.fromEntries(fields.filter(([, value]) => value !== "" && value !== 0 && value !== false));
+}
+
+/** The response for one item of a batch. Its first five fields are always present. */
+export function batchItemResponse(productId: string, outcome: Outcome): object {
+  const { documentNumber: _none, errorType, errorMessage, ...item } = outcomeFields(productId, outcome);
+  return errorType === "" ? item : { ...item, errorType, errorMessage };
+}
+
+export function administrationResponse(productId: string, { refusal, detail, version, lastUpdated }: Outcome): object {
+  if (refusal !== "") return { productId, success: false, errorType: refusal, errorMessage: detail };
+  return { productId, success: true, newVersion: version, lastUpdated: instantText(lastUpdated) };
+}
 
 /** The response schemas of the inventory ports, for OpenAPI. */
 

@@ -7,20 +7,21 @@ import { createPluginApp, describe, type ListenerOptions, setUpListener } from "
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import { requireMonitoringKey } from "../../../api/rest/hooks/monitoring-auth.js";
 import { clientAddress, onFinished } from "../../../api/rest/request-context.js";
+import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { rejectUnsupportedHeaders } from "../../../api/rest/validator.js";
 import { Problem } from "../../../api/schema/problem.js";
-import { startUserChecks } from "../users/checks.js";
 import type { UserDirectory } from "../users/directory.js";
-import { loginRoute, requireTokens } from "../users/login.js";
-import { userRoutes } from "../users/routes.js";
+import { startUserChecks } from "../users/directory.js";
+import { loginEndpoint, requireTokens } from "../users/login.js";
+import { userEndpoints } from "../users/routes.js";
 import type { LoginTokens } from "../users/token-issuer.js";
-import { useEnvelopes } from "../wire/envelope.js";
+import { ENVELOPE, useEnvelopes } from "../wire/envelope.js";
 import { logRefusals, type Reporting } from "../wire/errors.js";
-import { auditRoutes } from "./audit-routes.js";
+import { auditEndpoints } from "./audit-routes.js";
 import type { OrdersPort } from "./backend.js";
 import { PLAIN, WITH_TOKENS } from "./dialects.js";
-import { orderRoutes } from "./order-routes.js";
+import { orderEndpoints } from "./order-routes.js";
 
 export type ServiceName = "user-service" | "order-service" | "audit-log-service";
 
@@ -95,12 +96,12 @@ function calls({ service, orders, directory, tokens, callers }: ServiceOptions) 
   const dialect = tokens === undefined ? PLAIN : WITH_TOKENS;
   return async (api: RestApp): Promise<void> => {
     rejectUnsupportedHeaders(api);
-    if (tokens !== undefined && service === "user-service") loginRoute(api, tokens);
+    if (tokens !== undefined && service === "user-service") addDialectRoutes(api, ENVELOPE, [loginEndpoint(tokens)]);
     await api.register((own: RestApp, _options, done) => {
       if (tokens !== undefined) requireTokens(own, tokens, callers);
-      if (service === "user-service") userRoutes(own, orders, dialect);
-      if (service === "order-service") orderRoutes(own, { orders, directory, dialect });
-      if (service === "audit-log-service") auditRoutes(own, orders);
+      if (service === "user-service") addDialectRoutes(own, ENVELOPE, userEndpoints(orders, dialect));
+      if (service === "order-service") addDialectRoutes(own, ENVELOPE, orderEndpoints({ orders, directory, dialect }));
+      if (service === "audit-log-service") addDialectRoutes(own, ENVELOPE, auditEndpoints(orders));
       done();
     });
   };

@@ -15,7 +15,7 @@ type Given = object;
  * One of the older services' two dialects. They differ in some fields of users and orders, and in whether callers have
  * tokens. The routes declare the fields that both have.
  */
-export interface Dialect extends DialectResponses {
+export interface ServiceDialect extends DialectResponses {
   /** Whether callers log in first. */
   readonly hasTokens: boolean;
   /** The dialect's request fields, by route. */
@@ -37,7 +37,7 @@ const orderStatus = () => described(Type.Enum([...ORDER_STATUSES]), `one of ${OR
 const word = (...words: string[]) => Type.Optional(described(Type.Enum(words), `one of ${words.join(", ")}`));
 
 /** The dialect of 2026-01: callers don't log in. */
-export const PLAIN: Dialect = {
+export const PLAIN: ServiceDialect = {
   hasTokens: false,
   fields: {
     changedUser: { active: Type.Optional(described(Type.Boolean(), "true or false")) },
@@ -66,7 +66,7 @@ export const PLAIN: Dialect = {
 const authors = { created_by: Type.String(), updated_by: Type.String() };
 
 /** The dialect of 2026-02: callers have tokens, and records name their authors. */
-export const WITH_TOKENS: Dialect = {
+export const WITH_TOKENS: ServiceDialect = {
   hasTokens: true,
   fields: {
     changedUser: { status: word("active", "inactive") },
@@ -93,8 +93,12 @@ export const WITH_TOKENS: Dialect = {
   user: (user) => ({ ...callerName(user), status: stateOf(user), ...authorsOf(user), ...timesOf(user) }),
   userOfOrder: (user) => ({ ...callerName(user), status: stateOf(user) }),
   order: (order) => ({
-    ...{ ...whatWasOrdered(order), order_status: order.status, status: order.deleted ? "deleted" : "active" },
-    ...{ ...authorsOf(order), ...timesOf(order), ...invoiceOf(order) },
+    ...whatWasOrdered(order),
+    order_status: order.status,
+    status: order.deleted ? "deleted" : "active",
+    ...authorsOf(order),
+    ...timesOf(order),
+    ...invoiceOf(order),
   }),
 };
 

@@ -1,17 +1,17 @@
 import { createHash, randomUUID } from "node:crypto";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyReply } from "fastify";
 import { Type } from "typebox";
+import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { accepts } from "../../../api/events/sse.js";
-import type { RestApp } from "../../../api/rest/types.js";
 import { reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
 import { decimalsOf } from "../../domain/orders/money.js";
 import type { CreditNote, Order } from "../../domain/orders/state.js";
 import type { UserLookup } from "../users/directory.js";
-import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
 import {
+  authorOf,
   described,
   idParams,
   integerParameter,
@@ -20,7 +20,6 @@ import {
   noQuery,
   positiveInteger,
 } from "../wire/field-schemas.js";
-import { authorOf, routesOf } from "../wire/route-options.js";
 import type { OrdersPort } from "./backend.js";
 import { creditDocument, invoiceDocument } from "./invoice.js";
 import { type DocumentResponse, documentResponses, type LineResponse } from "./responses.js";
@@ -75,7 +74,7 @@ function markupOf(part: Part): string {
 }
 
 /** An invoice or a credit note to print. Browsers repeat thead and tfoot on each page, so the totals are in neither. */
-function documentPage(document: DocumentResponse): { readonly headers: typeof HEADERS; readonly page: string } {
+function documentPage(document: DocumentResponse): string {
   const { number, date, order_id: id, seller, customer, billing_address: address, currency } = document;
   const { invoice_number: credited, reason = "", lines, taxes, total_price: total } = document;
   const title = `${credited === undefined ? "Invoice" : "Credit note"} ${number}`;
@@ -98,7 +97,7 @@ ${document.void === true ? html`<p><strong>Void</strong></p>` : ""}${reason === 
 <p>${taxes.length === 0 ? "" : document.taxes_included ? "Prices include taxes." : "Taxes are added to the prices."}</p>
 </body></html>
 `;
-  return { headers: HEADERS, page: text };
+  return text;
 }
 
 function lineRow(line: LineResponse, money: (amount: number) => string): Html {
@@ -121,21 +120,11 @@ const newNote = Type.Object(
   { examples: [{ lines: [{ line: 1, quantity: 1 }], reason: "it arrived broken" }] },
 );
 
-interface Invoicing {
-  readonly orders: OrdersPort;
-  readonly userOf: (id: number) => Promise<UserLookup>;
-}
-
-/** Registers the routes for invoices and credit notes, as JSON or as a page to print. */
-export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void {
-  const route = routesOf("orders");
-  /** Includes deleted orders, since their invoices were sent. */
-  const invoiced = async (id: number) => {
-    const order = await orders.placedOrder(id);
-    if (order === undefined) throw new Problem("NOT_FOUND", `there is no order ${id}`);
-    if (order.invoiceNumber === "") throw new Problem("NOT_FOUND", `order ${id} has no invoice before it is confirmed`);
-    return order;
-  };
+/** Invoices and credit notes, as JSON or as a page to print. */
+export function invoiceEndpoints(
+  orders: OrdersPort,
+  userOf: (id: number) => Promise<UserLookup>,
+): readonly DialectEndpoint[] {
   /** Builds the invoice, or one of its credit notes. */
   const documentOf = async (order: Order, note?: CreditNote): Promise<DocumentResponse> => {
     const found = order.customer === undefined ? await userOf(order.userId) : undefined;
@@ -143,49 +132,72 @@ export function invoiceRoutes(app: RestApp, { orders, userOf }: Invoicing): void
     const shown = note === undefined ? invoiceDocument(order, customer) : creditDocument(order, note, customer);
     return { ...shown, date: (await orders.dateOf(order, shown.number)) ?? shown.issued_at.slice(0, 10) };
   };
-  const getting = route(
-    "getInvoice",
-    "An order's invoice, as JSON or as a page",
-    { params: idParams, ...noQuery },
-    documentResponses.one,
-  );
-  app.get("/orders/:id/invoice", getting, async (request, reply) => {
-    return sendDocument(request, reply, await documentOf(await invoiced(Number(request.params.id))));
-  });
-  const notes = "/orders/:id/credit-notes";
-  const gettingNote = route(
-    "getCreditNote",
-    "One of an order's credit notes",
-    { params: noteParams, ...noQuery },
-    documentResponses.one,
-  );
-  app.get(`${notes}/:note`, gettingNote, async (request, reply) => {
-    const { id, note: place } = request.params;
-    const order = await invoiced(Number(id));
-    const note = order.creditNotes[Number(place) - 1];
-    if (note === undefined) throw new Problem("NOT_FOUND", `order ${id} has no credit note ${place}`);
-    return sendDocument(request, reply, await documentOf(order, note));
-  });
-  const crediting = route(
-    "creditOrder",
-    "Credit some of an invoice, or all that is left, under a number of its own",
-    { params: idParams, body: newNote, headers: keyFields.headers },
-    documentResponses.created,
-  );
-  app.post(notes, crediting, async (request, reply) => {
-    const { lines, reason = "", restock: restocks = false } = request.body;
-    const reference = keyOf(request) ?? randomUUID();
-    const credit = { lines, reason, reference, restocks };
-    const { order } = accepted(await orders.credit(Number(request.params.id), credit, authorOf(request)));
-    const note = order?.creditNotes.find((one) => one.reference === reference);
-    if (order === undefined || note === undefined) throw new Error("a credit ends with a note");
-    return sendData(reply, 201, await documentOf(order, note));
-  });
+  const reading = {
+    access: "reader",
+    config: { tokenRoles: ["admin", "user"] },
+    tag: "orders",
+    query: noQuery,
+    responses: documentResponses.one,
+  } as const;
+  return [
+    defineEndpoint({
+      ...reading,
+      name: "getInvoice",
+      route: "GET /orders/:id/invoice",
+      summary: "An order's invoice, as JSON or as a page",
+      params: idParams,
+      handler: async ({ params }, reply) =>
+        negotiate(reply, await documentOf(await invoicedOrder(orders, Number(params.id)))),
+    }),
+    defineEndpoint({
+      ...reading,
+      name: "getCreditNote",
+      route: "GET /orders/:id/credit-notes/:note",
+      summary: "One of an order's credit notes",
+      params: noteParams,
+      handler: async ({ params }, reply) => {
+        const order = await invoicedOrder(orders, Number(params.id));
+        const note = order.creditNotes[Number(params.note) - 1];
+        if (note === undefined) throw new Problem("NOT_FOUND", `order ${params.id} has no credit note ${params.note}`);
+        return negotiate(reply, await documentOf(order, note));
+      },
+    }),
+    defineEndpoint({
+      name: "creditOrder",
+      route: "POST /orders/:id/credit-notes",
+      access: "drawer",
+      config: { tokenRoles: ["admin"] },
+      tag: "orders",
+      summary: "Credit some of an invoice, or all that is left, under a number of its own",
+      params: idParams,
+      headers: keyFields.headers,
+      body: newNote,
+      status: 201,
+      responses: documentResponses.created,
+      handler: async (request) => {
+        const { lines, reason = "", restock: restocks = false } = request.body;
+        const reference = keyOf(request) ?? randomUUID();
+        const credit = { lines, reason, reference, restocks };
+        const { order } = accepted(await orders.credit(Number(request.params.id), credit, authorOf(request)));
+        const note = order?.creditNotes.find((one) => one.reference === reference);
+        if (order === undefined || note === undefined) throw new Error("a credit ends with a note");
+        return documentOf(order, note);
+      },
+    }),
+  ];
 }
 
-function sendDocument({ headers }: FastifyRequest, reply: FastifyReply, document: DocumentResponse): FastifyReply {
+/** Includes deleted orders, since their invoices were sent. @throws Problem */
+async function invoicedOrder(orders: OrdersPort, id: number): Promise<Order> {
+  const order = await orders.placedOrder(id);
+  if (order === undefined) throw new Problem("NOT_FOUND", `there is no order ${id}`);
+  if (order.invoiceNumber === "") throw new Problem("NOT_FOUND", `order ${id} has no invoice before it is confirmed`);
+  return order;
+}
+
+/** Sends the document as a page if the caller accepts HTML, and otherwise returns it. */
+function negotiate(reply: FastifyReply, document: DocumentResponse): object {
   reply.header("vary", "Accept");
-  if (!accepts(headers.accept, "text/html")) return sendData(reply, 200, document);
-  const { headers: own, page } = documentPage(document);
-  return reply.headers(own).send(page);
+  if (!accepts(reply.request.headers.accept, "text/html")) return document;
+  return reply.headers(HEADERS).send(documentPage(document));
 }

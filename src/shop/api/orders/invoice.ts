@@ -29,8 +29,12 @@ export function lineResponses(cart: Cart, pieces: Pieces = allOf(cart), before: 
     counted[place - 1] = from + quantity;
     const amount = lineAmount(line, from + quantity) - lineAmount(line, from);
     return {
-      ...{ line: place, product_id: line.productId, name: line.name, quantity },
-      ...{ unit_price: decimalOf(line.unitPrice, currency), tax_rate: line.taxRate / TAX_RATE_UNIT },
+      line: place,
+      product_id: line.productId,
+      name: line.name,
+      quantity,
+      unit_price: decimalOf(line.unitPrice, currency),
+      tax_rate: line.taxRate / TAX_RATE_UNIT,
       discount: decimalOf(quantity * line.unitPrice - amount, currency),
       amount: decimalOf(amount, currency),
     };
@@ -47,7 +51,9 @@ export function invoiceDocument(order: Order, customer: DocumentResponse["custom
   const only = { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };
   const whole = { taxes: [], total_price: totalPrice, lines: [only] };
   return {
-    ...{ number: invoiceNumber, issued_at: instantText(invoicedAt), ...partiesOf(order, customer) },
+    number: invoiceNumber,
+    issued_at: instantText(invoicedAt),
+    ...partiesOf(order, customer),
     ...(cart === undefined ? whole : { lines: lineResponses(cart), ...shownTotals(totalsOf(cart), cart) }),
     void: order.status === CANCELLED,
     credit_notes: order.creditNotes.map((note, place) => {
@@ -59,10 +65,13 @@ export function invoiceDocument(order: Order, customer: DocumentResponse["custom
 export function creditDocument(order: Order, note: CreditNote, customer: DocumentResponse["customer"]) {
   const { cart } = order;
   return {
-    ...{ number: note.number, issued_at: instantText(note.createdAt), ...partiesOf(order, customer) },
-    ...{ lines: cart === undefined ? [] : lineResponses(cart, note.lines, creditedBefore(order, note)) },
+    number: note.number,
+    issued_at: instantText(note.createdAt),
+    ...partiesOf(order, customer),
+    lines: cart === undefined ? [] : lineResponses(cart, note.lines, creditedBefore(order, note)),
     ...totalOfNote(order, note),
-    ...{ invoice_number: order.invoiceNumber, reason: note.reason },
+    invoice_number: order.invoiceNumber,
+    reason: note.reason,
   };
 }
 
@@ -70,8 +79,12 @@ function partiesOf({ id, seller = "", cart, customer: then }: Order, customer: D
   const { billingAddress = "", currency = "", taxesIncluded = false } = cart ?? {};
   const known = then ?? customer;
   return {
-    ...{ order_id: id, seller, customer: known === null ? null : { name: known.name, email: known.email } },
-    ...{ billing_address: billingAddress, currency, taxes_included: taxesIncluded },
+    order_id: id,
+    seller,
+    customer: known === null ? null : { name: known.name, email: known.email },
+    billing_address: billingAddress,
+    currency,
+    taxes_included: taxesIncluded,
   };
 }
 

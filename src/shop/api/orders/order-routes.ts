@@ -1,17 +1,19 @@
 import { randomUUID } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
+import type { FastifyReply } from "fastify";
 import { type Static, Type } from "typebox";
 import { timeOf } from "../../../api/audit/filter.js";
-import { requireIfMatch } from "../../../api/rest/etag.js";
-import type { RestApp } from "../../../api/rest/types.js";
+import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
+import { requireIfMatch, versionTag } from "../../../api/rest/etag.js";
 import { instantField, reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { type CartRequest, LINES_MAX } from "../../domain/orders/cart.js";
+import type { Order } from "../../domain/orders/state.js";
 import type { UserDirectory, UserLookup } from "../users/directory.js";
-import { sendData } from "../wire/envelope.js";
 import { accepted, badRequest } from "../wire/errors.js";
 import {
+  authorOf,
   described,
   dialectFields,
   eitherBody,
@@ -20,61 +22,15 @@ import {
   keyFields,
   keyOf,
   positiveInteger,
+  seenVersion,
+  versionHeaders,
 } from "../wire/field-schemas.js";
-import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
-import { authorOf, routesOf } from "../wire/route-options.js";
+import { cursorPage, cursorQuery, windowOf } from "../wire/paging.js";
 import type { OrdersPort } from "./backend.js";
-import type { Dialect } from "./dialects.js";
-import { invoiceRoutes } from "./invoice-routes.js";
-import { existingOrder, seenVersion, sendOrder, versionHeaders } from "./order-response.js";
+import type { ServiceDialect } from "./dialects.js";
+import { invoiceEndpoints } from "./invoice-routes.js";
 import { requireSentBack, requireStart, strayRules } from "./read-only-fields.js";
 import { orderResponses, RESPONSES } from "./responses.js";
-
-/** Registers the routes that change and delete an order. */
-function orderChangeRoutes(
-  app: RestApp,
-  { orders, dialect }: { readonly orders: OrdersPort; readonly dialect: Dialect },
-): void {
-  const route = routesOf("orders");
-  const one = { params: idParams, headers: versionHeaders };
-  const revisionMeant = (headers: IncomingHttpHeaders, id: number) =>
-    seenVersion(headers, async () => (await existingOrder(orders, id)).revision);
-  // The reason only applies to a cancellation.
-  const fields = { reason: Type.Optional(reasonField), ...dialectFields(dialect.fields.changedOrder) };
-  const changedOrder = withUnknownFields(Type.Object(fields), strayRules("order", dialect).changed);
-  const changing = route(
-    "changeOrder",
-    "Change an order's status: cancelling voids its number and puts its pieces back",
-    { ...one, body: changedOrder },
-    orderResponses(dialect).one,
-  );
-  app.put("/orders/:id", changing, async (request, reply) => {
-    const id = Number(request.params.id);
-    await requireSentBack("order", request.body, async () => dialect.order(await existingOrder(orders, id)));
-    const status = dialect.statusIn(request.body);
-    const revision = await revisionMeant(request.headers, id);
-    if (status === undefined) {
-      const order = await existingOrder(orders, id);
-      requireIfMatch(order.revision, request.headers);
-      return sendOrder(reply, 200, { order, dialect });
-    }
-    const { reason } = request.body;
-    const { order } = accepted(await orders.setStatus(id, { status, reason, revision }, authorOf(request)));
-    return sendOrder(reply, 200, { order, dialect });
-  });
-  const deleting = route(
-    "deleteOrder",
-    "Delete an order: its number stays taken. Cancel it first to put its pieces back",
-    one,
-    RESPONSES.message,
-  );
-  app.delete("/orders/:id", deleting, async (request, reply) => {
-    const id = Number(request.params.id);
-    const revision = await revisionMeant(request.headers, id);
-    accepted(await orders.change({ $case: "deleteOrder", value: { id, revision } }, authorOf(request)));
-    return sendData(reply, 200, { message: "Order deleted successfully" });
-  });
-}
 
 const newOrder = () =>
   Type.Object(
@@ -92,82 +48,181 @@ interface OrderParts {
   readonly orders: OrdersPort;
   /** The external user service; undefined if users are stored here. */
   readonly directory?: UserDirectory | undefined;
-  readonly dialect: Dialect;
+  readonly dialect: ServiceDialect;
 }
 
-export function orderRoutes(app: RestApp, parts: OrderParts): void {
+export function orderEndpoints(parts: OrderParts): readonly DialectEndpoint[] {
+  const invoices = invoiceEndpoints(parts.orders, (id) => findUser(parts, id));
+  return [placeEndpoint(parts), ...readEndpoints(parts), ...changeEndpoints(parts), ...invoices];
+}
+
+function placeEndpoint(parts: OrderParts): DialectEndpoint {
   const { orders, directory, dialect } = parts;
-  const answers = orderResponses(dialect);
-  const userOf = async (id: number): Promise<UserLookup> => {
-    if (directory !== undefined) return directory.find(id);
-    // The order was just read or placed at this node, so its state is recent enough.
-    const user = orders.knownUser(id);
-    return user === undefined ? { kind: "unknown" } : { kind: "known", user };
-  };
-  const { headers } = keyFields;
   const strays = strayRules("order", dialect);
-  const route = routesOf("orders");
   const either = eitherBody(withUnknownFields(newCart(), strays.cart), withUnknownFields(newOrder(), strays.created));
-  const placing = route(
-    "placeOrder",
-    "Place an order, of one product or with lines: it gets its invoice's number and takes its pieces from stock in the same step",
-    { body: withUnknownFields(either, strays.created), headers },
-    answers.created,
-  );
-  app.post("/orders", placing, async (request, reply) => {
-    const { body } = request;
-    const { user_id: userId } = body;
-    // An order with lines is returned with its first line's product and quantity, so those may be sent back.
-    const { product_id, quantity } = hasLines(body) ? (body.lines[0] ?? {}) : body;
-    const chosen = { id: undefined, invoice_number: undefined, held_until: undefined };
-    requireStart(body, { ...chosen, product_id, quantity, ...dialect.starts.order });
-    const reference = keyOf(request) ?? `order ${randomUUID()}`;
-    const foreignUser = directory !== undefined;
-    // Local users are checked by apply, in the entry that places the order.
-    const user = foreignUser ? requireActive(await userOf(userId), userId) : undefined;
-    const uncheckedUser = user?.kind === "unreachable";
-    const customer = user?.kind === "known" ? user.user : undefined;
-    const ordering = { userId, reference, foreignUser, uncheckedUser, customer };
-    const placed = hasLines(body)
-      ? { ...ordering, cart: cartRequest(body), holdMs: body.hold_seconds && body.hold_seconds * 1000 }
-      : { ...ordering, productId: body.product_id, quantity: body.quantity, totalPrice: body.total_price };
-    const { order } = accepted(await orders.place(placed, authorOf(request)));
-    return sendOrder(reply, 201, { order, dialect, found: user ?? (await userOf(userId)) });
+  return defineEndpoint({
+    name: "placeOrder",
+    route: "POST /orders",
+    access: "drawer",
+    config: { tokenRoles: ["admin", "user"] },
+    tag: "orders",
+    summary:
+      "Place an order, of one product or with lines: it gets its invoice's number and takes its pieces from stock in the same step",
+    headers: keyFields.headers,
+    body: withUnknownFields(either, strays.created),
+    status: 201,
+    responses: orderResponses(dialect).created,
+    handler: async (request, reply) => {
+      const { body } = request;
+      const { user_id: userId } = body;
+      // An order with lines is returned with its first line's product and quantity, so those may be sent back.
+      const { product_id, quantity } = hasLines(body) ? (body.lines[0] ?? {}) : body;
+      const chosen = { id: undefined, invoice_number: undefined, held_until: undefined };
+      requireStart(body, { ...chosen, product_id, quantity, ...dialect.starts.order });
+      const reference = keyOf(request) ?? `order ${randomUUID()}`;
+      const foreignUser = directory !== undefined;
+      // Local users are checked by apply, in the entry that places the order.
+      const user = foreignUser ? requireActive(await findUser(parts, userId), userId) : undefined;
+      const uncheckedUser = user?.kind === "unreachable";
+      const customer = user?.kind === "known" ? user.user : undefined;
+      const ordering = { userId, reference, foreignUser, uncheckedUser, customer };
+      const placed = hasLines(body)
+        ? { ...ordering, cart: cartRequest(body), holdMs: body.hold_seconds && body.hold_seconds * 1000 }
+        : { ...ordering, productId: body.product_id, quantity: body.quantity, totalPrice: body.total_price };
+      const { order } = accepted(await orders.place(placed, authorOf(request)));
+      return orderResponse(reply, dialect, order, user ?? (await findUser(parts, userId)));
+    },
   });
+}
+
+const oneOrder = { tag: "orders", params: idParams, headers: versionHeaders };
+
+function readEndpoints(parts: OrderParts): readonly DialectEndpoint[] {
+  const { orders, dialect } = parts;
   const total = () => Type.Optional(described(Type.String({ pattern: "^[0-9]{1,15}([.][0-9]{1,4})?$" }), "an amount"));
   const filters = {
-    ...{ user_id: Type.Optional(integerParameter("a whole number")), product_id: Type.Optional(productId()) },
+    user_id: Type.Optional(integerParameter("a whole number")),
+    product_id: Type.Optional(productId()),
     invoice_number: Type.Optional(described(Type.String({ minLength: 1, maxLength: 200 }), "an invoice's number")),
-    ...{ from: Type.Optional(instantField), to: Type.Optional(instantField), min_total: total(), max_total: total() },
+    from: Type.Optional(instantField),
+    to: Type.Optional(instantField),
+    min_total: total(),
+    max_total: total(),
   };
-  const listQuery = Type.Object({ ...cursorQuery, ...filters, ...dialectFields(dialect.fields.orderQuery) });
-  app.get(
-    "/orders",
-    route("listOrders", "List orders, newest first", { querystring: listQuery }, answers.all),
-    async (request, reply) => {
-      const { query } = request;
-      const filter = {
-        userId: read(query.user_id, Number),
-        productId: query.product_id,
-        invoiceNumber: query.invoice_number,
-        from: read(query.from, (text) => timeOf("from", text)),
-        to: read(query.to, (text) => timeOf("to", text)),
-        totalMin: read(query.min_total, Number),
-        totalMax: read(query.max_total, Number),
-        status: dialect.statusIn(query),
-        deleted: dialect.asksForDeleted(query),
-      };
-      return sendCursorPage(reply, query, await orders.orders(filter, windowOf(query)), dialect.order);
-    },
-  );
-  const one = { params: idParams, headers: versionHeaders };
-  app.get("/orders/:id", route("getOrder", "One order", one, answers.one), async (request, reply) => {
-    const order = await existingOrder(orders, Number(request.params.id));
-    requireIfMatch(order.revision, request.headers);
-    return sendOrder(reply, 200, { order, dialect, found: await userOf(order.userId) });
-  });
-  orderChangeRoutes(app, parts);
-  invoiceRoutes(app, { orders, userOf });
+  return [
+    defineEndpoint({
+      name: "listOrders",
+      route: "GET /orders",
+      access: "reader",
+      config: { tokenRoles: ["admin", "user"] },
+      tag: "orders",
+      summary: "List orders, newest first",
+      query: Type.Object({ ...cursorQuery, ...filters, ...dialectFields(dialect.fields.orderQuery) }),
+      responses: orderResponses(dialect).all,
+      handler: async ({ query }) => {
+        const filter = {
+          userId: read(query.user_id, Number),
+          productId: query.product_id,
+          invoiceNumber: query.invoice_number,
+          from: read(query.from, (text) => timeOf("from", text)),
+          to: read(query.to, (text) => timeOf("to", text)),
+          totalMin: read(query.min_total, Number),
+          totalMax: read(query.max_total, Number),
+          status: dialect.statusIn(query),
+          deleted: dialect.asksForDeleted(query),
+        };
+        return cursorPage(query, await orders.orders(filter, windowOf(query)), dialect.order);
+      },
+    }),
+    defineEndpoint({
+      ...oneOrder,
+      name: "getOrder",
+      route: "GET /orders/:id",
+      access: "reader",
+      config: { tokenRoles: ["admin", "user"] },
+      summary: "One order",
+      responses: orderResponses(dialect).one,
+      handler: async ({ params, headers }, reply) => {
+        const order = await existingOrder(orders, Number(params.id));
+        requireIfMatch(order.revision, headers);
+        return orderResponse(reply, dialect, order, await findUser(parts, order.userId));
+      },
+    }),
+  ];
+}
+
+function changeEndpoints({ orders, dialect }: OrderParts): readonly DialectEndpoint[] {
+  const revisionMeant = (headers: IncomingHttpHeaders, id: number) =>
+    seenVersion(headers, async () => (await existingOrder(orders, id)).revision);
+  // The reason only applies to a cancellation.
+  const fields = { reason: Type.Optional(reasonField), ...dialectFields(dialect.fields.changedOrder) };
+  return [
+    defineEndpoint({
+      ...oneOrder,
+      name: "changeOrder",
+      route: "PUT /orders/:id",
+      access: "drawer",
+      config: { tokenRoles: ["admin"] },
+      summary: "Change an order's status: cancelling voids its number and puts its pieces back",
+      body: withUnknownFields(Type.Object(fields), strayRules("order", dialect).changed),
+      responses: orderResponses(dialect).one,
+      handler: async (request, reply) => {
+        const id = Number(request.params.id);
+        await requireSentBack("order", request.body, async () => dialect.order(await existingOrder(orders, id)));
+        const status = dialect.statusIn(request.body);
+        const revision = await revisionMeant(request.headers, id);
+        if (status === undefined) {
+          const order = await existingOrder(orders, id);
+          requireIfMatch(order.revision, request.headers);
+          return orderResponse(reply, dialect, order);
+        }
+        const { reason } = request.body;
+        const { order } = accepted(await orders.setStatus(id, { status, reason, revision }, authorOf(request)));
+        return orderResponse(reply, dialect, order);
+      },
+    }),
+    defineEndpoint({
+      ...oneOrder,
+      name: "deleteOrder",
+      route: "DELETE /orders/:id",
+      access: "drawer",
+      config: { tokenRoles: ["admin"] },
+      summary: "Delete an order: its number stays taken. Cancel it first to put its pieces back",
+      responses: RESPONSES.message,
+      handler: async (request) => {
+        const id = Number(request.params.id);
+        const revision = await revisionMeant(request.headers, id);
+        accepted(await orders.change({ $case: "deleteOrder", value: { id, revision } }, authorOf(request)));
+        return { message: "Order deleted successfully" };
+      },
+    }),
+  ];
+}
+
+/** Also sets the order's revision as the ETag. @param found the order's user; undefined to leave it out */
+function orderResponse(
+  reply: FastifyReply,
+  dialect: ServiceDialect,
+  order: Order | undefined,
+  found?: UserLookup,
+): object {
+  if (order === undefined) throw new Error("a command for an order ends with one");
+  reply.header("etag", versionTag(order.revision));
+  return { ...dialect.order(order), ...(found?.kind === "known" && { user: dialect.userOfOrder(found.user) }) };
+}
+
+/** @throws Problem */
+async function existingOrder(orders: OrdersPort, id: number): Promise<Order> {
+  const order = await orders.order(id);
+  if (order === undefined) throw new Problem("NOT_FOUND", `there is no order ${id}`);
+  return order;
+}
+
+async function findUser({ orders, directory }: OrderParts, id: number): Promise<UserLookup> {
+  if (directory !== undefined) return directory.find(id);
+  // The order was just read or placed at this node, so its state is recent enough.
+  const user = orders.knownUser(id);
+  return user === undefined ? { kind: "unknown" } : { kind: "known", user };
 }
 
 /** Generated clients send `"lines": null` with an order of one product. */
@@ -229,7 +284,10 @@ const newCart = () =>
     {
       examples: [
         {
-          ...{ user_id: 1, currency: "EUR", taxes_included: true, total_price: 104.3 },
+          user_id: 1,
+          currency: "EUR",
+          taxes_included: true,
+          total_price: 104.3,
           lines: [
             { product_id: "LAMP", quantity: 2, unit_price: 39.9, tax_rate: 19 },
             { product_id: "TEAPOT", quantity: 1, unit_price: 24.5, tax_rate: 19 },

@@ -1,6 +1,6 @@
 import { Problem } from "../../../api/schema/problem.js";
 import { lostChanges } from "../../../api/schema/unknown-fields.js";
-import type { Dialect } from "./dialects.js";
+import type { ServiceDialect } from "./dialects.js";
 
 /** Callers read a record, change one field and send all of it back. These fields must then be as they were read. */
 const FIXED = {
@@ -18,7 +18,7 @@ const ELSEWHERE = {
   idempotency_key: "only a new order takes a key",
 };
 
-export function strayRules(kind: keyof typeof FIXED, dialect: Dialect) {
+export function strayRules(kind: keyof typeof FIXED, dialect: ServiceDialect) {
   const [synonyms, instead] = [SYNONYMS[kind], { ...ELSEWHERE, ...dialect.instead[kind] }];
   const sentBack = [...FIXED[kind], ...VOLATILE[kind], ...Object.keys(dialect.starts[kind])];
   const reason = "a reason belongs to a change of an order";

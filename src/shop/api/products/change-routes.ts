@@ -2,8 +2,10 @@ import { randomUUID } from "node:crypto";
 import type { FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { timeOf } from "../../../api/audit/filter.js";
+import { defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { readIdempotencyKey, untilClosed } from "../../../api/rest/request-context.js";
+import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import {
   INSTANT_EXPECTED,
@@ -19,12 +21,11 @@ import { CHANGE_KEY_TTL_MS } from "../../domain/inventory/keyed-request.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { offsetProblem, type StockPort } from "../inventory/backend.js";
 import { RESPONSES } from "../orders/responses.js";
-import { sendData } from "../wire/envelope.js";
+import { ENVELOPE, Paged } from "../wire/envelope.js";
 import { accepted, badRequest } from "../wire/errors.js";
-import { described, integerParameter, keyFields } from "../wire/field-schemas.js";
+import { described, integerParameter, keyFields, stockAuthorOf } from "../wire/field-schemas.js";
 import { pageQuery, windowOf } from "../wire/paging.js";
-import { routesOf, stockAuthorOf } from "../wire/route-options.js";
-import { productFields } from "./product-routes.js";
+import { productEndpoints, productFields } from "./product-routes.js";
 
 const { product_id: productId } = productFields;
 const whole = { minimum: -Number.MAX_SAFE_INTEGER, maximum: Number.MAX_SAFE_INTEGER };
@@ -75,53 +76,68 @@ const historyQuery = Type.Object({
   wait_seconds: Type.Optional(integerParameter(`with after, how long to wait for one: 0 to ${WAIT_SECONDS_MAX}`)),
 });
 
-/** Registers the routes that change stock and list its history. */
-export function changeRoutes(app: RestApp, stock: StockPort): void {
+/** Registers all of Folio's own stock routes. */
+export function stockRoutes(app: RestApp, stock: StockPort): void {
   const closing = new AbortController();
   app.addHook("preClose", async () => closing.abort());
-  const route = routesOf("orders");
-  const listing = route(
-    "listStockChanges",
-    "Who changed stock, when and why, newest first",
-    { querystring: historyQuery },
-    RESPONSES.stockChanges,
-  );
-  app.get("/stock/changes", listing, async ({ query }, reply) => {
-    const { cursor, ...page } = query;
-    const { limit } = windowOf(page);
-    const unread = query.after === undefined ? ["wait_seconds"] : ["from", "to", "cursor"];
-    const lost = unread.find((name) => name in query);
-    if (lost !== undefined) throw invalidField(lost, "absent: send either after and wait_seconds, or ask for a page");
-    if (query.after !== undefined) {
-      const waitMs = Math.min(Number(query.wait_seconds ?? 0), WAIT_SECONDS_MAX) * 1000;
-      // Extends the socket's idle timeout for the long poll.
-      reply.raw.setTimeout?.(app.server.timeout + waitMs, () => reply.raw.destroy());
-      const signal = AbortSignal.any([closing.signal, untilClosed(reply)]);
-      return sendData(reply, 200, await changesAfter(stock, query, { limit, waitMs, signal }));
-    }
-    const { changes, next } = await stock.history({
-      productId: query.product_id,
-      before: Number(cursor ?? Number.MAX_SAFE_INTEGER),
-      from: query.from === undefined ? 0 : timeOf("from", query.from),
-      to: query.to === undefined ? Number.POSITIVE_INFINITY : timeOf("to", query.to),
-      limit,
-    });
-    const meta = { page_size: limit, ...(next === undefined ? {} : { next_cursor: String(next) }) };
-    return sendData(reply, 200, changes.map(changeResponse), meta);
-  });
-  const changing = route(
-    "changeStock",
-    "Top up, take out, count or move the pieces of a product",
-    { headers: keyFields.headers, body: changeBody },
-    RESPONSES.stockChanged,
-  );
-  app.post("/stock/changes", changing, async (request, reply) => {
-    const outcome = await changeStock(stock, request);
-    const { quantity: available, version, difference, held, lastUpdated } = outcome;
-    const counted = difference === undefined ? {} : { pieces: difference, held };
-    const product = { product_id: request.body.product_id, available, version, updated_at: instantText(lastUpdated) };
-    return sendData(reply, 200, { ...product, ...counted });
-  });
+  addDialectRoutes(app, ENVELOPE, [
+    ...productEndpoints(stock),
+    defineEndpoint({
+      name: "listStockChanges",
+      route: "GET /stock/changes",
+      access: "reader",
+      tag: "orders",
+      summary: "Who changed stock, when and why, newest first",
+      query: historyQuery,
+      responses: RESPONSES.stockChanges,
+      handler: async ({ query }, reply) => {
+        const { cursor, ...page } = query;
+        const { limit } = windowOf(page);
+        const unread = query.after === undefined ? ["wait_seconds"] : ["from", "to", "cursor"];
+        const lost = unread.find((name) => name in query);
+        if (lost !== undefined)
+          throw invalidField(lost, "absent: send either after and wait_seconds, or ask for a page");
+        if (query.after !== undefined) {
+          const waitMs = Math.min(Number(query.wait_seconds ?? 0), WAIT_SECONDS_MAX) * 1000;
+          // Extends the socket's idle timeout for the long poll.
+          reply.raw.setTimeout?.(app.server.timeout + waitMs, () => reply.raw.destroy());
+          const signal = AbortSignal.any([closing.signal, untilClosed(reply)]);
+          return changesAfter(stock, query, { limit, waitMs, signal });
+        }
+        const { changes, next } = await stock.history({
+          productId: query.product_id,
+          before: Number(cursor ?? Number.MAX_SAFE_INTEGER),
+          from: query.from === undefined ? 0 : timeOf("from", query.from),
+          to: query.to === undefined ? Number.POSITIVE_INFINITY : timeOf("to", query.to),
+          limit,
+        });
+        const meta = { page_size: limit, ...(next === undefined ? {} : { next_cursor: String(next) }) };
+        return new Paged(changes.map(changeResponse), meta);
+      },
+    }),
+    defineEndpoint({
+      name: "changeStock",
+      route: "POST /stock/changes",
+      access: "drawer",
+      tag: "orders",
+      summary: "Top up, take out, count or move the pieces of a product",
+      headers: keyFields.headers,
+      body: changeBody,
+      responses: RESPONSES.stockChanged,
+      handler: async (request) => {
+        const outcome = await changeStock(stock, request);
+        const { quantity: available, version, difference, held, lastUpdated } = outcome;
+        const counted = difference === undefined ? {} : { pieces: difference, held };
+        const product = {
+          product_id: request.body.product_id,
+          available,
+          version,
+          updated_at: instantText(lastUpdated),
+        };
+        return { ...product, ...counted };
+      },
+    }),
+  ]);
 }
 
 async function changesAfter(
@@ -160,13 +176,20 @@ async function changeStock(stock: StockPort, request: FastifyRequest<{ Body: Cha
   const { pieces = 0, counted, from_store: fromStore, to_store: toStore, version, force } = body;
   const isTransfer = (fromStore ?? toStore) !== undefined;
   const change = {
-    ...{ productId: body.product_id, delta: pieces, version: version ?? 0, anyVersion: version === undefined, counted },
+    productId: body.product_id,
+    delta: pieces,
+    version: version ?? 0,
+    anyVersion: version === undefined,
+    counted,
     ...(isTransfer ? { transfer: { fromStore: fromStore ?? "", toStore: toStore ?? "", force } } : {}),
     idempotencyKey: readIdempotencyKey(request) ?? randomUUID(),
   };
   const { reason = "", reference = "", generated_by: generatedBy = "", store_id: store = "" } = body;
   const command = (held?: Held): StockCommand => ({
-    ...{ author: stockAuthorOf(request, store), reason, reference, generatedBy },
+    author: stockAuthorOf(request, store),
+    reason,
+    reference,
+    generatedBy,
     body: { $case: "update", value: { changes: [{ ...change, held }], keyRetentionMs: CHANGE_KEY_TTL_MS } },
   });
   const [outcome] = await (counted === undefined
@@ -188,7 +211,11 @@ function changeResponse({ offset, kind, time, product, documentNumber, movement 
     pieces: movement?.available ?? null,
     set_aside: movement?.setAside ?? null,
     available: product.available,
-    ...{ by: principal, generated_by: generatedBy, store_id: store, reference, reason },
+    by: principal,
+    generated_by: generatedBy,
+    store_id: store,
+    reference,
+    reason,
     document_number: documentNumber,
     ...(moved && { moved: moved.pieces, from_store: moved.fromStore, to_store: moved.toStore }),
   };

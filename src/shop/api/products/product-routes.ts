@@ -1,8 +1,10 @@
-import { type TOptional, type TSchema, type TString, type TUnsafe, Type } from "typebox";
+import { type Static, type TOptional, type TSchema, type TString, type TUnsafe, Type } from "typebox";
+import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { instantText } from "../../../api/endpoint/number-formatter.js";
-import type { RestApp } from "../../../api/rest/types.js";
+import { reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
-import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
+import { lostChanges, withUnknownFields } from "../../../api/schema/unknown-fields.js";
+import type { StockCommand } from "../../domain/inventory/command.js";
 import {
   byName,
   changeOf,
@@ -11,14 +13,13 @@ import {
   type ProductFields,
   valueIn,
 } from "../../domain/inventory/product-fields.js";
+import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import type { Product } from "../../domain/inventory/state.js";
 import type { StockPort } from "../inventory/backend.js";
 import { RESPONSES } from "../orders/responses.js";
-import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
-import { described, noQuery } from "../wire/field-schemas.js";
-import { pageQuery, sendPage, windowOf } from "../wire/paging.js";
-import { routesOf, stockAuthorOf } from "../wire/route-options.js";
+import { described, noQuery, stockAuthorOf } from "../wire/field-schemas.js";
+import { numberedPage, pageQuery, windowOf } from "../wire/paging.js";
 
 function schemaOf({ kind, lengthMax = 200, purpose, isDetail }: ProductField): TSchema {
   const expected =
@@ -48,56 +49,150 @@ const listQuery = {
   ),
 };
 
-/** Registers the routes that list, read and create products. */
-export function productRoutes(app: RestApp, stock: StockPort): void {
-  const route = routesOf("orders");
-  app.get(
-    "/products",
-    route("listProducts", "List products, by id", { querystring: Type.Object(listQuery) }, RESPONSES.products),
-    async ({ query }, reply) => {
-      const { cursor, ...page } = query;
-      if (cursor !== undefined && page.page !== undefined) windowOf(query);
-      const { offset, limit } = windowOf(page);
-      const behind = cursor === undefined ? undefined : Buffer.from(cursor.slice(6), "base64url").toString();
-      const { products, total } = await stock.products({ offset, limit: limit + 1, behind });
-      const last = products[limit - 1];
-      const next =
-        products.length > limit && last !== undefined
-          ? `after-${Buffer.from(last.productId).toString("base64url")}`
-          : undefined;
-      return sendPage(reply, page, { items: products.slice(0, limit), total, next }, productResponse);
-    },
-  );
-  app.get(
-    "/products/:product_id",
-    route("getProduct", "One product", { params: productParams, ...noQuery }, RESPONSES.product),
-    async ({ params: { product_id: id } }, reply) => {
-      const product = await stock.product(id);
-      if (product === undefined) throw new Problem("NOT_FOUND", `there is no product ${id}`);
-      return sendData(reply, 200, productResponse(product));
-    },
-  );
-  const summary = "Create a product that orders take from stock";
-  const creating = route("createProduct", summary, { body: newProduct }, RESPONSES.productCreated, "operator");
-  app.post("/products", creating, async (request, reply) => {
-    const { body } = request;
-    const products = [asNew(body)];
-    const [outcome] = await stock.change({
-      author: stockAuthorOf(request),
-      body: { $case: "create", value: { products } },
-    });
-    accepted(outcome);
-    const { product_id: id, name, available, price } = body;
-    return sendData(reply, 201, { product_id: id, name, available, price });
-  });
+const ITEMS_MAX = 100;
+const LIST_BYTES_MAX = 1024 * 1024;
+
+const { product_id: ownId, ...fields } = productFields;
+const listedProduct = withUnknownFields(
+  Type.Object({
+    product_id: ownId,
+    ...Type.Partial(Type.Object(fields)).properties,
+    version: Type.Optional(
+      described(
+        Type.Integer({ minimum: 1, maximum: INITIAL_VERSION_MAX }),
+        "a whole number from 1 on: a product that is there is changed only if it still has this version",
+      ),
+    ),
+    set_aside: Type.Optional(
+      described(
+        Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }),
+        "a whole number from 0 on: of a new product these are available to all",
+      ),
+    ),
+  }),
+  { sentBack: ["updated_at"] },
+);
+const productList = Type.Object(
+  {
+    products: described(Type.Array(listedProduct, { minItems: 1, maxItems: ITEMS_MAX }), `1 to ${ITEMS_MAX} products`),
+    update: Type.Optional(
+      described(
+        Type.Boolean(),
+        "true: products that are there get the fields that are sent; otherwise they stay as they are",
+      ),
+    ),
+    reason: Type.Optional(reasonField),
+  },
+  { examples: [{ products: [{ product_id: "SKU-001", price: 44.9, reorder_level: 5 }], update: true }] },
+);
+type ListedProduct = Static<typeof listedProduct>;
+
+export function productEndpoints(stock: StockPort): readonly DialectEndpoint[] {
+  return [
+    defineEndpoint({
+      name: "listProducts",
+      route: "GET /products",
+      access: "reader",
+      tag: "orders",
+      summary: "List products, by id",
+      query: Type.Object(listQuery),
+      responses: RESPONSES.products,
+      handler: async ({ query }) => {
+        const { cursor, ...page } = query;
+        if (cursor !== undefined && page.page !== undefined) windowOf(query);
+        const { offset, limit } = windowOf(page);
+        const behind = cursor === undefined ? undefined : Buffer.from(cursor.slice(6), "base64url").toString();
+        const { products, total } = await stock.products({ offset, limit: limit + 1, behind });
+        const last = products[limit - 1];
+        const next =
+          products.length > limit && last !== undefined
+            ? `after-${Buffer.from(last.productId).toString("base64url")}`
+            : undefined;
+        return numberedPage(page, products.slice(0, limit).map(productResponse), total, next);
+      },
+    }),
+    defineEndpoint({
+      name: "getProduct",
+      route: "GET /products/:product_id",
+      access: "reader",
+      tag: "orders",
+      summary: "One product",
+      params: productParams,
+      query: noQuery,
+      responses: RESPONSES.product,
+      handler: async ({ params: { product_id: id } }) => {
+        const product = await stock.product(id);
+        if (product === undefined) throw new Problem("NOT_FOUND", `there is no product ${id}`);
+        return productResponse(product);
+      },
+    }),
+    defineEndpoint({
+      name: "createProduct",
+      route: "POST /products",
+      access: "operator",
+      tag: "orders",
+      summary: "Create a product that orders take from stock",
+      body: newProduct,
+      status: 201,
+      responses: RESPONSES.productCreated,
+      handler: async (request) => {
+        const body: StockCommand["body"] = { $case: "create", value: { products: [asNew(request.body)] } };
+        const [outcome] = await stock.change({ author: stockAuthorOf(request), body });
+        accepted(outcome);
+        const { product_id, name, available, price } = request.body;
+        return { product_id, name, available, price };
+      },
+    }),
+    defineEndpoint({
+      name: "putProducts",
+      route: "PUT /products",
+      access: "operator",
+      tag: "orders",
+      summary: "Create products, or change those that are there",
+      description: "Each product is on its own: the answer says what became of it.",
+      body: productList,
+      bodyBytesMax: LIST_BYTES_MAX,
+      responses: RESPONSES.productsPut,
+      handler: (request) => putProducts(stock, request.body, stockAuthorOf(request)),
+    }),
+  ];
 }
 
-export function asNew(sent: Parameters<typeof changeOf>[0]) {
+async function putProducts(
+  stock: StockPort,
+  { products, update = false, reason }: Static<typeof productList>,
+  author: ReturnType<typeof stockAuthorOf>,
+): Promise<readonly object[]> {
+  const cause = { author, ...(reason === undefined ? {} : { reason }) };
+  const known = await Promise.all(products.map(({ product_id: id }) => stock.product(id)));
+  // A product that equals the stored one is no conflict, whatever its version.
+  const differing = products.filter((product, place) => {
+    const stored = known[place];
+    return stored !== undefined && lostChanges(product, { ...productResponse(stored) }, Object.keys(fields)).length > 0;
+  });
+  const absent = products.filter((_, place) => known[place] === undefined);
+  const results = new Map<ListedProduct, object>(products.map((product) => [product, { result: "kept" }]));
+  const run = async (items: readonly ListedProduct[], result: string, body: StockCommand["body"]) => {
+    if (items.length === 0) return;
+    const outcomes = await stock.change({ ...cause, body });
+    if (outcomes[0]?.refusal === "unauthenticated") throw new Problem("UNAUTHENTICATED", outcomes[0].detail);
+    for (const [place, item] of items.entries()) {
+      const { refusal = "", detail = "" } = outcomes[place] ?? {};
+      results.set(item, refusal === "" ? { result } : { result: "refused", message: detail });
+    }
+  };
+  const created = absent.map((one) => asNew({ ...one, available: (one.available ?? 0) + (one.set_aside ?? 0) }));
+  await run(absent, "created", { $case: "create", value: { products: created } });
+  if (update) await run(differing, "changed", { $case: "set", value: { products: differing.map(changeOf) } });
+  return products.map((product) => ({ product_id: product.product_id, ...results.get(product) }));
+}
+
+function asNew(sent: Parameters<typeof changeOf>[0]) {
   const { name = "", available = 0, price = 0, version = 0, ...others } = changeOf(sent);
   return { ...others, name, available, price, version };
 }
 
-export function productResponse({ details, lastUpdated, setAside, ...product }: Product): object {
+function productResponse({ details, lastUpdated, setAside, ...product }: Product): object {
   const fields = byName((field) => valueIn(field.isDetail ? (details ?? {}) : product, field));
   return { ...fields, updated_at: instantText(lastUpdated), version: product.version, set_aside: setAside };
 }

@@ -5,14 +5,15 @@ import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import { configuredOriginCheck, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
 import { collectMethods } from "../../../api/rest/hooks/not-found.js";
+import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import type { Problem } from "../../../api/schema/problem.js";
 import { authenticate, type KnownCallers, PRESET_KEY } from "../inventory/access.js";
 import { plainApp, refuseOtherMethods } from "../inventory/base-app.js";
-import { sendJson, shownProblem } from "../inventory/replies.js";
+import { JSON_LINE, shownProblem } from "../inventory/responses.js";
 import { handleErrors, type Reporting } from "../wire/errors.js";
 import type { StorePort } from "./backend.js";
-import { storeRoutes } from "./routes.js";
+import { storeEndpoints } from "./routes.js";
 
 export interface StoreServerOptions extends ListenerOptions, Reporting, KnownCallers {
   readonly store: StorePort;
@@ -42,14 +43,19 @@ export async function buildStoreApp(options: StoreServerOptions): Promise<RestAp
     const { storeId, isConnected } = store.standing();
     const status = isConnected ? "healthy" : "unhealthy";
     const service = `store-${storeId}-api`;
-    return sendJson(reply, isConnected ? 200 : 503, { status, service, version, timestamp: instantText(Date.now()) });
+    return JSON_LINE.send(reply.code(isConnected ? 200 : 503), {
+      status,
+      service,
+      version,
+      timestamp: instantText(Date.now()),
+    });
   });
   const calls = collectMethods(app);
   for (const prefix of hasPage ? ["/v1/store", PAGE_CALLS] : ["/v1/store"]) {
     await app.register(
       (api: RestApp, _options, done) => {
         admit(api, options, prefix === PAGE_CALLS ? PRESET_KEY : undefined);
-        storeRoutes(api, store);
+        addDialectRoutes(api, JSON_LINE, storeEndpoints(store));
         done();
       },
       { prefix },
@@ -73,13 +79,13 @@ function admit(api: RestApp, options: StoreServerOptions, otherwise: string | un
   api.decorateRequest("principal", "");
   api.decorateRequest("keyId", undefined);
   api.addHook("onRequest", async (request) => {
-    await authenticate(request, options, { needed: request.method === "GET" ? "reader" : "drawer", otherwise });
+    await authenticate(request, options, { needed: request.routeOptions.config.access ?? "drawer", otherwise });
   });
 }
 
 function sendError(reply: FastifyReply, problem: Problem): FastifyReply {
   const { status, error } = shownProblem(problem, "invalid_request");
-  return sendJson(reply, status, { error: status === 401 ? error.message : error });
+  return JSON_LINE.send(reply.code(status), { error: status === 401 ? error.message : error });
 }
 
 /** The files that src/shop/console/store is built into. */

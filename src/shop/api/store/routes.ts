@@ -1,16 +1,22 @@
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyRequest } from "fastify";
 import { Type } from "typebox";
+import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { instantText } from "../../../api/endpoint/number-formatter.js";
-import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { OperatingFailure } from "../../../lib/errors.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
-import { pageOf } from "../inventory/product-routes.js";
-import { NOT_UPDATED, refuseList, refuseLostChanges, storeOfList } from "../inventory/read-only-fields.js";
-import { productResponse, sendJson, sendResults } from "../inventory/replies.js";
-import { type ChangeBody, pageQuery, updateBody } from "../inventory/requests.js";
-import { RESPONSES } from "../inventory/responses.js";
-import { changeOf } from "../inventory/update-routes.js";
+import {
+  type ChangeBody,
+  NOT_UPDATED,
+  pageQuery,
+  productParams,
+  refuseList,
+  refuseLostChanges,
+  storeOfList,
+  updateBody,
+} from "../inventory/requests.js";
+import { productResponse, RESPONSES, sendResults } from "../inventory/responses.js";
+import { changeOf, pageOf } from "../inventory/routes.js";
 import type { StorePort, StoreStatus } from "./backend.js";
 
 /** Statuses by errorType; all others are 500. */
@@ -35,101 +41,108 @@ const standing = Type.Object({
   errorMessage: Type.Optional(Type.String()),
 });
 
-/** Registers a store's routes under the scope's prefix. */
-export function storeRoutes(app: RestApp, store: StorePort): void {
-  readingRoutes(app, store);
-  updatingRoutes(app, store);
-  standingRoutes(app, store);
+export function storeEndpoints(store: StorePort): readonly DialectEndpoint[] {
+  return [...readEndpoints(store), ...updateEndpoints(store), ...statusEndpoints(store)];
 }
 
-/** Sets the headers that say how stale the response may be. */
-function setAgeHeaders(reply: FastifyReply, store: StorePort): void {
-  reply.header("age", store.standing().ageSeconds);
-}
-
-function readingRoutes(app: RestApp, store: StorePort): void {
-  app.get(
-    "/inventory",
-    {
-      schema: {
-        summary: "Products as this store has them, by id",
-        description: "The header Age says how many seconds ago the store heard from the cluster.",
-        querystring: pageQuery,
-        response: RESPONSES.page,
+function readEndpoints(store: StorePort): readonly DialectEndpoint[] {
+  return [
+    defineEndpoint({
+      route: "GET /inventory",
+      access: "reader",
+      summary: "Products as this store has them, by id",
+      description: "The header Age says how many seconds ago the store heard from the cluster.",
+      query: pageQuery,
+      responses: RESPONSES.page,
+      handler: ({ query }, reply) => {
+        reply.header("age", store.standing().ageSeconds);
+        return pageOf(query, (page) => store.products(page));
       },
-    },
-    async ({ query }, reply) => {
-      setAgeHeaders(reply, store);
-      return sendJson(reply, 200, await pageOf(query, (page) => store.products(page)));
-    },
-  );
-  app.get<{ Params: { productId: string } }>(
-    "/inventory/:productId",
-    { schema: { summary: "One product as this store has it", response: RESPONSES.product } },
-    async ({ params: { productId } }, reply) => {
-      const product = store.product(productId);
-      if (product === undefined) {
-        const older = { code: "product_not_found", details: { productId } };
-        throw new Problem("NOT_FOUND", `product not found: ${productId}`, { older });
-      }
-      setAgeHeaders(reply, store);
-      return sendJson(reply, 200, productResponse(product));
-    },
-  );
+    }),
+    defineEndpoint({
+      route: "GET /inventory/:productId",
+      access: "reader",
+      summary: "One product as this store has it",
+      params: productParams,
+      responses: RESPONSES.product,
+      handler: async ({ params: { productId } }, reply) => {
+        const product = store.product(productId);
+        if (product === undefined) {
+          const older = { code: "product_not_found", details: { productId } };
+          throw new Problem("NOT_FOUND", `product not found: ${productId}`, { older });
+        }
+        reply.header("age", store.standing().ageSeconds);
+        return productResponse(product);
+      },
+    }),
+  ];
 }
 
-function updatingRoutes(app: RestApp, store: StorePort): void {
+function updateEndpoints(store: StorePort): readonly DialectEndpoint[] {
   const update = (
     changes: readonly ChangeBody[],
     by: Pick<FastifyRequest, "principal" | "id" | "keyId">,
     numberFrom?: string,
   ) => store.update(changes.map(changeOf), { principal: by.principal, requestId: by.id, keyId: by.keyId, numberFrom });
-  app.post(
-    "/inventory/updates",
-    { schema: { summary: "Sell, or change a quantity", body: updateBody, response: RESPONSES.update } },
-    async (request, reply) => {
-      const { body } = request;
-      refuseList(body, "batch-updates");
-      await refuseLostChanges([body], NOT_UPDATED, (productId) => store.product(productId));
-      const [outcome] = await update([body], request, body.numberSequence || undefined);
-      if (outcome === undefined) throw new Error("an update has an outcome");
-      if (outcome.refusal === "") return sendJson(reply, 200, shownSale(body, outcome));
-      return sendJson(reply, STATUSES.get(outcome.refusal) ?? 500, shownRefusal(body, outcome));
-    },
-  );
-  app.post(
-    "/inventory/batch-updates",
-    { schema: { summary: "Several changes, each on its own", body: updateBody } },
-    async (request, reply) => {
-      const { updates = [] } = request.body;
-      const storeId = storeOfList(request.body);
-      await refuseLostChanges(updates, NOT_UPDATED, (productId) => store.product(productId));
-      const outcomes = await update(updates, request).catch((error: unknown) => {
-        if (!(error instanceof OperatingFailure)) throw error;
-        const details = { storeId, updateCount: updates.length, error: error.message };
-        const older = { status: 500, code: "batch_update_failed", details };
-        throw new Problem(error.code, "nothing was changed", { older });
-      });
-      const successCount = outcomes.filter(({ refusal }) => refusal === "").length;
-      return sendResults(reply, {
-        before: { storeId },
-        results: outcomes,
-        shown: (outcome, place) => {
-          const change = updates[place] ?? {};
-          return outcome.refusal === ""
-            ? shownSale(change, outcome)
-            : { ...shownRefusal(change, outcome), applied: false };
-        },
-        behind: { totalCount: outcomes.length, successCount, failureCount: outcomes.length - successCount },
-      });
-    },
-  );
+  return [
+    defineEndpoint({
+      route: "POST /inventory/updates",
+      access: "drawer",
+      summary: "Sell, or change a quantity",
+      body: updateBody,
+      responses: RESPONSES.update,
+      handler: async (request, reply) => {
+        const { body } = request;
+        refuseList(body, "batch-updates");
+        await refuseLostChanges([body], NOT_UPDATED, (productId) => store.product(productId));
+        const [outcome] = await update([body], request, body.numberSequence || undefined);
+        if (outcome === undefined) throw new Error("an update has an outcome");
+        if (outcome.refusal === "") return shownSale(body, outcome);
+        reply.code(STATUSES.get(outcome.refusal) ?? 500);
+        return shownRefusal(body, outcome);
+      },
+    }),
+    defineEndpoint({
+      route: "POST /inventory/batch-updates",
+      access: "drawer",
+      summary: "Several changes, each on its own",
+      body: updateBody,
+      handler: async (request, reply) => {
+        const { updates = [] } = request.body;
+        const storeId = storeOfList(request.body);
+        await refuseLostChanges(updates, NOT_UPDATED, (productId) => store.product(productId));
+        const outcomes = await update(updates, request).catch((error: unknown) => {
+          if (!(error instanceof OperatingFailure)) throw error;
+          const details = { storeId, updateCount: updates.length, error: error.message };
+          const older = { status: 500, code: "batch_update_failed", details };
+          throw new Problem(error.code, "nothing was changed", { older });
+        });
+        const successCount = outcomes.filter(({ refusal }) => refusal === "").length;
+        return sendResults(reply, {
+          before: { storeId },
+          results: outcomes,
+          shown: (outcome, place) => {
+            const change = updates[place] ?? {};
+            return outcome.refusal === ""
+              ? shownSale(change, outcome)
+              : { ...shownRefusal(change, outcome), applied: false };
+          },
+          behind: { totalCount: outcomes.length, successCount, failureCount: outcomes.length - successCount },
+        });
+      },
+    }),
+  ];
 }
 
 function shownSale({ productId = "", delta = 0, idempotencyKey = "" }: ChangeBody, outcome: Outcome): object {
   const { quantity: newQuantity, version: newVersion, documentNumber } = outcome;
   return {
-    ...{ productId, newQuantity, newVersion, delta, idempotencyKey, applied: true },
+    productId,
+    newQuantity,
+    newVersion,
+    delta,
+    idempotencyKey,
+    applied: true,
     ...(documentNumber === "" ? {} : { documentNumber }),
   };
 }
@@ -137,41 +150,52 @@ function shownSale({ productId = "", delta = 0, idempotencyKey = "" }: ChangeBod
 function shownRefusal({ productId = "" }: ChangeBody, outcome: Outcome): object {
   const { refusal: errorType, detail: errorMessage, quantity: newQuantity, version, lastUpdated } = outcome;
   return {
-    ...{ productId, errorType, errorMessage },
+    productId,
+    errorType,
+    errorMessage,
     ...(version === 0 ? {} : { newVersion: version }),
     newQuantity,
     ...(lastUpdated === 0 ? {} : { lastUpdated: instantText(lastUpdated) }),
   };
 }
 
-function standingRoutes(app: RestApp, store: StorePort): void {
-  app.get(
-    "/sync/status",
-    { schema: { summary: "How old the store's copy is", response: { 200: standing } } },
-    async (_request, reply) => sendJson(reply, 200, shownStanding(store.standing())),
-  );
-  app.post(
-    "/sync/force",
-    { schema: { summary: "Ask the cluster what is new, and wait for it" } },
-    async (_request, reply) => {
-      if (await store.refresh()) {
-        return sendJson(reply, 200, { message: "the store is up to date", status: shownStanding(store.standing()) });
-      }
-      throw new Problem("NOT_EXECUTED", CUT_OFF, { older: { status: 500, code: "sync_failed" } });
-    },
-  );
-  app.get("/cache/stats", { schema: { summary: "What the store keeps" } }, async (_request, reply) => {
-    const { products: productCount, asOf, startedAt } = store.standing();
-    const { heapUsed, external } = process.memoryUsage();
-    return sendJson(reply, 200, {
-      productCount,
-      lastSyncTime: instantText(asOf),
-      storageSize: await store.storedBytes(),
-      memoryUsage: heapUsed + external,
-      initializedAt: instantText(startedAt),
-      lastUpdateTime: instantText(asOf),
-    });
-  });
+function statusEndpoints(store: StorePort): readonly DialectEndpoint[] {
+  return [
+    defineEndpoint({
+      route: "GET /sync/status",
+      access: "reader",
+      summary: "How old the store's copy is",
+      responses: { 200: standing },
+      handler: async () => shownStanding(store.standing()),
+    }),
+    defineEndpoint({
+      route: "POST /sync/force",
+      access: "drawer",
+      summary: "Ask the cluster what is new, and wait for it",
+      handler: async () => {
+        if (await store.refresh())
+          return { message: "the store is up to date", status: shownStanding(store.standing()) };
+        throw new Problem("NOT_EXECUTED", CUT_OFF, { older: { status: 500, code: "sync_failed" } });
+      },
+    }),
+    defineEndpoint({
+      route: "GET /cache/stats",
+      access: "reader",
+      summary: "What the store keeps",
+      handler: async () => {
+        const { products: productCount, asOf, startedAt } = store.standing();
+        const { heapUsed, external } = process.memoryUsage();
+        return {
+          productCount,
+          lastSyncTime: instantText(asOf),
+          storageSize: await store.storedBytes(),
+          memoryUsage: heapUsed + external,
+          initializedAt: instantText(startedAt),
+          lastUpdateTime: instantText(asOf),
+        };
+      },
+    }),
+  ];
 }
 
 const CUT_OFF = "the cluster cannot be reached";

@@ -1,4 +1,72 @@
+import { randomUUID } from "node:crypto";
+import type { Logger } from "pino";
+import type { RestApp } from "../../../api/rest/types.js";
+import { OperatingFailure } from "../../../lib/errors.js";
 import type { User } from "../../domain/orders/state.js";
+import type { OrdersPort } from "../orders/backend.js";
+
+const INTERVAL_MS = 10_000;
+
+interface TaskOptions {
+  readonly orders: OrdersPort;
+  /** The external user service; undefined if users are stored here. */
+  readonly directory?: UserDirectory | undefined;
+  readonly logger: Pick<Logger, "error">;
+}
+
+/** Periodically checks the users of unchecked orders, until the app closes. */
+export function startUserChecks(app: RestApp, { orders, directory, logger }: TaskOptions): void {
+  if (directory === undefined) return;
+  app.addHook("preClose", async () => directory.close());
+  runPeriodically(app, {
+    work: () => checkUsers(orders, directory),
+    failure: "the users of orders could not be checked",
+    logger,
+  });
+}
+
+/** Periodically cancels orders whose hold has expired, until the app closes. Several nodes may do so at once. */
+export function releaseHeld(app: RestApp, { orders, logger }: Omit<TaskOptions, "directory">): void {
+  const work = () => orders.releaseHeld({ principal: "", requestId: randomUUID() });
+  runPeriodically(app, { work, failure: "pieces that orders held could not be released", logger });
+}
+
+interface PeriodicTask extends Pick<TaskOptions, "logger"> {
+  readonly work: () => Promise<void>;
+  /** The message to log if the task fails. */
+  readonly failure: string;
+}
+
+/** Runs a task periodically until the app closes, even after failures. */
+function runPeriodically(app: RestApp, { work, failure, logger }: PeriodicTask): void {
+  let isWorking = false;
+  const timer = setInterval(() => {
+    if (isWorking) return;
+    isWorking = true;
+    work()
+      .catch((error: unknown) => {
+        // Without a leader nothing can be proposed: the next round tries again.
+        if (!(error instanceof OperatingFailure)) logger.error({ err: error }, failure);
+      })
+      .finally(() => {
+        isWorking = false;
+      });
+  }, INTERVAL_MS);
+  app.addHook("preClose", async () => clearInterval(timer));
+}
+
+/**
+ * Checks the users of orders that were placed while the user service was unreachable. Several nodes may do so at once,
+ * because each change names the order's revision.
+ */
+export async function checkUsers(orders: OrdersPort, users: UserDirectory): Promise<void> {
+  for (const order of await orders.ordersToCheck()) {
+    const found = await users.find(order.userId);
+    if (found.kind === "unreachable") return;
+    const user = found.kind === "known" && found.user.active ? found.user : undefined;
+    await orders.userChecked(order, user, { principal: "", requestId: randomUUID() });
+  }
+}
 
 /** The fields of a user that an order shows. */
 export type UserSummary = Pick<User, "id" | "email" | "name" | "age" | "active">;

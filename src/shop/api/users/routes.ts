@@ -1,8 +1,7 @@
-import type { IncomingHttpHeaders } from "node:http";
 import type { FastifyReply } from "fastify";
 import { Type } from "typebox";
+import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { requireIfMatch, versionTag } from "../../../api/rest/etag.js";
-import type { RestApp } from "../../../api/rest/types.js";
 import { invalidFields, Problem } from "../../../api/schema/problem.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { unknownAmong } from "../../../api/schema/validator.js";
@@ -10,15 +9,20 @@ import type { Outcome } from "../../domain/orders/outcome.js";
 import type { User } from "../../domain/orders/state.js";
 import { versionOf } from "../../domain/orders/users.js";
 import type { OrdersPort } from "../orders/backend.js";
-import type { Dialect } from "../orders/dialects.js";
-import { seenVersion, versionHeaders } from "../orders/order-response.js";
+import type { ServiceDialect } from "../orders/dialects.js";
 import { requireSentBack, requireStart, strayRules } from "../orders/read-only-fields.js";
 import { RESPONSES, userResponses } from "../orders/responses.js";
-import { sendData } from "../wire/envelope.js";
 import { accepted } from "../wire/errors.js";
-import { described, dialectFields, idParams, noQuery } from "../wire/field-schemas.js";
-import { cursorQuery, sendCursorPage, windowOf } from "../wire/paging.js";
-import { authorOf, routesOf } from "../wire/route-options.js";
+import {
+  authorOf,
+  described,
+  dialectFields,
+  idParams,
+  noQuery,
+  seenVersion,
+  versionHeaders,
+} from "../wire/field-schemas.js";
+import { cursorPage, cursorQuery, windowOf } from "../wire/paging.js";
 
 const name = () => described(Type.String({ minLength: 2, maxLength: 100 }), "a text of 2 to 100 characters");
 const age = () => described(Type.Integer({ minimum: 1, maximum: 150 }), "a whole number from 1 to 150");
@@ -32,77 +36,151 @@ const newUser = () =>
   );
 const search = Type.Optional(described(Type.String({ maxLength: 254 }), "a part of a name or an e-mail address"));
 
-export function userRoutes(app: RestApp, orders: OrdersPort, dialect: Dialect): void {
-  const answers = userResponses(dialect);
-  const send = (reply: FastifyReply, status: number, user: User): FastifyReply =>
-    sendData(reply.header("etag", versionTag(versionOf(user))), status, dialect.user(user));
-  const existing = async (id: number): Promise<User> => {
-    const user = await orders.user(id);
-    if (user === undefined) throw new Problem("NOT_FOUND", `there is no user ${id}`);
-    return user;
-  };
-  const versionMeant = (headers: IncomingHttpHeaders, id: number) =>
-    seenVersion(headers, async () => versionOf(await existing(id)));
+export function userEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly DialectEndpoint[] {
+  return [...readEndpoints(orders, dialect), ...writeEndpoints(orders, dialect), ...deletionEndpoints(orders, dialect)];
+}
+
+const oneUser = { tag: "users", params: idParams, headers: versionHeaders };
+
+function readEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly DialectEndpoint[] {
+  return [
+    defineEndpoint({
+      name: "listUsers",
+      route: "GET /users",
+      access: "reader",
+      config: { tokenRoles: ["admin"] },
+      tag: "users",
+      summary: "List users, newest first",
+      query: Type.Object({ ...cursorQuery, search, ...dialectFields(dialect.fields.userQuery) }),
+      responses: userResponses(dialect).all,
+      handler: async ({ query }) => {
+        const filter = {
+          search: query.search,
+          active: dialect.activeIn(query),
+          deleted: dialect.asksForDeleted(query),
+        };
+        return cursorPage(query, await orders.users(filter, windowOf(query)), dialect.user);
+      },
+    }),
+    defineEndpoint({
+      ...oneUser,
+      name: "getUser",
+      route: "GET /users/:id",
+      access: "reader",
+      config: { tokenRoles: ["admin", "service"] },
+      summary: "One user",
+      responses: userResponses(dialect).one,
+      handler: async ({ params, headers }, reply) => {
+        const user = await existingUser(orders, Number(params.id));
+        requireIfMatch(versionOf(user), headers);
+        return userResponse(reply, dialect, user);
+      },
+    }),
+  ];
+}
+
+function writeEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly DialectEndpoint[] {
   const strays = strayRules("user", dialect);
-  const route = routesOf("users");
-  app.post(
-    "/users",
-    route("createUser", "Create a user", { body: withUnknownFields(newUser(), strays.created) }, answers.created),
-    async (request, reply) => {
-      const { email, name, age } = request.body;
-      requireStart(request.body, { id: undefined, ...dialect.starts.user });
-      const outcome = await orders.change({ $case: "createUser", value: { email, name, age } }, authorOf(request));
-      return send(reply, 201, userOf(outcome));
-    },
-  );
-  const listQuery = Type.Object({ ...cursorQuery, search, ...dialectFields(dialect.fields.userQuery) });
-  app.get(
-    "/users",
-    route("listUsers", "List users, newest first", { querystring: listQuery }, answers.all),
-    async (request, reply) => {
-      const { query } = request;
-      const filter = {
-        search: query.search,
-        active: dialect.activeIn(query),
-        deleted: dialect.asksForDeleted(query),
-      };
-      return sendCursorPage(reply, query, await orders.users(filter, windowOf(query)), dialect.user);
-    },
-  );
-  const one = { params: idParams, headers: versionHeaders };
-  app.get("/users/:id", route("getUser", "One user", one, answers.one), async (request, reply) => {
-    const user = await existing(Number(request.params.id));
-    requireIfMatch(versionOf(user), request.headers);
-    return send(reply, 200, user);
-  });
-  const changedUser = Type.Object({
+  const changes = {
     name: Type.Optional(name()),
     age: Type.Optional(age()),
     ...dialectFields(dialect.fields.changedUser),
-  });
-  const changing = { ...one, body: withUnknownFields(changedUser, strays.changed) };
-  app.put("/users/:id", route("changeUser", "Change a user", changing, answers.one), async (request, reply) => {
-    const { name, age } = request.body;
-    const id = Number(request.params.id);
-    await requireSentBack("user", request.body, async () => dialect.user(await existing(id)));
-    const revision = await versionMeant(request.headers, id);
-    const value = { id, name, age, active: dialect.activeIn(request.body), revision };
-    return send(reply, 200, userOf(await orders.change({ $case: "changeUser", value }, authorOf(request))));
-  });
-  const restoring = route("restoreUser", "Take a deleted user back", { params: idParams, ...noQuery }, answers.one);
-  app.post("/users/:id/restore", restoring, async (request, reply) => {
-    const [field] = Object.keys(request.body ?? {});
-    if (field !== undefined) throw invalidFields([unknownAmong(field, [], undefined)]);
-    const value = { id: Number(request.params.id) };
-    return send(reply, 200, userOf(await orders.change({ $case: "restoreUser", value }, authorOf(request))));
-  });
-  const deleting = route("deleteUser", "Delete a user: the address stays taken", one, RESPONSES.message);
-  app.delete("/users/:id", deleting, async (request, reply) => {
-    const id = Number(request.params.id);
-    const revision = await versionMeant(request.headers, id);
-    accepted(await orders.change({ $case: "deleteUser", value: { id, revision } }, authorOf(request)));
-    return sendData(reply, 200, { message: "User deleted successfully" });
-  });
+  };
+  return [
+    defineEndpoint({
+      name: "createUser",
+      route: "POST /users",
+      access: "drawer",
+      config: { tokenRoles: ["admin"] },
+      tag: "users",
+      summary: "Create a user",
+      body: withUnknownFields(newUser(), strays.created),
+      status: 201,
+      responses: userResponses(dialect).created,
+      handler: async (request, reply) => {
+        const { email, name, age } = request.body;
+        requireStart(request.body, { id: undefined, ...dialect.starts.user });
+        const outcome = await orders.change({ $case: "createUser", value: { email, name, age } }, authorOf(request));
+        return userResponse(reply, dialect, userOf(outcome));
+      },
+    }),
+    defineEndpoint({
+      ...oneUser,
+      name: "changeUser",
+      route: "PUT /users/:id",
+      access: "drawer",
+      config: { tokenRoles: ["admin"] },
+      summary: "Change a user",
+      body: withUnknownFields(Type.Object(changes), strays.changed),
+      responses: userResponses(dialect).one,
+      handler: async (request, reply) => {
+        const { name, age } = request.body;
+        const id = Number(request.params.id);
+        await requireSentBack("user", request.body, async () => dialect.user(await existingUser(orders, id)));
+        const revision = await seenVersion(request.headers, async () => versionOf(await existingUser(orders, id)));
+        const value = { id, name, age, active: dialect.activeIn(request.body), revision };
+        return userResponse(
+          reply,
+          dialect,
+          userOf(await orders.change({ $case: "changeUser", value }, authorOf(request))),
+        );
+      },
+    }),
+  ];
+}
+
+function deletionEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly DialectEndpoint[] {
+  return [
+    defineEndpoint({
+      ...oneUser,
+      name: "deleteUser",
+      route: "DELETE /users/:id",
+      access: "drawer",
+      config: { tokenRoles: ["admin"] },
+      summary: "Delete a user: the address stays taken",
+      responses: RESPONSES.message,
+      handler: async (request) => {
+        const id = Number(request.params.id);
+        const revision = await seenVersion(request.headers, async () => versionOf(await existingUser(orders, id)));
+        accepted(await orders.change({ $case: "deleteUser", value: { id, revision } }, authorOf(request)));
+        return { message: "User deleted successfully" };
+      },
+    }),
+    defineEndpoint({
+      name: "restoreUser",
+      route: "POST /users/:id/restore",
+      access: "drawer",
+      config: { tokenRoles: ["admin"] },
+      tag: "users",
+      summary: "Take a deleted user back",
+      params: idParams,
+      query: noQuery,
+      responses: userResponses(dialect).one,
+      handler: async (request, reply) => {
+        const [field] = Object.keys(request.body ?? {});
+        if (field !== undefined) throw invalidFields([unknownAmong(field, [], undefined)]);
+        const value = { id: Number(request.params.id) };
+        return userResponse(
+          reply,
+          dialect,
+          userOf(await orders.change({ $case: "restoreUser", value }, authorOf(request))),
+        );
+      },
+    }),
+  ];
+}
+
+/** Also sets the user's version as the ETag. */
+function userResponse(reply: FastifyReply, dialect: ServiceDialect, user: User): object {
+  reply.header("etag", versionTag(versionOf(user)));
+  return dialect.user(user);
+}
+
+/** @throws Problem */
+async function existingUser(orders: OrdersPort, id: number): Promise<User> {
+  const user = await orders.user(id);
+  if (user === undefined) throw new Problem("NOT_FOUND", `there is no user ${id}`);
+  return user;
 }
 
 /** @throws Problem if the command was refused */

@@ -1,5 +1,5 @@
-import type { FastifyReply } from "fastify";
 import type { TSchema } from "typebox";
+import type { Dialect } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { rejectStrayQueries, strayValidator } from "../../../api/rest/validator.js";
 import { type FieldError, Problem } from "../../../api/schema/problem.js";
@@ -33,9 +33,18 @@ function inOneSentence(invalid: readonly FieldError[], strays: readonly FieldErr
   return new Problem("VALIDATION_ERROR", [...expectations, ...strays.map(({ message }) => message)].join("; "));
 }
 
-export function sendData(reply: FastifyReply, status: number, data: unknown, meta?: object): FastifyReply {
-  return reply.code(status).send({ success: true, data, meta });
+/** A page of a list. */
+export class Paged {
+  constructor(
+    readonly data: readonly object[],
+    readonly meta: object,
+  ) {}
 }
+
+/** The dialect of the older services for users and orders, which Folio's own stock routes share. */
+export const ENVELOPE: Dialect = {
+  send: (reply, result) => reply.send({ success: true, ...(result instanceof Paged ? result : { data: result }) }),
+};
 
 const sendError: ProblemWriter = (reply, problem, origin) => {
   const { message } = problem;

@@ -1,5 +1,7 @@
+import type { IncomingHttpHeaders } from "node:http";
 import type { FastifyRequest } from "fastify";
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
+import { parseCondition, resolveExpectedVersion } from "../../../api/rest/etag.js";
 import { KEY_HEADER, readIdempotencyKey } from "../../../api/rest/request-context.js";
 import { Problem } from "../../../api/schema/problem.js";
 
@@ -17,7 +19,7 @@ export const positiveInteger = () =>
   described(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), "a whole number from 1 on");
 
 /** The schema of routes without query parameters. */
-export const noQuery = { querystring: Type.Object({}) };
+export const noQuery = Type.Object({});
 
 export const idParams = Type.Object({ id: integerParameter("a whole number") });
 
@@ -76,4 +78,28 @@ export function keyOf(request: FastifyRequest<{ Body: { readonly idempotency_key
   const sent = readIdempotencyKey(request);
   if (written === undefined || sent === undefined || written === sent) return sent ?? written;
   throw new Problem("VALIDATION_ERROR", `idempotency_key: expected what the header ${KEY_HEADER} has, or nothing`);
+}
+
+/** The author of a command. Only the node's own REST port identifies callers. */
+export function authorOf({ id, principal = "", keyId }: FastifyRequest) {
+  return { principal, requestId: id, keyId };
+}
+
+export function stockAuthorOf(request: FastifyRequest, storeId = "") {
+  return { ...authorOf(request), storeId };
+}
+
+/**
+ * Users and orders have versions, like definitions of sequences: the ETag names the one that was read, and If-Match the
+ * one to change.
+ */
+export const versionHeaders = Type.Object({
+  "if-match": Type.Optional(
+    Type.String({ description: "The ETag that was read: 412 if there is another version now" }),
+  ),
+});
+
+/** The version that the request's conditions require; undefined for any. @throws Problem */
+export function seenVersion(headers: IncomingHttpHeaders, inForce: () => Promise<number>): Promise<number | undefined> {
+  return resolveExpectedVersion(parseCondition(headers), inForce);
 }

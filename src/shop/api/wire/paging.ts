@@ -1,8 +1,7 @@
-import type { FastifyReply } from "fastify";
 import { type TProperties, Type } from "typebox";
 import { Problem } from "../../../api/schema/problem.js";
 import type { Page, Window } from "../../domain/orders/pages.js";
-import { sendData } from "./envelope.js";
+import { Paged } from "./envelope.js";
 import { described, integerParameter } from "./field-schemas.js";
 
 const PAGE_SIZE = 10;
@@ -50,30 +49,22 @@ export function windowOf(asked: PageParameters): Window {
   return { offset: 0, limit, beside: { id: Number(id), direction: word === OLDER ? "older" : "newer" } };
 }
 
-/** Sends a page of a list. @param next the cursor of the next page, if there is one */
-export function sendPage<Item>(
-  reply: FastifyReply,
-  asked: PageParameters,
-  { items, total, next }: Pick<Page<Item>, "items" | "total"> & { readonly next?: string | undefined },
-  show: (item: Item) => object,
-): FastifyReply {
-  return sendData(reply, 200, items.map(show), {
-    ...{ page: Number(asked.page ?? 0) || 1, ...sizesOf(asked, total) },
-    ...(next === undefined ? {} : { next_cursor: next }),
-  });
+/** @param next the cursor of the next page, if there is one */
+export function numberedPage(asked: PageParameters, items: readonly object[], total: number, next?: string): Paged {
+  return new Paged(items, { page: Number(asked.page ?? 0) || 1, ...sizesOf(asked, total), next_cursor: next });
 }
 
-/** Sends a page with the cursors of its neighbours. New items shift pages, but not cursors. */
-export function sendCursorPage<Item extends { readonly id: number }>(
-  reply: FastifyReply,
+/** A page with the cursors of its neighbours. New items shift pages, but not cursors. */
+export function cursorPage<Item extends { readonly id: number }>(
   asked: PageParameters,
   { items, total, newer }: Page<Item>,
   show: (item: Item) => object,
-): FastifyReply {
+): Paged {
   const [first, last] = [items[0], items.at(-1)];
   const page = asked.cursor === undefined ? Number(asked.page ?? 0) || 1 : Math.floor(newer / sizeOf(asked)) + 1;
-  return sendData(reply, 200, items.map(show), {
-    ...{ page, ...sizesOf(asked, total) },
+  return new Paged(items.map(show), {
+    page,
+    ...sizesOf(asked, total),
     ...(first !== undefined && newer > 0 ? { previous_cursor: `${NEWER}-${first.id}` } : {}),
     ...(last !== undefined && newer + items.length < total ? { next_cursor: `${OLDER}-${last.id}` } : {}),
   });

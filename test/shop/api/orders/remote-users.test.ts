@@ -2,7 +2,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
-import { checkUsers } from "../../../../src/shop/api/users/checks.js";
+import { checkUsers } from "../../../../src/shop/api/users/directory.js";
 import { RemoteUsers } from "../../../../src/shop/api/users/remote-directory.js";
 import { startServices, stockUp } from "./services.js";
 

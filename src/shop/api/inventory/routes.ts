@@ -1,0 +1,169 @@
+import type { FastifyReply } from "fastify";
+import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
+import { Problem } from "../../../api/schema/problem.js";
+import type { Outcome } from "../../domain/inventory/outcome.js";
+import { stockAuthorOf } from "../wire/field-schemas.js";
+import { END_OF_EVENTS, offsetProblem, type StockPort, undecided } from "./backend.js";
+import {
+  type ChangeBody,
+  eventQuery,
+  NOT_UPDATED,
+  pageQuery,
+  productParams,
+  refuseLostChanges,
+  storeOfList,
+  type UpdateBody,
+  updateBody,
+} from "./requests.js";
+import {
+  batchItemResponse,
+  eventResponse,
+  noteRefusal,
+  productResponse,
+  RESPONSES,
+  sendResults,
+  updateResponse,
+} from "./responses.js";
+
+const PAGE = { least: 1, most: Number.MAX_SAFE_INTEGER, preset: 50 } as const;
+const PAGE_MAX = 200;
+const EVENTS = { least: 1, most: 1000, preset: 100 } as const;
+const WAIT_SECONDS = { least: 0, most: 60, preset: 0 } as const;
+
+/** Reads a page of products. Invalid query values fall back to their defaults. */
+export async function pageOf(
+  query: { readonly offset?: string; readonly limit?: string },
+  read: StockPort["products"],
+): Promise<object> {
+  const offset = boundedNumber(query.offset, { least: 0, most: Number.MAX_SAFE_INTEGER, preset: 0 });
+  const limit = Math.min(PAGE_MAX, boundedNumber(query.limit, PAGE));
+  const { products, total } = await read({ offset, limit });
+  const pagination = { offset, limit, total_count: total, has_more: offset + products.length < total };
+  return { products: products.map(productResponse), pagination };
+}
+
+/** Reads products and follows their events. */
+export function productEndpoints(stock: StockPort, closing: AbortSignal): readonly DialectEndpoint[] {
+  return [
+    defineEndpoint({
+      route: "GET /v1/inventory",
+      access: "reader",
+      summary: "Products, by id",
+      query: pageQuery,
+      responses: RESPONSES.page,
+      handler: ({ query }) => pageOf(query, (page) => stock.products(page)),
+    }),
+    defineEndpoint({
+      route: "GET /v1/inventory/:productId",
+      access: "reader",
+      summary: "One product",
+      params: productParams,
+      responses: RESPONSES.product,
+      handler: async ({ params: { productId } }) => {
+        const product = await stock.product(productId);
+        if (product === undefined) throw new Problem("NOT_FOUND", `product not found: ${productId}`);
+        return productResponse(product);
+      },
+    }),
+    defineEndpoint({
+      route: "GET /v1/inventory/events",
+      access: "reader",
+      summary: "What changed, from an offset on",
+      description: "Offsets are consecutive. With nothing to give, the answer waits for the next event, if asked to.",
+      query: eventQuery,
+      responses: RESPONSES.events,
+      handler: async (request) => {
+        const { query } = request;
+        const older = { code: "EVENTS_ERROR" };
+        const asked = wholeNumber(query.offset);
+        if (asked === undefined)
+          throw new Problem("VALIDATION_ERROR", "offset is required, and a whole number", { older });
+        const offset = Math.max(0, asked);
+        const waitMs = boundedNumber(query.wait, WAIT_SECONDS) * 1000;
+        const page = await stock.events({ offset, limit: boundedNumber(query.limit, EVENTS), waitMs, signal: closing });
+        const problem = offset === END_OF_EVENTS ? undefined : offsetProblem(offset, page.end);
+        // On a 410, stores of the old system reload their products.
+        if (problem !== undefined) throw new Problem("CONFLICT", problem, { older: { ...older, status: 410 } });
+        const events = page.events.map((event, place) => eventResponse(event, offset + place));
+        request.eventsGiven = events.length;
+        const isEmpty = events.length === 0;
+        return {
+          events: isEmpty ? null : events,
+          nextOffset: isEmpty ? page.end : offset + events.length,
+          // hasMore is true even at the last event, so the client asks again and waits.
+          hasMore: !isEmpty,
+          count: events.length,
+        };
+      },
+    }),
+  ];
+}
+
+const WHOLE = /^[+-]?\d{1,15}$/;
+
+/** Parses a query value; undefined if it is absent or not a whole number. */
+function wholeNumber(text: string | undefined): number | undefined {
+  return text !== undefined && WHOLE.test(text) ? Number(text) : undefined;
+}
+
+/** Parses a query value. Returns `preset` if it is absent, malformed or out of bounds. */
+function boundedNumber(
+  text: string | undefined,
+  { least, most, preset }: { readonly least: number; readonly most: number; readonly preset: number },
+): number {
+  const value = wholeNumber(text);
+  return value === undefined || value < least || value > most ? preset : value;
+}
+
+/** Changes quantities, singly or as a list of independent updates. */
+export function updateEndpoint(stock: StockPort, keyRetentionMs: number): DialectEndpoint {
+  return defineEndpoint({
+    route: "POST /v1/inventory/updates",
+    access: "drawer",
+    summary: "Change quantities",
+    description:
+      "Each update names the version that its sender saw. A key stands for one update: a repeat is answered as the first call was, refusal or not. " +
+      "It is a batch when `updates` is not empty.",
+    body: updateBody,
+    responses: RESPONSES.update,
+    handler: async (request, reply) => {
+      const { body, keyId } = request;
+      const { updates = [], numberSequence = "" } = body;
+      const batch = updates.length > 0;
+      const items = batch ? updates : [body];
+      // The metrics read the store id from the body.
+      if (batch) body.storeId = storeOfList(body);
+      await refuseLostChanges(items, NOT_UPDATED, (productId) => stock.product(productId));
+      const changes = items.map(changeOf);
+      const value = { changes, keyRetentionMs };
+      const command = { author: stockAuthorOf(request, body.storeId), body: { $case: "update", value } } as const;
+      const outcomes = await stock
+        .change(command, batch || numberSequence === "" ? undefined : numberSequence, undefined, keyId)
+        .catch((error: unknown) => changes.map(() => undecided(error)));
+      noteRefusal(request, outcomes);
+      return batch ? sendBatch(reply, updates, outcomes) : singleResponse(reply, body, outcomes[0]);
+    },
+  });
+}
+
+export function changeOf({ productId = "", delta = 0, version = 0, idempotencyKey = "" }: ChangeBody) {
+  return { productId, delta, version, idempotencyKey };
+}
+
+function singleResponse(
+  reply: FastifyReply,
+  { productId = "", version = 0 }: UpdateBody,
+  outcome: Outcome | undefined,
+) {
+  if (outcome === undefined) throw new Error("an update has an outcome");
+  // In the old system, errorType says what is wrong, not the status.
+  if (outcome.refusal !== "") reply.code(version < 0 ? 400 : 409);
+  return updateResponse(productId, outcome);
+}
+
+function sendBatch(reply: FastifyReply, updates: readonly ChangeBody[], outcomes: readonly Outcome[]) {
+  const succeeded = outcomes.filter(({ refusal }) => refusal === "").length;
+  const summary = { total: outcomes.length, succeeded, failed: outcomes.length - succeeded };
+  const shown = (outcome: Outcome, place: number) => batchItemResponse(updates[place]?.productId ?? "", outcome);
+  return sendResults(reply, { results: outcomes, shown, behind: { summary } });
+}
