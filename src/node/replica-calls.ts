@@ -1,7 +1,7 @@
 import { OperatingFailure } from "../lib/errors.js";
 import type { Replica } from "../raft/replica/replica.js";
 import type { ProposedCommand } from "../raft/replica/requests/proposals.js";
-import { UPGRADE_NEEDED_MESSAGE } from "../sequence/command.js";
+import { MESSAGES } from "../sequence/messages.js";
 
 type Levelled = Pick<Replica, "level"> & Partial<Pick<Replica, "isStarting">>;
 
@@ -9,7 +9,7 @@ type Levelled = Pick<Replica, "level"> & Partial<Pick<Replica, "isStarting">>;
 function levelFailure({ isStarting }: Levelled): OperatingFailure {
   return isStarting === true
     ? new OperatingFailure("NOT_EXECUTED", "The node is still starting.", 1000)
-    : new OperatingFailure("NOT_EXECUTED", UPGRADE_NEEDED_MESSAGE, 10_000);
+    : new OperatingFailure("NOT_EXECUTED", MESSAGES.upgradeNeeded, 10_000);
 }
 
 /** Proposes a command, and resolves to its machine's result. Rejects with OperatingFailure only. */

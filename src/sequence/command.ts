@@ -61,9 +61,6 @@ export const COMMANDS = {
   correctDate: CORRECT_DATE,
 } satisfies { readonly [Name in CommandMessage["$case"]]: KindNamed<Name> };
 
-export const UPGRADE_NEEDED_MESSAGE =
-  "a member of the cluster runs a version that does not know this command: upgrade all of them";
-
 /** Checks that a command kind is listed under its own name. */
 interface KindNamed<Name> {
   fromMessage(...parameters: never): { readonly kind: Name };
@@ -100,7 +97,7 @@ export function levelOf(command: Command): number {
  */
 export function applyCommand(state: SequenceState, command: Command, context: CommandContext): CommandResult {
   const kind = kindNamed(command.kind);
-  if (!supports(context.rules, kind.needs)) return refused("NOT_EXECUTED", "", UPGRADE_NEEDED_MESSAGE);
+  if (!supports(context.rules, kind.needs)) return refused("NOT_EXECUTED", "", "upgradeNeeded");
   const { keyId, principal } = command.provenance;
   const keyless = keylessProblem(state.keyRing(), principal);
   if (keyless !== undefined) return keyless;

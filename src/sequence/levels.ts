@@ -81,6 +81,9 @@ const SINCE = {
   gapsIgnoreStart: 8,
   /** A run only vouches for the listed numbers that lie on its own steps. */
   runsKeepSteps: 8,
+
+  /** A refusal is stored as a message id and values, so its wording can change (messages.ts). */
+  messageIds: 9,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -1,3 +1,9 @@
+import { invariant } from "../lib/assert.js";
+import type { Message, ValuesFor } from "../lib/messages.js";
+import { renderMessage } from "../lib/messages.js";
+import type { MessageId } from "./messages.js";
+import { MESSAGES } from "./messages.js";
+
 export type RefusalCode =
   | "VALIDATION_ERROR"
   | "NOT_FOUND"
@@ -11,25 +17,35 @@ export type RefusalCode =
   | "UNAUTHENTICATED"
   | "FORBIDDEN";
 
-/**
- * A rejected command: a replicated result, the same on every node, that changes nothing. It is journalled, so even its
- * wording can only change with a new level.
- */
+/** A rejected command: a replicated result that changes nothing. */
 export interface Refused {
   readonly kind: "refused";
   readonly code: RefusalCode;
-  /** A sentence for the caller. */
+  /** A sentence for the caller. Nothing that apply stores may depend on it. */
   readonly detail: string;
   /** The command's field that caused it (camelCase); "" if none. */
   readonly field: string;
+  /** What the journal stores instead of `detail`. The machine's results no longer carry it. */
+  readonly message?: Message;
 }
 
-export function refused(code: RefusalCode, field: string, detail: string): Refused {
-  return { kind: "refused", code, field, detail };
+/** An id in messages.ts, and the values of its placeholders. */
+export type Said<Id extends MessageId> = [id: Id, ...ValuesFor<(typeof MESSAGES)[Id]>];
+
+export function phrase<Id extends MessageId>(...[id, values]: Said<Id>): Message {
+  return { id, values: values ?? {} };
 }
 
-export function invalid(field: string, detail: string): Refused {
-  return refused("VALIDATION_ERROR", field, detail);
+export function refusedWith(code: RefusalCode, field: string, message: Message): Refused {
+  return { kind: "refused", code, field, detail: renderMessage(MESSAGES, message), message };
+}
+
+export function refused<Id extends MessageId>(code: RefusalCode, field: string, ...said: Said<Id>): Refused {
+  return refusedWith(code, field, phrase<Id>(...said));
+}
+
+export function invalid<Id extends MessageId>(field: string, ...said: Said<Id>): Refused {
+  return refusedWith("VALIDATION_ERROR", field, phrase<Id>(...said));
 }
 
 const CODES: Readonly<Record<RefusalCode, true>> = {
@@ -47,4 +63,9 @@ const CODES: Readonly<Record<RefusalCode, true>> = {
 
 export function isRefusalCode(text: string): text is RefusalCode {
   return Object.hasOwn(CODES, text);
+}
+
+export function messageOf({ message }: Refused): Message {
+  invariant(message !== undefined, "the rules refuse with a message");
+  return message;
 }

@@ -60,7 +60,7 @@ function applyExplain(
   context: CommandContext,
 ): Explained | Refused {
   const sequence = state.sequence(prefix);
-  if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   state.indexAudit(prefix, context.index);
   if (documentRef !== "") state.indexExplanation(prefix, context.index);
   const day = context.rules.monthIndex ? documentDay(state, prefix, documentRef, context.rules) : undefined;

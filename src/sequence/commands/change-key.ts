@@ -104,7 +104,7 @@ function applyChange(state: SequenceState, command: ChangeKey, context: CommandC
   const before = ring.holders.find(({ name }) => name === command.name);
   const changed =
     command.action === "make" ? made(ring, command) : before && changedFrom(ring, before, command, context);
-  if (changed === undefined) return refused("NOT_FOUND", "name", `nobody called ${command.name} has a key`);
+  if (changed === undefined) return refused("NOT_FOUND", "name", "unknownCaller", { name: command.name });
   if ("kind" in changed) return changed;
   // A client that got such limits from an earlier version can still have its keys rotated or revoked.
   const isLimited = command.role !== undefined || command.limits !== undefined;
@@ -134,9 +134,9 @@ type Changed = Omit<KeyHolder, "changedAt" | "changedBy">;
 
 function made(ring: KeyRing, { name, digest, role = "", limits: given }: ChangeKey): Changed | Refused {
   const limits = { ...NO_LIMITS, ...given };
-  if (digest === "" || role === "") return invalid("name", "name comes with a role and a key");
+  if (digest === "" || role === "") return invalid("name", "newKeyIncomplete");
   if (ring.holders.length >= HOLDERS_MAX && !ring.holders.some(hasNoKey)) {
-    return refused("CONFLICT", "", `${HOLDERS_MAX} callers have keys: end some`);
+    return refused("CONFLICT", "", "tooManyCallers", { max: HOLDERS_MAX });
   }
   const former = ring.holders.find((holder) => holder.name === name && hasNoKey(holder));
   const problem = former === undefined ? nameProblem(ring, name) : undefined;
@@ -154,9 +154,9 @@ function changedFrom(
   if (action === "end") return { ...before, keys: [] };
   const lasting = before.keys.filter((key) => !hasEnded(key, steadyTime));
   if (action === "rotate") {
-    if (digest === "") return invalid("name", "name comes with a key");
+    if (digest === "") return invalid("name", "rotationIncomplete");
     const keys = overlapMs === 0 ? [] : lasting.map((key) => endingBy(key, steadyTime + overlapMs));
-    if (keys.length >= KEYS_MAX) return refused("CONFLICT", "", `${before.name} has ${KEYS_MAX} keys that work still`);
+    if (keys.length >= KEYS_MAX) return refused("CONFLICT", "", "tooManyApiKeys", { name: before.name, max: KEYS_MAX });
     return keyTaken(ring, digest) ?? { ...before, keys };
   }
   const named = { ...before, role, limits, keys: lasting };
@@ -174,11 +174,11 @@ function endingBy(key: HeldKey, time: number): HeldKey {
 function nameProblem(ring: KeyRing, name: string): Refused | undefined {
   const owner = ring.named(name);
   if (owner === undefined) return undefined;
-  const why = owner.name === name ? "has a key already: rotate it" : `is what ${owner.name} was called before`;
-  return refused("CONFLICT", "name", `${name} ${why}, or choose another name`);
+  if (owner.name === name) return refused("CONFLICT", "name", "nameTaken", { name });
+  return refused("CONFLICT", "name", "formerNameTaken", { name, owner: owner.name });
 }
 
 function keyTaken(ring: KeyRing, digest: string): Refused | undefined {
   const isTaken = ring.holders.some(({ keys }) => keys.some((key) => keyIdOf(key.digest) === keyIdOf(digest)));
-  return isTaken ? refused("CONFLICT", "", "this key is in use already: make another one") : undefined;
+  return isTaken ? refused("CONFLICT", "", "apiKeyTaken") : undefined;
 }

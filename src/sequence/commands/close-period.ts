@@ -14,7 +14,7 @@ import {
 import { localDate } from "../definition/time-zone.js";
 import { indexInAudit } from "../draws/allocate.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, phrase, type Refused, refused } from "../rejection.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
@@ -84,14 +84,12 @@ function applyClosePeriod(
   { index, time, rules }: CommandContext,
 ): PeriodClosed | Refused {
   const { prefix, period, mode } = command;
-  if (!["soft", "hard", "open"].includes(mode)) return invalid("mode", "mode must be soft, hard or open");
+  if (!["soft", "hard", "open"].includes(mode)) return invalid("mode", "invalidMode");
   const sequence = state.sequence(prefix);
-  if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const { definition, closings } = sequence;
   const asked = (rules.hardCloseFreezes ? command.days : undefined) ?? daysOfPeriod(definition, period);
-  if (asked === undefined) {
-    return invalid("period", `"${period}" is no period: expected 2026, 2026-Q4, 2026-11, 2026-W47 or 2026-11-20`);
-  }
+  if (asked === undefined) return invalid("period", "invalidPeriod", { period });
   const days = mode === "open" ? daysToReopen(sequence, period, asked, rules) : asked;
   if ("kind" in days) return days;
   // A mistyped period must not stop invoicing for good.
@@ -99,8 +97,7 @@ function applyClosePeriod(
   const isEarly = mode === "hard" && rules.hardCloseFreezes && today < days.last;
   const next = withClosing(closings, days, mode, isEarly ? today : days.last);
   if (next.length > CLOSINGS_MAX) {
-    const detail = `${prefix} has ${CLOSINGS_MAX} closings that do not touch each other, and can have no more`;
-    return refused("CONFLICT", "period", detail);
+    return refused("CONFLICT", "period", "tooManyClosings", { prefix, max: CLOSINGS_MAX });
   }
   const changed = JSON.stringify(next) !== JSON.stringify(closings);
   if (changed) {
@@ -124,5 +121,5 @@ function daysToReopen(sequence: Sequence, period: string, days: Days, rules: Rul
   if (!rules.hardCloseFreezes) return closedForGood(definition.prefix, hard);
   const later = { first: (closingIn(closings.toReversed(), days, "hard") ?? hard).last + 1, last: days.last };
   if (later.first <= later.last && closingIn(closings, later, "soft") !== undefined) return later;
-  return frozenProblem(sequence, days, "period", `${period} can't be reopened`) ?? days;
+  return frozenProblem(sequence, days, "period", phrase("cannotReopen", { period })) ?? days;
 }

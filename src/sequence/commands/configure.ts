@@ -131,8 +131,7 @@ function amend(state: SequenceState, sequence: Sequence, wanted: Definition, rul
   const isOtherRule = rules.datedYears && identityText(wanted) !== identityText(definition);
   const next = isOtherRule ? { ...wanted, datedYears: datedYearsOf(ledger, wanted, versions) } : wanted;
   if (next.maximum < ledger.highest) {
-    const detail = `a maximum of ${next.maximum} is below ${ledger.highest}, which was issued already`;
-    return refused("CONFLICT", "maximum", detail);
+    return refused("CONFLICT", "maximum", "maximumBelowIssued", { maximum: next.maximum, highest: ledger.highest });
   }
   const form = changeForm(ledger, definition, next, versions);
   if ("kind" in form) return form;

@@ -68,9 +68,7 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
 
 function applyConfirm(state: SequenceState, confirm: Confirm, context: CommandContext): Confirmed | Refused {
   const { reservation, documentRef } = confirm;
-  if (reservation === "" && documentRef !== "") {
-    return invalid("documentRef", "only numbers of a reservation are confirmed for a document: draw others for it");
-  }
+  if (reservation === "" && documentRef !== "") return invalid("documentRef", "documentWithoutReservation");
   const settlement =
     reservation === ""
       ? settleNumber(state, confirm, "confirmed", context)

@@ -1,3 +1,4 @@
+import type { Message } from "../../lib/messages.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { type CivilDate, civilFromDays, daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
@@ -6,7 +7,8 @@ import { periodOf } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import { indexInAudit } from "../draws/allocate.js";
 import { farDateProblem, validityProblem } from "../draws/select-series.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, phrase, type Refused, refused } from "../rejection.js";
+import type { NumberName } from "../settlement/number.js";
 import { findNumber, type NumberRef } from "../settlement/number.js";
 import { FIRST_DRAW, type LastChange, markSlots, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
@@ -69,15 +71,15 @@ function applyCorrectDate(
   context: CommandContext,
 ): DateCorrected | Refused {
   const date = parseCivilDate(command.documentDate);
-  if (date === undefined) return invalid("documentDate", "the document date must be a day that exists, as YYYY-MM-DD");
+  if (date === undefined) return invalid("documentDate", "invalidDate");
   const found = findNumber(state, command, context.rules);
   if ("kind" in found) return found;
   const { sequence, series, slot, name, day: oldDay } = found;
-  if (oldDay === undefined) return invalid("date", "the number's current date is missing");
+  if (oldDay === undefined) return invalid("date", "dateMissing");
   const { mark, ...range } = slot;
   const status = stateOf(mark, context.steadyTime);
   if (status !== "issued" && status !== "confirmed") {
-    return refused("CONFLICT", "fullNumber", `${name} is ${status}: only a number that is in use has a document date`);
+    return refused("CONFLICT", "fullNumber", "notInUse", { name, status });
   }
   const day = daysFromCivil(date);
   const result = { kind: "dateCorrected", epoch: series.epoch, oldDocumentDate: dayText(oldDay) } as const;
@@ -85,8 +87,8 @@ function applyCorrectDate(
   const { definition } = sequence;
   const isAhead = day > daysFromCivil(localDate(context.time, definition.zoneTransitions));
   const problem =
-    closedDayProblem(sequence, oldDay, `the date of ${name} can't be corrected`) ??
-    closedDayProblem(sequence, day, `${name} can't move to ${command.documentDate}`) ??
+    closedDayProblem(sequence, oldDay, phrase("cannotCorrect", { number: name })) ??
+    closedDayProblem(sequence, day, phrase("cannotMove", { number: name, date: command.documentDate })) ??
     otherSeriesProblem(state, sequence, { name, period: series.period, from: civilFromDays(oldDay), to: date }) ??
     (isAhead ? farDateProblem(definition, command.documentDate, day, context.time) : undefined) ??
     validityProblem(definition, date);
@@ -105,23 +107,22 @@ function applyCorrectDate(
   return { ...result, earlier: [{ first: range.first, last: range.last, ...(mark?.change ?? FIRST_DRAW) }] };
 }
 
-function closedDayProblem(sequence: Sequence, day: number, change: string): Refused | undefined {
+function closedDayProblem(sequence: Sequence, day: number, change: Message): Refused | undefined {
   const days = { first: day, last: day };
   if (closingIn(sequence.closings, days, "soft") === undefined) {
     return frozenProblem(sequence, days, "documentDate", change);
   }
-  return refused("CONFLICT", "documentDate", `${change}: ${dayText(day)} is closed. Reopen its period first`);
+  return refused("CONFLICT", "documentDate", "dayClosed", { change, date: dayText(day) });
 }
 
 /** The series may follow a reset rule that has changed since, so every rule that issued numbers is tried. */
 function otherSeriesProblem(
   state: SequenceState,
   { definition, ledger }: Sequence,
-  { name, period, from, to }: { name: string; period: string; from: CivilDate; to: CivilDate },
+  { name, period, from, to }: { name: NumberName; period: string; from: CivilDate; to: CivilDate },
 ): Refused | undefined {
   const earlier = ledger.pastForms.map(({ version }) => state.definitionVersion(definition.prefix, version));
   const rule = [definition, ...earlier].find((one) => periodOf(from, one) === period);
   if (rule !== undefined && periodOf(to, rule) === period) return undefined;
-  const detail = `${name} is a number of ${period}, so its date must be in ${period}. Void it, and draw a number for the correct date`;
-  return refused("CONFLICT", "documentDate", detail);
+  return refused("CONFLICT", "documentDate", "dateOutsideSeries", { name, period });
 }

@@ -3,7 +3,7 @@ import type { CommandKind } from "../command-kind.js";
 import { ALL_DAYS, frozenProblem } from "../definition/closed-periods.js";
 import { profiledDeleteProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
-import { type Refused, refused } from "../rejection.js";
+import { phrase, type Refused, refused } from "../rejection.js";
 import { NOTHING_ISSUED } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
@@ -52,15 +52,14 @@ export const DELETE: CommandKind<Delete, Deleted, typeof AUDIT_FIELDS> = {
 function applyDelete(state: SequenceState, command: Delete, context: CommandContext): Deleted | Refused {
   const { prefix, force, expectedVersion } = command;
   const sequence = state.sequence(prefix);
-  if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const { definition, ledger } = sequence;
   const stale = versionProblem(prefix, definition.version, expectedVersion);
   if (stale !== undefined) return stale;
-  const frozen = frozenProblem(sequence, ALL_DAYS, "prefix", `${prefix} can't be deleted, not even with force`);
+  const frozen = frozenProblem(sequence, ALL_DAYS, "prefix", phrase("cannotDelete", { prefix }));
   if (frozen !== undefined && context.rules.hardCloseFreezes) return frozen;
   if (ledger.highest !== NOTHING_ISSUED && !force) {
-    const detail = `numbers up to ${ledger.highest} were issued already: a later ${prefix} would hand some of them out again, which needs force`;
-    return refused("CONFLICT", "force", detail);
+    return refused("CONFLICT", "force", "deleteNeedsForce", { highest: ledger.highest, prefix });
   }
   const unfit = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteProblem(definition, context.rules);
   if (unfit !== undefined) return unfit;

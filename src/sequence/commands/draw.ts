@@ -201,7 +201,7 @@ function applyDraw(state: SequenceState, given: Draw, context: CommandContext): 
   const plan = planAllocation(state, draw, given, context);
   if ("kind" in plan) return plan;
   if (draw.documentRef === "" && plan.sequence.definition.documentRequired) {
-    return invalid("documentRef", `${draw.prefix} numbers documents that are named only: give the document's id`);
+    return invalid("documentRef", "documentRequired", { prefix: draw.prefix });
   }
   const full = lane?.row === undefined ? keyLimitRefusal(state, draw.idempotencyKey, context) : undefined;
   if (full !== undefined) return full;

@@ -151,14 +151,12 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   const problem = drawProblem(given);
   if (problem !== undefined) return problem;
   const sequence = state.sequence(prefix);
-  if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const { definition, template } = sequence;
   const stale = versionProblem(prefix, definition.version, given.expectedVersion);
   if (stale !== undefined) return stale;
   const { step, maximum } = definition;
-  if (first > maximum - (count - 1) * step) {
-    return invalid("first", `the numbers of ${prefix} end at ${maximum}`);
-  }
+  if (first > maximum - (count - 1) * step) return invalid("first", "importPastMaximum", { prefix, maximum });
   const range = { first, last: first + (count - 1) * step };
   const scope = normalizedScope(given, context.rules);
   const place = drawPlace(definition, template, { documentDate, scope }, context.time);
@@ -173,7 +171,7 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   const floor = seriesFloor(state, sequence, old, given, context.rules);
   const unfit =
     futureProblem(definition, documentDate, place.day, context.time) ??
-    closedProblem(sequence, place.day, given.provenance, context.rules) ??
+    closedProblem(sequence, place.day, given.provenance) ??
     frozenGapProblem(state, old, parts.skipped, { field: "first", rules: context.rules }) ??
     validityProblem(definition, place.date) ??
     orderProblem(state, old, parts, floor, context.rules) ??

@@ -32,9 +32,7 @@ export const RECORD_BACKUP: CommandKind<NoteBackup, BackupNoted, never> = {
 
 function applyNote(state: SequenceState, command: NoteBackup, context: CommandContext): BackupNoted | Refused {
   const { index, bytes } = command;
-  if (index >= context.index) {
-    return invalid("index", `entry ${index} is yet to come: this is no backup of this cluster`);
-  }
+  if (index >= context.index) return invalid("index", "futureBackup", { index });
   state.putLastBackup({ time: context.time, index, bytes });
   return { kind: "backupNoted", time: context.time };
 }

@@ -80,7 +80,7 @@ function releaseOnce(
   const fingerprint = JSON.stringify([period, scopeKey, String(counter), "", reason]);
   const earlier = findCallByKey(state, call, context)?.record;
   if (earlier !== undefined) {
-    if (earlier.call !== call.operation || earlier.fingerprint !== fingerprint) return keyMismatch(context.rules);
+    if (earlier.call !== call.operation || earlier.fingerprint !== fingerprint) return keyMismatch();
     const { epoch, ranges } = earlier;
     const settlement = { prefix, period, epoch, scopeKey, ranges, written: undefined, drawn: false, earlier: [] };
     return { kind: "released", ...settlement, repeated: true };

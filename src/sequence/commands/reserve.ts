@@ -161,7 +161,7 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const fingerprint = fingerprintOf({ ...given, scope });
   const earlier = idempotencyKey === "" ? undefined : findCallByKey(state, call, context);
   if (earlier !== undefined) {
-    if (!isSameReserve(earlier.record, fingerprint, context.rules)) return keyMismatch(context.rules);
+    if (!isSameReserve(earlier.record, fingerprint, context.rules)) return keyMismatch();
     const ended = context.rules.heldKeys ? partlyEndedProblem(state, prefix, earlier, "idempotencyKey") : undefined;
     return ended ?? replayReservation(state, given, earlier);
   }
@@ -214,14 +214,12 @@ function replayReservation(state: SequenceState, reserve: Reserve, earlier: Earl
 
 function reserveProblem({ count, documentDate, late, limitMs, ...rest }: Reserve): Refused | undefined {
   if (!Number.isSafeInteger(count) || count < 1 || count > RESERVED_MAX) {
-    return invalid("count", `count must be an integer from 1 to ${RESERVED_MAX}`);
+    return invalid("count", "invalidCount", { max: RESERVED_MAX });
   }
   if (!Number.isSafeInteger(limitMs) || limitMs < 1 || limitMs > RESERVED_MS_MAX) {
-    return invalid("limitMs", "numbers are reserved for at most 366 days");
+    return invalid("limitMs", "reservedTooLong");
   }
-  if (late && documentDate !== "") {
-    return invalid("documentDate", "numbers that are drawn when they are confirmed are of that day");
-  }
+  if (late && documentDate !== "") return invalid("documentDate", "lateWithDate");
   return drawProblem({ ...rest, count, documentDate });
 }
 
@@ -235,11 +233,10 @@ function noRoom(
   if (found === undefined) return undefined;
   const { reserved } = poolCounts(state, found, steadyTime);
   if (reserved + count > RESERVED_MAX) {
-    const detail = `${reserved} numbers of the series are reserved, and at most ${RESERVED_MAX} may be at a time`;
-    return refused("NOT_EXECUTED", "count", detail);
+    return refused("NOT_EXECUTED", "count", "tooManyReserved", { reserved, max: RESERVED_MAX });
   }
   if (!isPoolFull(state, found, steadyTime, reuseLimits(sequence, place.date, rules))) return undefined;
-  return refused("NOT_EXECUTED", "", `${POOL_RANGES_MAX} released numbers of the series wait to be drawn again first`);
+  return refused("NOT_EXECUTED", "", "noRoomToReserve", { max: POOL_RANGES_MAX });
 }
 
 /** A late reservation: like a draw, but without numbers yet. */

@@ -11,7 +11,7 @@ import { profiledResetProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
 import { dateProblem, scopeProblem, seriesFloor } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, phrase, type Refused, refused } from "../rejection.js";
 import { freezePool } from "../slots/pool.js";
 import { dateReset, frozenResetProblem } from "../slots/slot-dates.js";
 import { recordReach } from "../state/ledger.js";
@@ -122,12 +122,12 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
 function applyReset(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
   const { prefix, newValue } = reset;
   const sequence = state.sequence(prefix);
-  if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const { definition, template, ledger } = sequence;
   const stale = versionProblem(prefix, definition.version, reset.expectedVersion);
   if (stale !== undefined) return stale;
   if (!Number.isSafeInteger(newValue) || newValue < 0 || newValue > definition.maximum) {
-    return invalid("newValue", `newValue must be an integer from 0 to ${definition.maximum}`);
+    return invalid("newValue", "invalidNewValue", { maximum: definition.maximum });
   }
   const date = dayOf(definition, reset.period, context.time);
   if ("kind" in date) return date;
@@ -138,8 +138,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
 
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
   if (isClosedForGood(sequence.closings, days)) {
-    const frozen =
-      context.rules.hardCloseFreezes && frozenProblem(sequence, days, "period", "the counter can't be reset");
+    const frozen = context.rules.hardCloseFreezes && frozenProblem(sequence, days, "period", phrase("cannotReset"));
     return frozen || closedForGood(prefix, days);
   }
 
@@ -204,6 +203,7 @@ function dayOf(definition: Definition, period: string, time: number): CivilDate 
   if (period === "") return localDate(time, definition.zoneTransitions);
   const day = dayOfPeriod(period, definition) ?? dayOfPeriod(period, { ...definition, datedYears: 0 });
   if (day !== undefined) return day;
-  const rule = definition.resetRule === "never" ? "has no periods" : `has ${definition.resetRule} periods`;
-  return invalid("period", `${period} is not a period of ${definition.prefix}, which ${rule}`);
+  const { prefix, resetRule } = definition;
+  if (resetRule === "never") return invalid("period", "noPeriods", { period, prefix });
+  return invalid("period", "otherPeriods", { period, prefix, resetRule });
 }

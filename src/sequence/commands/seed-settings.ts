@@ -1,7 +1,7 @@
 import type { CommandKind } from "../command-kind.js";
 import type { ZoneTransition } from "../definition/definition.js";
 import { transitionsProblem } from "../definition/time-zone.js";
-import { invalid, type Refused } from "../rejection.js";
+import { invalid, type Refused, refusedWith } from "../rejection.js";
 import type { Provenance } from "../state/provenance.js";
 import { KEYS_MAX, RETENTION_MS_MAX } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
@@ -46,13 +46,13 @@ export const SEED_SETTINGS: CommandKind<SeedSettings, Seeded, never> = {
 function applySeed(state: SequenceState, seed: SeedSettings): Seeded | Refused {
   const { autoCreate, idempotencyRetentionMs, idempotencyKeysMax, timeZone = "", zoneTransitions = [] } = seed;
   if (!isWithin(idempotencyRetentionMs, 1, RETENTION_MS_MAX)) {
-    return invalid("idempotencyRetentionMs", "keys are remembered for at least one millisecond and at most 366 days");
+    return invalid("idempotencyRetentionMs", "invalidRetention");
   }
   if (!isWithin(idempotencyKeysMax, 0, KEYS_MAX)) {
-    return invalid("idempotencyKeysMax", `idempotencyKeysMax must be an integer from 0 to ${KEYS_MAX}`);
+    return invalid("idempotencyKeysMax", "invalidKeysMax", { max: KEYS_MAX });
   }
   const problem = transitionsProblem(zoneTransitions);
-  if (problem !== undefined) return invalid("timeZone", problem);
+  if (problem !== undefined) return refusedWith("VALIDATION_ERROR", "timeZone", problem);
   if (state.settings() === undefined) {
     state.putSettings({ autoCreate, idempotencyRetentionMs, idempotencyKeysMax, timeZone, zoneTransitions });
   }

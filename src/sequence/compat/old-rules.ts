@@ -15,11 +15,10 @@ export function wereImported(state: SequenceState, series: Series, { first, last
 
 /** Before `hardCloseFreezes`, any hard close refused a reopening, and a refusal named the days that were asked for. */
 export function closedForGood(prefix: string, { first, last }: Days): Refused {
-  return refused("CONFLICT", "period", `${prefix} is closed for good from ${dayText(first)} to ${dayText(last)}`);
+  return refused("CONFLICT", "period", "closedForGood", { prefix, first: dayText(first), last: dayText(last) });
 }
 
 /** Before `documentsKeepNumbers`, a document's retry had to repeat even its date. */
 export function anyChangeMismatch(prefix: string): Refused {
-  const detail = `this document has its numbers from ${prefix} already, and they were drawn with another request`;
-  return refused("IDEMPOTENCY_MISMATCH", "documentRef", detail);
+  return refused("IDEMPOTENCY_MISMATCH", "documentRef", "documentChanged", { prefix });
 }

@@ -1,3 +1,4 @@
+import type { Message } from "../../lib/messages.js";
 import { type CivilDate, formatCivilDate } from "../definition/civil-date.js";
 import type { Definition, DefinitionChange, SettingName } from "../definition/definition.js";
 import { PROFILE_NAMES, type ProfileName, profileNamed } from "../definition/definition.js";
@@ -6,7 +7,8 @@ import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.j
 import { localDate } from "../definition/time-zone.js";
 import { NumberRenderers } from "../format/render.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import type { MessageId } from "../messages.js";
+import { invalid, phrase, type Refused, refused, refusedWith } from "../rejection.js";
 import type { NumberRange, Series } from "../state/series.js";
 
 /** A profile's requirement on a definition. */
@@ -14,7 +16,7 @@ interface Demand {
   readonly setting: SettingName;
   readonly isMet: (definition: Definition) => boolean;
   /** Completes the message "the profile needs …". */
-  readonly needs: string;
+  readonly needs: Extract<MessageId, `needs${string}`>;
 }
 
 interface Profile {
@@ -29,61 +31,65 @@ interface Profile {
 
 interface Look {
   readonly pattern: RegExp;
-  readonly words: string;
+  readonly words: Extract<MessageId, `look${string}`>;
   /** Extracts the year from a number that must show its document's year. */
   readonly year?: (number: string) => string;
 }
 
-const STEP: Demand = { setting: "step", isMet: ({ step }) => step === 1, needs: "a step of 1" };
+const STEP: Demand = { setting: "step", isMet: ({ step }) => step === 1, needs: "needsStep" };
 const KEPT: Demand = {
   setting: "gapPolicy",
   isMet: ({ gapPolicy }) => gapPolicy === "keep",
-  needs: "the gap policy keep: a number that was released would come after later ones",
+  needs: "needsKeep",
 };
 const DATES: Demand = {
   setting: "chronological",
   isMet: ({ chronological }) => chronological,
-  needs: "chronological to be true",
+  needs: "needsChronological",
 };
-const NEVER: Demand = { setting: "resetRule", isMet: ({ resetRule }) => resetRule === "never", needs: "no restart" };
+const NEVER: Demand = {
+  setting: "resetRule",
+  isMet: ({ resetRule }) => resetRule === "never",
+  needs: "needsNoRestart",
+};
 const YEARLY: Demand = {
   setting: "resetRule",
   isMet: ({ resetRule }) => resetRule === "never" || resetRule === "yearly",
-  needs: "a restart each year or none",
+  needs: "needsYearly",
 };
 const APRIL: Demand = {
   setting: "fiscalYearStart",
   isMet: ({ resetRule, fiscalYearStart, fiscalYearStartDay }) =>
     resetRule !== "yearly" || (fiscalYearStart === 4 && fiscalYearStartDay === 1),
-  needs: "a fiscal year from 1 April",
+  needs: "needsApril",
 };
 const REPORTED: readonly Demand[] = [
   {
     setting: "seriesCode",
     isMet: ({ seriesCode }) => /^\S+$/.test(seriesCode),
-    needs: "the code that the authority gave the series as seriesCode",
+    needs: "needsSeriesCode",
   },
-  { ...NEVER, needs: "no restart: each series is reported and has a code of its own" },
+  { ...NEVER, needs: "needsReportedNoRestart" },
   {
     setting: "scope",
     isMet: ({ scope }) => scope === "global",
-    needs: "one counter: each series is reported and has a code of its own",
+    needs: "needsOneCounter",
   },
 ];
 const GRANTED: readonly Demand[] = [
   {
     setting: "maximum",
     isMet: ({ maximum }) => maximum < Number.MAX_SAFE_INTEGER,
-    needs: "the last number of the granted range as maximum, and its first one as start",
+    needs: "needsMaximum",
   },
   {
     setting: "validUntil",
     isMet: ({ validUntil }) => validUntil !== "",
-    needs: "the last day of the grant as validUntil",
+    needs: "needsValidUntil",
   },
 ];
 
-const PLAIN: Look = { pattern: /^\S(.*\S)?$/, words: "any text without blanks at its ends" };
+const PLAIN: Look = { pattern: /^\S(.*\S)?$/, words: "lookPlain" };
 const RISING = [STEP, KEPT];
 const consecutive = (look: Look, ...demands: readonly Demand[]): Profile => ({
   demands: [...RISING, ...demands],
@@ -100,33 +106,29 @@ const PROFILES: Readonly<Record<ProfileName, Profile>> = {
     isConsecutive: false,
     look: {
       pattern: /^([A-Za-z0-9]{1,25}-)?[A-Za-z0-9]{1,40}$/,
-      words:
-        "a folio of at most 40 letters and digits, and before it, if you like, a series of at most 25 and -, such as A-123",
+      words: "lookMexico",
     },
   },
   ordered: { demands: RISING, isConsecutive: false, look: PLAIN },
   italy: {
     demands: [...RISING, YEARLY],
     isConsecutive: false,
-    look: { pattern: /^(?=.*\d)\S(.{0,18}\S)?$/, words: "at most 20 characters, one digit at least" },
+    look: { pattern: /^(?=.*\d)\S(.{0,18}\S)?$/, words: "lookItaly" },
   },
   gapless: consecutive(PLAIN, DATES),
-  france: consecutive({ pattern: /^\S(.{0,33}\S)?$/, words: "at most 35 characters" }, DATES),
-  spain: consecutive(
-    { pattern: /^(?! )[ !#-&(-;?-~]{1,60}$(?<! )/, words: "at most 60 characters of ASCII without \" ' < > =" },
-    DATES,
-  ),
+  france: consecutive({ pattern: /^\S(.{0,33}\S)?$/, words: "lookFrance" }, DATES),
+  spain: consecutive({ pattern: /^(?! )[ !#-&(-;?-~]{1,60}$(?<! )/, words: "lookSpain" }, DATES),
   india: consecutive(
     {
       pattern: /^[A-Za-z1-9][A-Za-z0-9/-]{0,15}$/,
-      words: "1 to 16 of letters, digits, / and -, not beginning with 0, / or -",
+      words: "lookIndia",
     },
     APRIL,
   ),
   portugal: consecutive(
     {
       pattern: /^(?=.{1,60}$)[^ ]+ [^/^ ]+\/[0-9]+$/,
-      words: "the type of document, a blank, the series, / and the number, such as FT A/1, at most 60 characters",
+      words: "lookPortugal",
     },
     ...REPORTED,
   ),
@@ -134,7 +136,7 @@ const PROFILES: Readonly<Record<ProfileName, Profile>> = {
     999_999_999,
     consecutive({
       pattern: /^[A-Z0-9]{3}20\d{11}$/,
-      words: "three capitals or digits, the year and nine digits, such as GIB2026000000001",
+      words: "lookTurkey",
       year: (number) => number.slice(3, 7),
     }),
   ),
@@ -143,24 +145,18 @@ const PROFILES: Readonly<Record<ProfileName, Profile>> = {
     consecutive(
       {
         pattern: /^[FB][A-Z0-9]{3}-[1-9]\d{0,7}$/,
-        words: "a series of four characters that begins with F or B, - and up to eight digits, such as F001-1",
+        words: "lookPeru",
       },
       NEVER,
     ),
   ),
-  argentina: upTo(
-    99_999_999,
-    consecutive(
-      { pattern: /^\d{4,5}-\d{8}$/, words: "the point of sale, - and eight digits, such as 00003-00000042" },
-      NEVER,
-    ),
-  ),
+  argentina: upTo(99_999_999, consecutive({ pattern: /^\d{4,5}-\d{8}$/, words: "lookArgentina" }, NEVER)),
   brazil: upTo(
     999_999_999,
     consecutive(
       {
         pattern: /^(0|[1-9]\d{0,2})\/[1-9]\d{0,8}$/,
-        words: "a series from 0 to 999, / and a number from 1 to 999999999, such as 1/250",
+        words: "lookBrazil",
       },
       NEVER,
     ),
@@ -188,20 +184,20 @@ function profileOf({ profile }: Definition): Profile | undefined {
  */
 export function profileProblem(definition: Definition, change: DefinitionChange, time: number): Refused | undefined {
   if (change.profile !== undefined && change.profile !== "" && profileNamed(change.profile) === undefined) {
-    return invalid("profile", `profile must be empty or one of ${PROFILE_NAMES.join(", ")}`);
+    return invalid("profile", "unknownProfile", { names: PROFILE_NAMES });
   }
   const profile = profileOf(definition);
   if (profile === undefined) return undefined;
   const blamed = (setting: SettingName) => (change[setting] === undefined ? "profile" : setting);
   const unmet = profile.demands.find(({ isMet }) => !isMet(definition));
   if (unmet !== undefined) {
-    return invalid(blamed(unmet.setting), `the profile ${definition.profile} needs ${unmet.needs}`);
+    return invalid(blamed(unmet.setting), "profileNeeds", { profile: definition.profile, demand: phrase(unmet.needs) });
   }
   // A format with scope tokens can only be checked when a draw supplies their values.
   if (templateOf(definition).scopeFields.size > 0) return undefined;
   const date = localDate(time, definition.zoneTransitions);
   const look = lookProblem(definition, profile, date, EMPTY_SCOPE, definition.start);
-  return look === undefined ? undefined : invalid(blamed("template"), look);
+  return look === undefined ? undefined : refusedWith("VALIDATION_ERROR", blamed("template"), look);
 }
 
 /** Why an authority would refuse numbers that are about to be drawn. */
@@ -214,13 +210,16 @@ export function profiledDrawProblem(
   const profile = rules.profiles ? profileOf(definition) : undefined;
   if (profile === undefined) return undefined;
   if (definition.profile === "granted" && first < definition.start) {
-    const detail = `${first} is before the granted range, which begins with ${definition.start}: reset the counter to ${definition.start - 1}`;
-    return refused("CONFLICT", "prefix", detail);
+    return refused("CONFLICT", "prefix", "beforeGrantedRange", {
+      first,
+      start: definition.start,
+      counter: definition.start - 1,
+    });
   }
   // Checking both ends is enough, since numbers only get longer.
   const problem =
     lookProblem(definition, profile, date, scope, first) ?? lookProblem(definition, profile, date, scope, last);
-  return problem === undefined ? undefined : refused("CONFLICT", "prefix", problem);
+  return problem === undefined ? undefined : refusedWith("CONFLICT", "prefix", problem);
 }
 
 function lookProblem(
@@ -229,11 +228,11 @@ function lookProblem(
   date: CivilDate,
   scope: ScopeValues,
   counter: number,
-): string | undefined {
+): Message | undefined {
   const number = renderers.renderer(definition, date, scope)(counter);
   const hasYear = look.year === undefined || look.year(number) === String(date.year);
   if (look.pattern.test(number) && hasYear) return undefined;
-  return `the profile ${definition.profile} has no number "${number}": expected ${look.words}`;
+  return phrase("profileLook", { profile: definition.profile, number, expected: phrase(look.words) });
 }
 
 interface ProfiledReset {
@@ -269,25 +268,24 @@ export function profiledResetProblem(
 ): Refused | undefined {
   const profile = rules.profiles ? profileOf(definition) : undefined;
   if (profile === undefined || reset.mayBeIssued === true) return undefined;
-  if (reset.newEpoch) {
-    return refused("CONFLICT", "force", `the profile ${definition.profile} has no number twice`);
-  }
+  if (reset.newEpoch) return refused("CONFLICT", "force", "profileRepeats", { profile: definition.profile });
   const hasBegun = series?.segment !== undefined;
   if (!profile.isConsecutive || !hasBegun || reset.skipped === undefined) return undefined;
-  const detail = `the profile ${definition.profile} has no gaps: this would pass over ${reset.skipped.first} to ${reset.skipped.last}`;
-  return refused("CONFLICT", "newValue", detail);
+  return refused("CONFLICT", "newValue", "profileSkips", {
+    profile: definition.profile,
+    first: reset.skipped.first,
+    last: reset.skipped.last,
+  });
 }
 
 /** Refuses early reservations under a gapless profile. */
 export function profiledReserveProblem(definition: Definition): Refused | undefined {
   if (profileOf(definition)?.isConsecutive !== true) return undefined;
-  const detail = `the profile ${definition.profile} has no gaps, and reserved numbers may become some: reserve them late`;
-  return refused("CONFLICT", "late", detail);
+  return refused("CONFLICT", "late", "profileReserves", { profile: definition.profile });
 }
 
 /** Refuses to delete a sequence with a profile, because a later one would repeat its numbers. */
 export function profiledDeleteProblem(definition: Definition, rules: Rules): Refused | undefined {
   if (!rules.profiles || profileOf(definition) === undefined) return undefined;
-  const detail = `the profile ${definition.profile} has no number twice, and a later ${definition.prefix} would repeat some`;
-  return refused("CONFLICT", "force", detail);
+  return refused("CONFLICT", "force", "profileDeletes", { profile: definition.profile, prefix: definition.prefix });
 }

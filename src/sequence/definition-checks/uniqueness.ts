@@ -122,10 +122,9 @@ function digitsToCome({ width }: Template): CounterDigits {
 }
 
 function collision(earlier: Definition): Refused {
-  const detail = `numbers of this template could repeat numbers that version ${earlier.version} of the definition issued: choose one that differs from it in its literal characters or its length`;
-  return refused("CONFLICT", "template", detail);
+  return refused("CONFLICT", "template", "formatRepeats", { version: earlier.version });
 }
 
 function tooManyForms(): Refused {
-  return refused("CONFLICT", "template", `numbers were issued in ${PAST_FORMS_MAX} forms already: use another prefix`);
+  return refused("CONFLICT", "template", "tooManyFormats", { max: PAST_FORMS_MAX });
 }

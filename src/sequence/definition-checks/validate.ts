@@ -1,3 +1,4 @@
+import type { Message } from "../../lib/messages.js";
 import { parseCivilDate } from "../definition/civil-date.js";
 import {
   DEFINITION_SETTINGS,
@@ -15,7 +16,7 @@ import { readNotation } from "../definition/template/parser.js";
 import type { Template } from "../definition/template/template.js";
 import { transitionsProblem } from "../definition/time-zone.js";
 import { NEWEST_RULES, type Rules, supports } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, phrase, type Refused, refused, refusedWith } from "../rejection.js";
 import { emptyLedger, type Sequence } from "../state/ledger.js";
 import { seriesProblem } from "../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
@@ -80,8 +81,8 @@ export function changeDefinition(
  */
 export function versionProblem(prefix: string, inForce: number, expected: number | undefined): Refused | undefined {
   if (expected === undefined || expected === inForce) return undefined;
-  const found = inForce === 0 ? `${prefix} has no definition yet` : `version ${inForce} of ${prefix} is in force`;
-  return refused("PRECONDITION_FAILED", "expectedVersion", `version ${expected} was expected, but ${found}`);
+  if (inForce === 0) return refused("PRECONDITION_FAILED", "expectedVersion", "noVersion", { expected, prefix });
+  return refused("PRECONDITION_FAILED", "expectedVersion", "otherVersion", { expected, inForce, prefix });
 }
 
 /** The settings in a change that has been validated. */
@@ -110,15 +111,15 @@ function valueProblem(name: SettingName, value: string | number | boolean, rules
   switch (rule.kind) {
     case "integer": {
       const isWithin = Number.isSafeInteger(value) && Number(value) >= rule.least && Number(value) <= rule.most;
-      return isWithin ? undefined : invalid(name, `${name} must be an integer from ${rule.least} to ${rule.most}`);
+      return isWithin ? undefined : invalid(name, "invalidInteger", { name, least: rule.least, most: rule.most });
     }
     case "word": {
       const words: readonly string[] = rule.words.filter((word) => supports(rules, valueNeeds(name, word)));
-      return words.includes(String(value)) ? undefined : invalid(name, `${name} must be one of ${words.join(", ")}`);
+      return words.includes(String(value)) ? undefined : invalid(name, "invalidWord", { name, words });
     }
     case "text": {
       const isText = typeof value === "string" && value.length <= rule.lengthMax && isPrintable(value);
-      return isText ? undefined : invalid(name, `${name} must be at most ${rule.lengthMax} printable characters`);
+      return isText ? undefined : invalid(name, "invalidText", { name, lengthMax: rule.lengthMax });
     }
     case "flag":
     case "template":
@@ -130,38 +131,34 @@ function valueProblem(name: SettingName, value: string | number | boolean, rules
 function wholeProblem(next: Definition, change: DefinitionChange): Refused | undefined {
   if (next.start > next.maximum) {
     const field = change.start === undefined ? "maximum" : "start";
-    return invalid(field, `${field} does not fit: numbers start at ${next.start} and end at ${next.maximum}`);
+    return invalid(field, "startAfterMaximum", { field, start: next.start, maximum: next.maximum });
   }
   const validity = validityProblem(next, change);
   if (validity !== undefined) return validity;
   if (next.chronological && next.gapPolicy === "reuse") {
-    const detail =
-      "released numbers that are drawn again (gap policy reuse) would stand between those of earlier dates";
-    return invalid(change.chronological === undefined ? "gapPolicy" : "chronological", detail);
+    return invalid(change.chronological === undefined ? "gapPolicy" : "chronological", "reuseNotChronological");
   }
   const template = readTemplate(next);
   if ("problem" in template) return templateProblem(template.problem);
   const problem = seriesProblem(next, template) ?? fiscalYearProblem(next, template);
-  return problem === undefined ? undefined : invalid(blamed(change), problem);
+  return problem === undefined ? undefined : refusedWith("VALIDATION_ERROR", blamed(change), problem);
 }
 
 function validityProblem({ validFrom, validUntil }: Definition, change: DefinitionChange): Refused | undefined {
   for (const [name, day] of Object.entries({ validFrom, validUntil })) {
-    if (day !== "" && parseCivilDate(day) === undefined) {
-      return invalid(name, `${name} must be a day that exists, as YYYY-MM-DD, or empty`);
-    }
+    if (day !== "" && parseCivilDate(day) === undefined) return invalid(name, "invalidDay", { name });
   }
   if (validFrom === "" || validUntil === "" || validFrom <= validUntil) return undefined;
   const field = change.validUntil === undefined ? "validFrom" : "validUntil";
-  return invalid(field, `documents would be dated from ${validFrom} to ${validUntil}, which is earlier`);
+  return invalid(field, "validityReversed", { validFrom, validUntil });
 }
 
 /** A calendar year would show 26-27 as 26-26. */
-function fiscalYearProblem(next: Definition, { dateTokens }: Template): string | undefined {
+function fiscalYearProblem(next: Definition, { dateTokens }: Template): Message | undefined {
   const showsBegin = dateTokens.has("FYSTART") || dateTokens.has("FYSTARTYY");
   const showsEnd = dateTokens.has("FY") || dateTokens.has("FYYY");
   if (!showsBegin || !showsEnd || !isCalendarYear(next)) return undefined;
-  return "the template shows both years of a fiscal year, but this one begins on 1 January: say when it begins, or show {YYYY}";
+  return phrase("bothYearsInCalendarYear");
 }
 
 /** The changed field that makes the series indistinguishable. */
@@ -189,26 +186,24 @@ function reconcileWidth(
   const written = notation.items.find((item) => item.kind === "counter")?.width ?? 0;
   if (change.padding === undefined) return { template, padding: written };
   if (change.template !== undefined && notation.widthIsWritten && written !== change.padding) {
-    return invalid("padding", `padding ${change.padding} contradicts the template, whose counter is ${written} wide`);
+    return invalid("padding", "paddingContradicts", { padding: change.padding, written });
   }
   return { template: notation.withWidth(change.padding), padding: change.padding };
 }
 
-function templateProblem(problem: string): Refused {
-  return invalid("template", `the template cannot be used: ${problem}`);
+function templateProblem(problem: Message): Refused {
+  return invalid("template", "invalidTemplate", { problem });
 }
 
 function zoneProblem(change: DefinitionChange): Refused | undefined {
   const { timeZone, zoneTransitions } = change;
   if (timeZone === undefined) {
-    return zoneTransitions === undefined
-      ? undefined
-      : invalid("timeZone", "zone transitions come with their time zone");
+    return zoneTransitions === undefined ? undefined : invalid("timeZone", "transitionsWithoutZone");
   }
-  if (timeZone === "") return invalid("timeZone", "a time zone has a name");
+  if (timeZone === "") return invalid("timeZone", "zoneWithoutName");
   if (zoneTransitions === undefined) {
-    return timeZone === "UTC" ? undefined : invalid("timeZone", "a time zone comes with its transitions");
+    return timeZone === "UTC" ? undefined : invalid("timeZone", "zoneWithoutTransitions");
   }
   const problem = transitionsProblem(zoneTransitions);
-  return problem === undefined ? undefined : invalid("timeZone", problem);
+  return problem === undefined ? undefined : refusedWith("VALIDATION_ERROR", "timeZone", problem);
 }

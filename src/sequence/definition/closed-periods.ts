@@ -1,4 +1,4 @@
-import type { Rules } from "../levels.js";
+import type { Message } from "../../lib/messages.js";
 import { type Refused, refused } from "../rejection.js";
 import { civilFromDays, daysFromCivil, formatCivilDate } from "./civil-date.js";
 import type { Definition, ResetRule } from "./definition.js";
@@ -111,17 +111,12 @@ export function closedProblem(
   { definition: { prefix }, closings }: Books,
   day: number,
   { isAdministrator }: { readonly isAdministrator?: boolean | undefined },
-  rules: Rules,
 ): Refused | undefined {
   if (closings.length === 0) return undefined;
   const closing = closingIn(closings, { first: day, last: day });
   if (closing === undefined || (closing.mode === "soft" && isAdministrator === true)) return undefined;
-  const hard = !rules.hardCloseFreezes
-    ? "for good"
-    : "for good. Date the document, or a credit note, in an open period";
-  const who = closing.mode === "soft" ? "only administrators draw numbers for them" : hard;
-  const detail = `${dayText(day)} is closed: the books of ${prefix} are closed from ${dayText(closing.first)} to ${dayText(closing.last)}, ${who}`;
-  return refused("CONFLICT", "documentDate", detail);
+  const values = { date: dayText(day), prefix, first: dayText(closing.first), last: dayText(closing.last) };
+  return refused("CONFLICT", "documentDate", closing.mode === "soft" ? "softClosed" : "hardClosed", values);
 }
 
 /**
@@ -132,16 +127,12 @@ export function frozenProblem(
   { definition, closings }: Books,
   days: Days,
   field: string,
-  change: string,
+  change: Message,
 ): Refused | undefined {
   const closing = closingIn(closings, days, "hard");
   if (closing === undefined) return undefined;
-  const closed = `${definition.prefix} is closed for good from ${dayText(closing.first)} to ${dayText(closing.last)}`;
-  return refused(
-    "CONFLICT",
-    field,
-    `${change}: ${closed}. To correct a document, issue a credit note in an open period`,
-  );
+  const [first, last] = [dayText(closing.first), dayText(closing.last)];
+  return refused("CONFLICT", field, "frozen", { change, prefix: definition.prefix, first, last });
 }
 
 export function includesDay({ first, last }: Days, day: number): boolean {

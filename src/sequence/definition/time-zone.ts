@@ -1,3 +1,5 @@
+import type { Message } from "../../lib/messages.js";
+import { phrase } from "../rejection.js";
 import { type CivilDate, civilFromDays } from "./civil-date.js";
 import type { ZoneTransition } from "./definition.js";
 
@@ -44,15 +46,13 @@ function offsetSeconds(time: number, transitions: readonly ZoneTransition[]): nu
   return transitions[low - 1]?.offsetSeconds ?? 0;
 }
 
-/** Validates a zone's transitions, and returns the first problem as a sentence. */
-export function transitionsProblem(transitions: readonly ZoneTransition[]): string | undefined {
-  if (transitions.length > TRANSITIONS_MAX) return `a zone has at most ${TRANSITIONS_MAX} transitions`;
+/** Validates a zone's transitions, and returns the first problem. */
+export function transitionsProblem(transitions: readonly ZoneTransition[]): Message | undefined {
+  if (transitions.length > TRANSITIONS_MAX) return phrase("tooManyTransitions", { max: TRANSITIONS_MAX });
   let previous = Number.NEGATIVE_INFINITY;
   for (const { from, offsetSeconds: offset } of transitions) {
-    if (!Number.isSafeInteger(from) || from <= previous) return "transitions are whole milliseconds in ascending order";
-    if (!Number.isSafeInteger(offset) || Math.abs(offset) > OFFSET_SECONDS_MAX) {
-      return "an offset is a whole number of seconds within a day";
-    }
+    if (!Number.isSafeInteger(from) || from <= previous) return phrase("unorderedTransitions");
+    if (!Number.isSafeInteger(offset) || Math.abs(offset) > OFFSET_SECONDS_MAX) return phrase("invalidOffset");
     previous = from;
   }
   return undefined;

@@ -65,14 +65,14 @@ export function planAllocation(
   const sequence = known ?? newSequence(state, wanted.prefix, context);
   if ("kind" in sequence) return sequence;
   const { definition, template } = sequence;
-  if (!definition.isActive) return refused("CONFLICT", "prefix", `the sequence ${wanted.prefix} is not active`);
+  if (!definition.isActive) return refused("CONFLICT", "prefix", "inactive", { prefix: wanted.prefix });
   const place = drawPlace(definition, template, wanted, context.time);
   if ("kind" in place) return place;
   const isFar = context.rules.typoChecks
     ? farDateProblem(definition, wanted.documentDate, place.day, context.time)
     : undefined;
   if (isFar !== undefined) return isFar;
-  const isClosed = closedProblem(sequence, place.day, given.provenance, context.rules);
+  const isClosed = closedProblem(sequence, place.day, given.provenance);
   if (isClosed !== undefined) return isClosed;
   const isInvalid = validityProblem(definition, place.date);
   if (isInvalid !== undefined) return isInvalid;
@@ -221,12 +221,9 @@ function newSequence(state: SequenceState, prefix: string, context: CommandConte
   const problem = prefixProblem(prefix);
   if (problem !== undefined) return problem;
   const { autoCreate } = state.settings() ?? DEFAULT_SETTINGS;
-  if (!autoCreate) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
+  if (!autoCreate) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const meant = context.rules.typoChecks ? state.sequenceInOtherCase(prefix) : undefined;
-  if (meant !== undefined) {
-    const detail = `there is no sequence ${prefix}, but there is ${meant}: letter case counts. Define ${prefix} if you mean another one`;
-    return refused("NOT_FOUND", "prefix", detail);
-  }
+  if (meant !== undefined) return refused("NOT_FOUND", "prefix", "otherLetterCase", { prefix, meant });
   return buildSequence(state, initialDefinition(state, prefix, context.time), context.rules);
 }
 
@@ -260,6 +257,6 @@ export function indexInAudit(state: SequenceState, sequence: Sequence, entry: nu
 }
 
 function exhausted({ prefix, count }: NormalizedRequest, maximum: number, room: number): Refused {
-  const left = room === 0 ? "no number is left" : `${room} are left, which is fewer than the ${count} asked for`;
-  return refused("EXHAUSTED", room === 0 ? "" : "count", `${prefix} ends at ${maximum}: ${left}`);
+  if (room === 0) return refused("EXHAUSTED", "", "exhausted", { prefix, maximum });
+  return refused("EXHAUSTED", "count", "tooFewLeft", { prefix, maximum, room, count });
 }

@@ -56,7 +56,7 @@ export function importParts(state: SequenceState, old: ImportRequest, context: C
   }
   const parts = splitIntoParts(state, found, slots, context.rules);
   if (parts.known.length + parts.skipped.length > PARTS_MAX) {
-    return invalid("count", `these numbers span more than ${PARTS_MAX} runs and gaps: import fewer at a time`);
+    return invalid("count", "tooManyParts", { max: PARTS_MAX });
   }
   if (parts.known.length === 0) return secondNumberProblem(old, document) ?? parts;
   if (isAgreed) return parts;
@@ -77,9 +77,7 @@ function knownProblem(
 ): Refused | undefined {
   const { first, last } = known;
   const run = runOf(state, series, first, rules);
-  if (run === undefined) {
-    return refused("CONFLICT", "first", `${written(old, first)} lies between two steps of the sequence`);
-  }
+  if (run === undefined) return refused("CONFLICT", "first", "betweenSteps", { number: written(old, first) });
   const isImported = last <= (series.takenUntil ?? NO_FLOOR) || run === fillFrom(state, series, first);
   const mark = old.range.first === old.range.last ? markOf(state, series, first) : undefined;
   const voidMatch = mark?.state === "void" ? matchVoidNumber(state, old, series, mark.change, rules) : "no";
@@ -90,11 +88,10 @@ function knownProblem(
   if (problem !== undefined) return problem;
   if (old.documentRef === "" || voidMatch === "unknown") return undefined;
   if (isImported) return importedForOtherDocument(old, first);
-  return refused(
-    "CONFLICT",
-    "documentRef",
-    `${written(old, first)} was drawn, but not for the document ${old.documentRef}`,
-  );
+  return refused("CONFLICT", "documentRef", "drawnForOtherDocument", {
+    number: written(old, first),
+    documentRef: old.documentRef,
+  });
 }
 
 /** Whether the void number was the listed document's. "unknown" if the document has drawn again, which replaced its record. */
@@ -119,8 +116,7 @@ function twoSystemsProblem(old: ImportRequest, series: Series, counter: number, 
   if (rules.strictImports && series.wasRestored) return undefined;
   if (!wasMoved(series, old.sequence.definition.start)) return drawnByFolio(old, series);
   if (!rules.strictImports) return undefined;
-  const detail = `${written(old, counter)} was drawn here, so two systems may have issued it: if it is the same document, list it with the document_ref it was drawn for, or leave it out`;
-  return refused("CONFLICT", "first", detail);
+  return refused("CONFLICT", "first", "drawnByTwoSystems", { number: written(old, counter) });
 }
 
 /** A number that is released or reserved may still go to another document. */
@@ -133,10 +129,10 @@ function unusedProblem(
 ): Refused | undefined {
   if (series.pooled + series.gaps === 0) return undefined;
   for (const { first, mark } of stretchesOf(state, series, known)) {
-    const standing = stateOf(mark, steadyTime);
-    if (standing !== "released" && standing !== "reserved") continue;
-    const remedy = standing === "reserved" ? "confirm it" : "void it so that it is never drawn again";
-    return refused("CONFLICT", "first", `${written(old, first)} is ${standing}, but the list has it: ${remedy}`);
+    const status = stateOf(mark, steadyTime);
+    if (status !== "released" && status !== "reserved") continue;
+    const id = status === "reserved" ? "listedButReserved" : "listedButReleased";
+    return refused("CONFLICT", "first", id, { number: written(old, first) });
   }
   return undefined;
 }
@@ -190,8 +186,7 @@ export function orderProblem(
     }
     const reached = Math.max(series?.current ?? NO_FLOOR, series?.guard ?? NO_FLOOR, floor);
     if (unreached.first <= reached) {
-      const detail = `${written(old, unreached.first)} comes too late: the counter stands at ${reached} already`;
-      return refused("CONFLICT", "first", detail);
+      return refused("CONFLICT", "first", "importTooLate", { number: written(old, unreached.first), reached });
     }
   }
   const added = unreached === undefined ? skipped : [...skipped, unreached];
@@ -212,8 +207,7 @@ function offStepProblem(
   for (const part of added) {
     const counter = findOffStep(state, old.found, old.range, part);
     if (counter === undefined) continue;
-    const detail = `${written(old, counter)} would lie between two numbers that are one step apart: import irregular numbers with a step of 1`;
-    return refused("CONFLICT", "first", detail);
+    return refused("CONFLICT", "first", "importOffStep", { number: written(old, counter) });
   }
   return undefined;
 }
@@ -234,11 +228,10 @@ function fillProblem(
     highestOfOtherSpellings(state, { definition, place, scope, found: undefined }, given, rules),
   );
   if (first <= floor || !isOfEpoch(state, found, first, definition.start)) {
-    const detail = `${written(old, first)} may have been issued before ${given.prefix} was redefined or reset by force`;
-    return refused("CONFLICT", "first", detail);
+    return refused("CONFLICT", "first", "importBelowFloor", { number: written(old, first), prefix: given.prefix });
   }
   if (hasRoomFor(state, found, fills)) return undefined;
-  return refused("CONFLICT", "first", `imports can fill at most ${FILLS_MAX} separate ranges of one series`);
+  return refused("CONFLICT", "first", "tooManyFills", { max: FILLS_MAX });
 }
 
 function behindProblem(state: SequenceState, old: ImportRequest, rules: Rules): Refused | undefined {
@@ -249,13 +242,19 @@ function behindProblem(state: SequenceState, old: ImportRequest, rules: Rules): 
   } = old;
   if (behind === undefined) return undefined;
   if (rules.fills && behind >= first) {
-    return refused("CONFLICT", "first", `${written(old, first)} follows ${written(old, behind)}: numbers must ascend`);
+    return refused("CONFLICT", "first", "importNotAscending", {
+      number: written(old, first),
+      previous: written(old, behind),
+    });
   }
   const isThere = rules.fills
     ? found !== undefined && runOf(state, found, behind, rules) !== undefined
     : found?.current === behind;
   if (isThere) return undefined;
-  return refused("CONFLICT", "behind", `${written(old, behind)} is to be taken over before ${written(old, first)}`);
+  return refused("CONFLICT", "behind", "importOutOfOrder", {
+    previous: written(old, behind),
+    number: written(old, first),
+  });
 }
 
 function hasNumbers(
@@ -271,18 +270,25 @@ function hasNumbers(
 function secondNumberProblem(old: ImportRequest, document: Drawn | undefined): Refused | undefined {
   if (document === undefined) return undefined;
   const other = numberRenderer(document.definition, document.date, document.scope)(document.ranges[0]?.first ?? 0);
-  const detail = `the document ${old.documentRef} has ${other} already, and cannot have ${written(old, old.range.first)}, too`;
-  return refused("CONFLICT", "documentRef", detail);
+  return refused("CONFLICT", "documentRef", "importSecondNumber", {
+    documentRef: old.documentRef,
+    other,
+    number: written(old, old.range.first),
+  });
 }
 
 function importedForOtherDocument(old: ImportRequest, counter = old.range.first): Refused {
-  const detail = `${written(old, counter)} was taken over before, and not for the document ${old.documentRef}`;
-  return refused("CONFLICT", "documentRef", detail);
+  return refused("CONFLICT", "documentRef", "importedForOtherDocument", {
+    number: written(old, counter),
+    documentRef: old.documentRef,
+  });
 }
 
 function drawnByFolio(old: ImportRequest, { segment }: Series): Refused {
-  const detail = `${old.given.prefix} has drawn ${written(old, segment?.last ?? 0)} by itself: old numbers are taken over before`;
-  return refused("CONFLICT", "first", detail);
+  return refused("CONFLICT", "first", "importAfterDraw", {
+    prefix: old.given.prefix,
+    number: written(old, segment?.last ?? 0),
+  });
 }
 
 /** Only for refusals: writing a number is half the work of importing one. */

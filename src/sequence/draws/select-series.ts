@@ -1,19 +1,20 @@
+import type { Message } from "../../lib/messages.js";
 import { highestOfOtherSpellings } from "../compat/spellings.js";
 import {
   type CivilDate,
-  civilFromDays,
   daysFromCivil,
   formatCivilDate,
   isCivilDate,
   parseCivilDate,
 } from "../definition/civil-date.js";
+import { dayText } from "../definition/closed-periods.js";
 import { DEFINITION_SETTINGS, type Definition } from "../definition/definition.js";
 import { periodOf, periodStartDays } from "../definition/period.js";
 import { dateTextProblem } from "../definition/template/date-tokens.js";
 import type { ScopeField, ScopeValues, Template } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, phrase, type Refused, refused, refusedWith } from "../rejection.js";
 import type { Sequence } from "../state/ledger.js";
 import { floorFor } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
@@ -41,7 +42,7 @@ export function drawPlace(
   time: number,
 ): DrawPlace | Refused {
   const date = dateOf(definition, draw.documentDate, time);
-  if (date === undefined) return invalid("documentDate", "the document date must be a day that exists, as YYYY-MM-DD");
+  if (date === undefined) return invalid("documentDate", "invalidDate");
   const problem = dateProblem(definition, template, date) ?? scopeProblem(template, draw.scope);
   if (problem !== undefined) return problem;
   return {
@@ -80,12 +81,8 @@ export function farDateProblem(
   const ahead = day - daysFromCivil(localDate(time, definition.zoneTransitions));
   const { daysAhead, daysBack } = definition;
   if (ahead <= daysAhead && ahead >= -daysBack) return undefined;
-  const far =
-    ahead > 0 ? describeDistance(daysAhead, "a year", "ahead") : describeDistance(daysBack, "ten years", "back");
-  return invalid(
-    "documentDate",
-    `the document date ${documentDate} is ${far}: correct it, or let the sequence ${definition.prefix} take any date`,
-  );
+  const far = ahead > 0 ? describeLimit("daysAhead", daysAhead) : describeLimit("daysBack", daysBack);
+  return invalid("documentDate", "farDate", { documentDate, far, prefix: definition.prefix });
 }
 
 /** Refuses dates outside the sequence's validity, such as the days for which a range was granted. */
@@ -93,8 +90,8 @@ export function validityProblem({ prefix, validFrom, validUntil }: Definition, d
   if (validFrom === "" && validUntil === "") return undefined;
   const day = formatCivilDate(date);
   if (day >= validFrom && (validUntil === "" || day <= validUntil)) return undefined;
-  const days = [validFrom && `from ${validFrom}`, validUntil && `until ${validUntil}`].filter((text) => text !== "");
-  return refused("CONFLICT", "documentDate", `${prefix} is valid ${days.join(" ")}, and not on ${day}`);
+  const id = validFrom === "" ? "validUntil" : validUntil === "" ? "validFrom" : "validBetween";
+  return refused("CONFLICT", "documentDate", id, { prefix, validFrom, validUntil, day });
 }
 
 /**
@@ -109,19 +106,16 @@ export function backdatingProblem(
   if (!definition.chronological || series?.lastGenerated === undefined) return undefined;
   const last = series.lastDay ?? daysFromCivil(localDate(series.lastGenerated, definition.zoneTransitions));
   if (day >= last) return undefined;
-  const [date, lastDate] = [day, last].map((one) => formatCivilDate(civilFromDays(one)));
-  return refused(
-    "CONFLICT",
-    "documentDate",
-    `${definition.prefix} numbers documents in the order of their dates: ${date} is earlier than ${lastDate}, the date of its last number`,
-  );
+  const [date, lastDate] = [dayText(day), dayText(last)];
+  return refused("CONFLICT", "documentDate", "notChronological", { prefix: definition.prefix, date, lastDate });
 }
 
-/** Refusals are journalled, so the default limits keep the wording they had before they were configurable. */
-function describeDistance(days: number, initial: string, way: "ahead" | "back"): string {
-  const isInitial = days === DEFINITION_SETTINGS[way === "ahead" ? "daysAhead" : "daysBack"].initial;
-  if (days === 0) return way === "ahead" ? "later than today" : "earlier than today";
-  return `more than ${isInitial ? initial : days === 1 ? "one day" : `${days} days`} ${way}`;
+function describeLimit(setting: "daysAhead" | "daysBack", days: number): Message {
+  const isAhead = setting === "daysAhead";
+  if (days === 0) return phrase(isAhead ? "afterToday" : "beforeToday");
+  const counted = days === 1 ? phrase("oneDay") : phrase("days", { days });
+  const span = days === DEFINITION_SETTINGS[setting].initial ? phrase(isAhead ? "aYear" : "tenYears") : counted;
+  return phrase(isAhead ? "tooFarAhead" : "tooFarBack", { span });
 }
 
 /**
@@ -132,10 +126,9 @@ export function dateOf(definition: Definition, documentDate: string, time: numbe
 }
 
 export function dateProblem(definition: Definition, template: Template, date: CivilDate): Refused | undefined {
-  if (!isCivilDate(date))
-    return refused("NOT_EXECUTED", "", `the cluster's clock is wrong: it is in the year ${date.year}`);
+  if (!isCivilDate(date)) return refused("NOT_EXECUTED", "", "clockWrong", { year: date.year });
   const problem = dateTextProblem(template.dateTokens, date, definition);
-  return problem === undefined ? undefined : invalid("documentDate", problem);
+  return problem === undefined ? undefined : refusedWith("VALIDATION_ERROR", "documentDate", problem);
 }
 
 /**
@@ -155,12 +148,12 @@ export function scopeProblem(
 }
 
 function valueProblem(template: Template, field: ScopeField, value: string): Refused | undefined {
-  const name = field === "documentType" ? "the document type" : `the ${field}`;
-  if (value === "") return invalid(field, `${name} is missing: the sequence is numbered or written by it`);
+  const name = phrase(field);
+  if (value === "") return invalid(field, "scopeMissing", { name });
   if (value.length > SCOPE_VALUE_LENGTH_MAX || !isPrintable(value)) {
-    return invalid(field, `${name} must be 1 to ${SCOPE_VALUE_LENGTH_MAX} printable characters`);
+    return invalid(field, "invalidScope", { name, max: SCOPE_VALUE_LENGTH_MAX });
   }
   const end = template.delimiters.find((delimiter) => delimiter.field === field && value.includes(delimiter.character));
   if (end === undefined) return undefined;
-  return invalid(field, `${name} must not contain "${end.character}", which ends it in the template`);
+  return invalid(field, "scopeHasDelimiter", { name, character: end.character });
 }

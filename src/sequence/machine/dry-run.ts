@@ -1,6 +1,5 @@
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { CommandContext } from "../apply-context.js";
-import { UPGRADE_NEEDED_MESSAGE } from "../command.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
 import { TAKE_OVER, type TakenOver, type TakeOver } from "../commands/import.js";
 import type { Rules } from "../levels.js";
@@ -44,7 +43,7 @@ export function dryRunImport(
 ): readonly (TakenOver | Refused)[] {
   const tables = new SequenceTables(scratchOver(state));
   const entry = entryOf(context);
-  if (!context.rules.imports) return commands.map(() => refused("NOT_EXECUTED", "", UPGRADE_NEEDED_MESSAGE));
+  if (!context.rules.imports) return commands.map(() => refused("NOT_EXECUTED", "", "upgradeNeeded"));
   return commands.map((command, ordinal) => TAKE_OVER.apply(tables, command, { ...entry, ordinal }));
 }
 

@@ -12,8 +12,9 @@ import type {
 import type { StateStore } from "../../raft/storage/state-store.js";
 import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
+import { frozenSentence } from "../compat/messages.js";
 import { NumberRenderers } from "../format/render.js";
-import { rulesAt } from "../levels.js";
+import { NEWEST_RULES, rulesAt } from "../levels.js";
 import { keylessProblem, keyProblem } from "../state/api-keys.js";
 import { keysAt } from "../state/idempotency-record.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
@@ -102,8 +103,10 @@ export class SequenceMachine implements Machine {
     this.#steadyTime = context.steadyTime;
     const command = decodeCommand(payload);
     const ruled = withRules(context);
-    const result = applyCommand(this.tables, command, ruled);
-    const kept = recordOf(result, command);
+    const decided = applyCommand(this.tables, command, ruled);
+    const kept = recordOf(decided, command, ruled.rules);
+    // The caller gets the wording that a retry would read from the journal.
+    const result = decided.kind === "refused" ? outcomeOf(command, kept, context, this.history) : decided;
     const record = encodeResult(kept, this.#writer);
     const audited = ruled.rules.auditChain ? auditEntryOf(command, kept, context, this.history) : undefined;
     // Records about the cluster are in no sequence's chain, only in the journal's.
@@ -120,7 +123,7 @@ export class SequenceMachine implements Machine {
     const ring = this.tables.keyRing();
     const about = { prefix: undefined, site: () => "" };
     const problem = keylessProblem(ring, principal) ?? (keyId && keyProblem(ring, keyId, about, steadyTime));
-    return problem ? problem.detail : undefined;
+    return problem ? frozenSentence(problem, NEWEST_RULES) : undefined;
   };
 
   /** Tries the command on scratch rows, which are discarded. */
@@ -131,7 +134,8 @@ export class SequenceMachine implements Machine {
       decodeCommand(payload),
       withRules(context),
     );
-    if (result.kind === "refused") return { verdict: "refuses", output: result.detail };
+    if (result.kind === "refused")
+      return { verdict: "refuses", output: frozenSentence(result, rulesAt(context.level)) };
     if (result.kind !== "drawn") return { verdict: "acts", output: "" };
     const { definition, date, scope, ranges, replayed } = result;
     const first = ranges[0]?.first;

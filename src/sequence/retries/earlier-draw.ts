@@ -1,4 +1,5 @@
 import { invariant } from "../../lib/assert.js";
+import type { Message } from "../../lib/messages.js";
 import type { CommandPlace } from "../apply-context.js";
 import { isEqualScope } from "../compat/spellings.js";
 import { periodOf } from "../definition/period.js";
@@ -8,7 +9,7 @@ import { dateOf } from "../draws/select-series.js";
 import { numberRenderer } from "../format/render.js";
 import type { Rules } from "../levels.js";
 import type { Refused } from "../rejection.js";
-import { refused } from "../rejection.js";
+import { phrase, refused } from "../rejection.js";
 import { FIRST_DRAW, isSamePlace, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
 import type { IdempotencyRecord } from "../state/idempotency-record.js";
@@ -91,9 +92,8 @@ export function partlyEndedProblem(
   const ended = endedNumbers(state, prefix, earlier);
   if (ended === undefined) return undefined;
   const texts = ended.shown.map((range) => rangeText(state, prefix, earlier, range));
-  const more = texts.length === ENDED_SHOWN_MAX ? " and possibly others" : "";
-  const detail = `this was answered with a batch before, of which ${texts.join(", ")}${more} ended since: release the rest of it, or ask anew for another document and key`;
-  return refused("CONFLICT", field, detail);
+  const numbers = texts.length === ENDED_SHOWN_MAX ? phrase("andOthers", { numbers: texts }) : texts;
+  return refused("CONFLICT", field, "partlyEnded", { numbers });
 }
 
 /** Formats a range of the draw's numbers for a message. */
@@ -102,10 +102,10 @@ export function rangeText(
   prefix: string,
   earlier: EarlierDraw,
   { first, last }: NumberRange,
-): string {
+): string | Message {
   const { definition, date } = locateDraw(state, prefix, earlier);
   const render = numberRenderer(definition, date, earlier.request.scope);
-  return first === last ? render(first) : `${render(first)} to ${render(last)}`;
+  return first === last ? render(first) : phrase("range", { first: render(first), last: render(last) });
 }
 
 function locateDraw(state: SequenceState, prefix: string, { record, request }: EarlierDraw) {

@@ -149,18 +149,12 @@ function hasRoom(state: SequenceState, steadyTime: number): boolean {
 export function keyLimitRefusal(
   state: SequenceState,
   idempotencyKey: string,
-  { steadyTime, rules }: CommandContext,
+  { steadyTime }: CommandContext,
 ): Refused | undefined {
   if (idempotencyKey === "" || hasRoom(state, steadyTime)) return undefined;
-  // Refusals are journalled, so their wording belongs to the level.
-  const detail = !rules.lanes
-    ? "as many idempotency keys are remembered as may be: try again later"
-    : "the cluster has reached IDEMPOTENCY_KEYS_MAX: send a document_ref instead of a key, or retry when older keys have expired; to use fewer keys, keep one client for the whole program";
-  return refused("NOT_EXECUTED", "idempotencyKey", detail);
+  return refused("NOT_EXECUTED", "idempotencyKey", "keyLimit");
 }
 
-export function keyMismatch(rules: Rules): Refused {
-  const detail = "this idempotency key was used with another request before";
-  const advice = rules.keyPerCall ? ": take a new key for each request" : "";
-  return refused("IDEMPOTENCY_MISMATCH", "idempotencyKey", detail + advice);
+export function keyMismatch(): Refused {
+  return refused("IDEMPOTENCY_MISMATCH", "idempotencyKey", "keyMismatch");
 }

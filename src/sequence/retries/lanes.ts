@@ -65,9 +65,7 @@ export function findDrawInLane(
 export function staleTurnProblem({ key, row, mayPredateLanes }: LaneDraw): Refused | undefined {
   const isNew = row === undefined ? key.turn === 1 || mayPredateLanes : key.turn > row.newest.turn;
   if (isNew) return undefined;
-  const detail =
-    "this attempt drew nothing, and it is too late to replay an earlier one: look for its idempotency key in the audit trail";
-  return refused("OUTCOME_UNKNOWN", "idempotencyKey", detail);
+  return refused("OUTCOME_UNKNOWN", "idempotencyKey", "staleTurn");
 }
 
 export function advanceLane(

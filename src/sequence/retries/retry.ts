@@ -71,7 +71,7 @@ function replayByKey(
   earlier: EarlierDraw,
   rules: Rules,
 ): Drawn | Refused {
-  const mismatch = isSameRequest(earlier.record, draw, given) ? undefined : keyMismatch(rules);
+  const mismatch = isSameRequest(earlier.record, draw, given) ? undefined : keyMismatch();
   // The key may stand for a release, which has no drawn numbers to check.
   if (mismatch !== undefined && rules.keyPerCall) return mismatch;
   return partlyEndedProblem(state, draw.prefix, earlier, "idempotencyKey") ?? mismatch ?? replay(state, draw, earlier);
@@ -122,8 +122,7 @@ function documentMismatch(state: SequenceState, draw: Draw, earlier: EarlierDraw
   if (size === parseFingerprint(wanted).size && isEqualScope(scope, draw)) return undefined;
   const span = { first: ranges.at(0)?.first ?? 0, last: ranges.at(-1)?.last ?? 0 };
   const numbers = rangeText(state, draw.prefix, earlier, span);
-  const detail = `this document has ${numbers} already, drawn for another count, site, partition or type`;
-  return refused("IDEMPOTENCY_MISMATCH", "documentRef", detail);
+  return refused("IDEMPOTENCY_MISMATCH", "documentRef", "documentMismatch", { numbers });
 }
 
 /** Stores a new draw under its key and its document, if it has them. */

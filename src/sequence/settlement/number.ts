@@ -1,12 +1,12 @@
+import type { Message } from "../../lib/messages.js";
 import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { indexInAudit } from "../draws/allocate.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, phrase, type Refused, refused } from "../rejection.js";
 import { correctedDay } from "../slots/slot-dates.js";
 import { FIRST_DRAW, isSamePlace, runOf, type SlotMark, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
 import { messageIdOf } from "../state/idempotency-record.js";
-import type { Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 import { missingDocument } from "./reservation.js";
 import type { Settlement } from "./result.js";
@@ -27,27 +27,30 @@ export interface NumberRef {
   readonly date?: string | undefined;
 }
 
+/** A number in a message: its text, or its counter if that wasn't looked up. */
+export type NumberName = string | Message;
+
 interface FoundSlot extends Omit<Slots, "stretches"> {
   readonly slot: Stretch;
-  /** The number, for error messages. */
-  readonly name: string;
+  readonly name: NumberName;
 }
 
 export function findNumber(state: SequenceState, named: NumberRef, rules: Rules): FoundSlot | Refused {
   const { prefix, period, scopeKey, counter } = named;
-  if (counter === undefined) return invalid("counter", "a counter or a full number says which number is meant");
+  if (counter === undefined) return invalid("counter", "numberMissing");
   const sequence = state.sequence(prefix);
-  if (sequence === undefined) return refused("NOT_FOUND", "prefix", `there is no sequence ${prefix}`);
-  const name = named.fullNumber === "" ? `number ${counter} of ${prefix}` : named.fullNumber;
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
+  const name = named.fullNumber === "" ? phrase("counterOf", { counter, prefix }) : named.fullNumber;
   const series = state.series(prefix, period, scopeKey);
   const run = series && runOf(state, series, counter, rules);
   const [slot] = series && run ? stretchesOf(state, series, { first: counter, last: counter, step: run.step }) : [];
-  if (series === undefined || slot === undefined)
-    return refused("NOT_FOUND", "counter", neverDrawn(name, series, counter));
+  if (series === undefined || slot === undefined) {
+    const isGap = series !== undefined && counter <= series.current;
+    return refused("NOT_FOUND", "counter", isGap ? "skippedNumber" : "neverDrawn", { name });
+  }
   const { mark } = slot;
   if (mark !== undefined && isOthers(mark, named.messageId)) {
-    const detail = `${name} went on to another draw: it belongs to ${messageIdOf(mark.life)} now`;
-    return refused("CONFLICT", "messageId", detail);
+    return refused("CONFLICT", "messageId", "drawnAgain", { name, messageId: messageIdOf(mark.life) });
   }
   const date = parseCivilDate(named.date ?? "");
   // A correction may have been applied since the API looked the date up.
@@ -86,11 +89,6 @@ export function settleNumber(
   const change = settleSlots(state, slots, to, context);
   indexInAudit(state, sequence, context.index);
   return { ...settlement, repeated: false, ...change };
-}
-
-function neverDrawn(name: string, series: Series | undefined, counter: number): string {
-  const isGap = series !== undefined && counter <= series.current;
-  return isGap ? `${name} was passed over: it is a gap already` : `${name} was never drawn`;
 }
 
 function isOthers(mark: SlotMark, messageId: string): boolean {

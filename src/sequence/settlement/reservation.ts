@@ -67,26 +67,22 @@ export function settleReservation(
   const id = named.reservation;
   const reservation = state.reservation(id);
   if (reservation === undefined || reservation.prefix !== named.prefix) {
-    return refused("NOT_FOUND", "reservation", `there is no reservation ${id} of ${named.prefix}`);
+    return refused("NOT_FOUND", "reservation", "noReservation", { id, prefix: named.prefix });
   }
   const { drawn, prefix, settled } = reservation;
   const isWhole = named.counter === undefined && named.fullNumber === "";
   if (isWhole && settled !== undefined) return replaySettlement(state, id, reservation, to, holder, context.rules);
   const sequence = state.sequence(prefix);
-  if (sequence === undefined) return refused("CONFLICT", "reservation", `the sequence ${prefix} was deleted since`);
+  if (sequence === undefined) return refused("CONFLICT", "reservation", "reservationOfDeleted", { prefix });
   if (drawn === undefined) {
-    if (!isWhole) return invalid("counter", `the reservation ${id} has no numbers before it is confirmed`);
+    if (!isWhole) return invalid("counter", "lateHasNoNumbers", { id });
     return to === "confirmed"
       ? confirmLate(state, named, reservation, context, holder)
       : returnTicket(state, id, reservation);
   }
   const series = state.series(prefix, drawn.period, drawn.scopeKey);
   if (series === undefined || series.epoch !== drawn.epoch) {
-    return refused(
-      "CONFLICT",
-      "reservation",
-      `the counter of ${prefix} was reset by force since: its numbers begin anew`,
-    );
+    return refused("CONFLICT", "reservation", "reservationOfOldEpoch", { prefix });
   }
   const held = { id, reservation, drawn, sequence, series, ...reservationFormat(state, reservation, drawn) };
   return isWhole ? settleWhole(state, held, to, context, holder) : settleOne(state, held, named, to, context, holder);
@@ -128,12 +124,14 @@ function replaySettlement(
   const { settled, drawn, prefix } = reservation;
   invariant(settled !== undefined, "the reservation was settled");
   if (settled.outcome !== to) {
-    const way = to === "released" ? ": declare its numbers void instead" : "";
-    return refused("CONFLICT", "reservation", `the reservation ${id} was ${settled.outcome} before${way}`);
+    return refused("CONFLICT", "reservation", to === "released" ? "reservationConfirmed" : "reservationReleased", {
+      id,
+    });
   }
   if (to === "confirmed" && settled.documentRef !== holder.documentRef) {
-    const whose = settled.documentRef === "" ? "for no document" : `for the document ${settled.documentRef}`;
-    return refused("CONFLICT", "documentRef", `the reservation ${id} was confirmed ${whose} before`);
+    const { documentRef } = settled;
+    if (documentRef === "") return refused("CONFLICT", "documentRef", "confirmedForNoDocument", { id });
+    return refused("CONFLICT", "documentRef", "confirmedForDocument", { id, documentRef });
   }
   if (drawn === undefined) return noNumbers(prefix);
   const format = reservationFormat(state, reservation, drawn);
@@ -143,7 +141,7 @@ function replaySettlement(
   const voided = ownStretches(state, { series, ...format }, settled.ranges).find(({ mark }) => mark?.state === "void");
   if (voided === undefined) return settlement;
   const number = numberRenderer(format.definition, format.date, reservation.scope)(voided.first);
-  return refused("CONFLICT", "reservation", `${number} was voided after the reservation ${id} was confirmed`);
+  return refused("CONFLICT", "reservation", "voidedSince", { number, id });
 }
 
 /** The result for a ticket that never drew numbers. */
@@ -193,7 +191,7 @@ function settleWhole(
   const { id, reservation, drawn, definition, sequence, series } = held;
   const { freeAt } = reservation;
   const hasRunOut = freeAt <= context.steadyTime;
-  if (hasRunOut && to === "confirmed") return expiredProblem(id, freeAt, context, describeRedrawn(state, held));
+  if (hasRunOut && to === "confirmed") return expiredProblem(id, freeAt, context, firstRedrawn(state, held));
   const own = ownStretches(state, held, drawn.ranges);
   const isOpen = ({ mark }: Stretch) => mark?.state === "reserved" && isSamePlace(mark.life, drawn.place);
   const stretches = own.filter(isOpen);
@@ -203,9 +201,7 @@ function settleWhole(
     state.putReservation(id, { ...reservation, settled });
     return settlementOf(held, ranges);
   }
-  if (ranges.length === 0) {
-    return refused("CONFLICT", "reservation", `the numbers of the reservation ${id} were settled one by one before`);
-  }
+  if (ranges.length === 0) return refused("CONFLICT", "reservation", "settledOneByOne", { id });
   const problem = holder.refusalToConfirm(reservation.prefix);
   if (problem !== undefined) return problem;
   const change = settleSlots(state, { sequence, series, stretches, day: held.day }, to, context);
@@ -228,10 +224,7 @@ function settleOne(
   const counter = countersOf(drawn.ranges, definition.step).find(
     (one) => one === (named.counter ?? one) && (named.fullNumber === "" || render(one) === named.fullNumber),
   );
-  if (counter === undefined) {
-    const field = named.counter === undefined ? "fullNumber" : "counter";
-    return refused("NOT_FOUND", field, `${named.fullNumber || named.counter} is no number of the reservation ${id}`);
-  }
+  if (counter === undefined) return notInReservation(named);
   const ranges = [{ first: counter, last: counter }];
   const stretches = ownStretches(state, held, ranges);
   const mark = stretches[0]?.mark;
@@ -241,20 +234,15 @@ function settleOne(
     return settlementOf(held, ranges);
   }
   if (standing === to) {
-    return refused("CONFLICT", "documentRef", `${render(counter)} was confirmed before, and not for this document`);
+    return refused("CONFLICT", "documentRef", "confirmedForOtherDocument", { number: render(counter) });
   }
   if (standing === "released" && reservation.freeAt <= context.steadyTime) {
-    return expiredProblem(
-      id,
-      reservation.freeAt,
-      context,
-      isOwn ? "" : `, and ${render(counter)} went on to another draw`,
-    );
+    return expiredProblem(id, reservation.freeAt, context, isOwn ? "" : render(counter));
   }
   const slots = { sequence, series, stretches, day: held.day };
   const problem =
     standing === "released"
-      ? refused("CONFLICT", "counter", `${render(counter)} was released before`)
+      ? refused("CONFLICT", "counter", "releasedBefore", { number: render(counter) })
       : (settlingProblem(state, slots, to, context, render) ?? holder.refusalToConfirm(reservation.prefix));
   if (problem !== undefined) return problem;
   const change = settleSlots(state, slots, to, context);
@@ -293,27 +281,28 @@ function joined(stretches: readonly Stretch[], step: number): NumberRange[] {
   return ranges;
 }
 
-/** A clause for a message if another draw has taken some of the numbers; otherwise "". */
-function describeRedrawn(state: SequenceState, held: Held): string {
+/** The first number that another draw has taken; "" if there is none. */
+function firstRedrawn(state: SequenceState, held: Held): string {
   const { drawn, definition, date, reservation } = held;
   const gone = ownStretches(state, held, drawn.ranges).find(({ mark }) => !belongsTo(mark?.life, drawn.place));
   if (gone === undefined) return "";
-  return `, and ${numberRenderer(definition, date, reservation.scope)(gone.first)} went on to another draw`;
+  return numberRenderer(definition, date, reservation.scope)(gone.first);
 }
 
 function belongsTo(life: ChangePlace | undefined, place: ChangePlace): boolean {
   return life !== undefined && isSamePlace(life, place);
 }
 
-function expiredProblem(id: string, freeAt: number, { steadyTime }: CommandContext, more: string): Refused {
+function expiredProblem(id: string, freeAt: number, { steadyTime }: CommandContext, redrawn: string): Refused {
   const seconds = Math.floor((steadyTime - freeAt) / 1000);
-  return refused("CONFLICT", "reservation", `the time of the reservation ${id} was over ${seconds} s ago${more}`);
+  if (redrawn === "") return refused("CONFLICT", "reservation", "reservationExpired", { id, seconds });
+  return refused("CONFLICT", "reservation", "reservationRedrawn", { id, seconds, redrawn });
 }
 
 /** Why reserved numbers of the sequence cannot be confirmed without a document; undefined if they can. */
 export function missingDocument(state: SequenceState, prefix: string, rules: Rules): Refused | undefined {
   if (!rules.confirmNeedsDocument || !state.sequence(prefix)?.definition.documentRequired) return undefined;
-  return invalid("documentRef", `documentRef is required by ${prefix}: confirm the reservation with the document's id`);
+  return invalid("documentRef", "confirmNeedsDocument", { prefix });
 }
 
 /** The document that a reservation is confirmed for. It gets the numbers as if they had been drawn for it. */
@@ -341,7 +330,7 @@ export function documentHolder(
       const drawn = found(prefix);
       if (drawn === undefined) return undefined;
       const number = numberRenderer(drawn.definition, drawn.date, drawn.scope)(drawn.ranges[0]?.first ?? 0);
-      return refused("CONFLICT", "documentRef", `the document ${documentRef} has ${number} already`);
+      return refused("CONFLICT", "documentRef", "documentHasNumber", { documentRef, number });
     },
     recordNumbers: ({ prefix, scope, documentDate, count, place, time, definitionVersion, epoch, ranges }) => {
       if (documentRef === "") return;
@@ -356,4 +345,9 @@ export function documentHolder(
       });
     },
   };
+}
+
+function notInReservation({ reservation: id, counter, fullNumber }: ReservationRef): Refused {
+  const field = counter === undefined ? "fullNumber" : "counter";
+  return refused("NOT_FOUND", field, "notInReservation", { number: fullNumber || (counter ?? 0), id });
 }

@@ -1,9 +1,10 @@
+import type { Message } from "../../lib/messages.js";
 import type { CommandContext } from "../apply-context.js";
 import { type CivilDate, civilFromDays } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod } from "../definition/period.js";
 import type { Rules } from "../levels.js";
-import { type Refused, refused } from "../rejection.js";
+import { phrase, type Refused, refused } from "../rejection.js";
 import {
   isClosedDay,
   isPoolFull,
@@ -42,28 +43,27 @@ export function settlingProblem(
   { sequence, series, stretches, day }: Slots,
   to: SettledState,
   { steadyTime, rules }: CommandContext,
-  nameOf: (counter: number) => string,
+  nameOf: (counter: number) => string | Message,
 ): Refused | undefined {
   for (const { first, mark } of stretches) {
     const from = stateOf(mark, steadyTime);
-    if (!mayBecome(from, to)) return refused("CONFLICT", "counter", `${nameOf(first)} is ${from}: ${REASONS[from]}`);
+    if (!mayBecome(from, to)) return refused("CONFLICT", "counter", REASONS[from], { number: nameOf(first) });
     // A hard close lets open reservations be settled, and a confirmation changes no figure.
     if (from === "reserved" || to === "confirmed") continue;
-    const change = `${nameOf(first)} can't be ${to === "void" ? "voided" : to}`;
+    const change = phrase(to === "void" ? "cannotVoid" : "cannotRelease", { number: nameOf(first) });
     const frozen = frozenSlotProblem(sequence, series, day, { field: "counter", change, rules });
     if (frozen !== undefined) return frozen;
   }
   if (to !== "released" || !isPoolFull(state, series, steadyTime, limitsOf(sequence, series, rules))) return undefined;
-  const detail = `${POOL_RANGES_MAX} released numbers of the series wait to be drawn again, which is as many as may be`;
-  return refused("NOT_EXECUTED", "", detail);
+  return refused("NOT_EXECUTED", "", "poolFull", { max: POOL_RANGES_MAX });
 }
 
 const REASONS = {
-  issued: "it was drawn for good",
-  reserved: "it waits to be confirmed",
-  confirmed: "it is in use for good, and may only be declared void",
-  released: "it belongs to nobody",
-  void: "it stays a gap for good",
+  issued: "isIssued",
+  reserved: "isReserved",
+  confirmed: "isConfirmed",
+  released: "isReleased",
+  void: "isVoid",
 } as const;
 
 /** Moves the slots to the state `to`. The caller has checked the transition. */

@@ -1,3 +1,4 @@
+import type { Message } from "../../lib/messages.js";
 import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil } from "../definition/civil-date.js";
 import { ALL_DAYS, closingIn, type Days, dayText, frozenProblem, nearestDay } from "../definition/closed-periods.js";
@@ -5,6 +6,7 @@ import { dayOfPeriod, periodEndDays, periodStartDays } from "../definition/perio
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
 import type { Refused } from "../rejection.js";
+import { phrase } from "../rejection.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { type NumberRange, planReset, type Series } from "../state/series.js";
 import type { SlotMark } from "../state/slot-mark.js";
@@ -33,7 +35,7 @@ export function frozenSlotProblem(
   sequence: Sequence,
   series: Series,
   day: number | undefined,
-  { field, change, rules }: { readonly field: string; readonly change: string; readonly rules: Rules },
+  { field, change, rules }: { readonly field: string; readonly change: Message; readonly rules: Rules },
 ): Refused | undefined {
   if (!rules.hardCloseFreezes || sequence.closings.length === 0) return undefined;
   const days = day === undefined ? seriesDays(sequence, series) : { first: day, last: day };
@@ -87,7 +89,7 @@ export function frozenGapProblem(
 ): Refused | undefined {
   if (found === undefined || sequence.closings.length === 0) return undefined;
   for (const day of skippedDays(state, found, ranges)) {
-    const problem = frozenSlotProblem(sequence, found, day, { field, change: "skipped numbers stay a gap", rules });
+    const problem = frozenSlotProblem(sequence, found, day, { field, change: phrase("cannotFill"), rules });
     if (problem !== undefined) return problem;
   }
   return undefined;
@@ -114,7 +116,7 @@ export function frozenResetProblem(
   if (!newEpoch) return frozenGapProblem(state, target, [{ first: newValue + 1, last: oldValue }], { field, rules });
   // Below a floor, series of other periods may have issued the same texts.
   const atRisk = newValue < reuseFloor(sequence.ledger, days.first) ? ALL_DAYS : days;
-  return frozenProblem(sequence, atRisk, field, "numbers can't be issued again, not even with force");
+  return frozenProblem(sequence, atRisk, field, phrase("cannotRepeat"));
 }
 
 /**

@@ -29,10 +29,10 @@ export const ADMINISTRATOR = "administrator";
 export function limitsProblem(role: string, { prefixes = [], sites = [] }: Partial<KeyLimits>): Refused | undefined {
   if (role === ADMINISTRATOR && prefixes.length + sites.length > 0) {
     const field = prefixes.length > 0 ? "prefixes" : "sites";
-    return invalid(field, `${field} must be left out for an administrator, who makes keys and backups of everything`);
+    return invalid(field, "restrictedAdministrator", { field });
   }
   if (role !== "reader" || sites.length === 0) return undefined;
-  return invalid("sites", "sites must be left out for a reader: they restrict what a key changes, not what it reads");
+  return invalid("sites", "restrictedReader");
 }
 
 /** A caller with API keys. Its identity survives renames and key rotations. */
@@ -101,7 +101,7 @@ const ANONYMOUS = "anonymous";
 /** Refuses a command without an API key once keys are mandatory. The node that accepted it may not have known yet. */
 export function keylessProblem(ring: KeyRing, principal: string): Refused | undefined {
   if (!ring.isClosed || principal !== ANONYMOUS) return undefined;
-  return refused("UNAUTHENTICATED", "", "this call needs a key in X-API-Key");
+  return refused("UNAUTHENTICATED", "", "apiKeyRequired");
 }
 
 /**
@@ -120,19 +120,18 @@ export function keyProblem(
   time: number,
 ): Refused | undefined {
   const held = ring.key(id, time);
-  if (held === undefined) return refused("UNAUTHENTICATED", "", "the key of this call has ended");
+  if (held === undefined) return refused("UNAUTHENTICATED", "", "apiKeyEnded");
   const { name, limits } = held.holder;
   const { prefix } = about;
   if (prefix === undefined) {
     if (about.isOfCluster !== true || limits.prefixes.length + limits.sites.length === 0) return undefined;
-    const own = [...limits.prefixes, ...limits.sites].join(", ");
-    return refused("FORBIDDEN", "", `the key of ${name} is held to ${own}, and changes nothing of the cluster itself`);
+    const own = [...limits.prefixes, ...limits.sites];
+    return refused("FORBIDDEN", "", "keyNotForCluster", { name, own });
   }
   if (limits.prefixes.length > 0 && !limits.prefixes.includes(prefix)) {
-    const detail = `the key of ${name} is held to ${limits.prefixes.join(", ")}, and may change nothing of ${prefix}`;
-    return refused("FORBIDDEN", "prefix", detail);
+    return refused("FORBIDDEN", "prefix", "keyOtherSequence", { name, prefixes: limits.prefixes, prefix });
   }
   if (limits.sites.length === 0 || limits.sites.includes(about.site())) return undefined;
-  const whose = about.site() === "" ? "what is of no site" : `what is of site ${about.site()}`;
-  return refused("FORBIDDEN", "site", `the key of ${name} is held to site ${limits.sites.join(", ")}, not to ${whose}`);
+  const values = { name, sites: limits.sites, site: about.site() };
+  return refused("FORBIDDEN", "site", values.site === "" ? "keyNeedsSite" : "keyOtherSite", values);
 }

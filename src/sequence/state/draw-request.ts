@@ -61,15 +61,15 @@ const COUNT_MAX = 1_000_000;
 /** The checks of a draw that don't depend on the state. */
 export function drawProblem(draw: Pick<Draw, "count" | "documentDate">): Refused | undefined {
   if (!Number.isSafeInteger(draw.count) || draw.count < 1 || draw.count > COUNT_MAX) {
-    return invalid("count", `count must be an integer from 1 to ${COUNT_MAX}`);
+    return invalid("count", "invalidCount", { max: COUNT_MAX });
   }
   if (draw.documentDate !== "" && parseCivilDate(draw.documentDate) === undefined) {
-    return invalid("documentDate", "the document date must be a day that exists, as YYYY-MM-DD");
+    return invalid("documentDate", "invalidDate");
   }
   return undefined;
 }
 
 export function prefixProblem(prefix: string): Refused | undefined {
   if (isPrefix(prefix)) return undefined;
-  return invalid("prefix", "a prefix is 1 to 50 of A-Z a-z 0-9 . _ -, and does not start with a dot");
+  return invalid("prefix", "invalidPrefix");
 }

@@ -1,3 +1,4 @@
+import type { Message } from "../../lib/messages.js";
 import type { Definition, NumberingScope } from "../definition/definition.js";
 import { type FiscalStart, isCalendarYear, type PeriodRule } from "../definition/period.js";
 import {
@@ -7,6 +8,7 @@ import {
   type ScopeValues,
   type Template,
 } from "../definition/template/template.js";
+import { phrase } from "../rejection.js";
 
 /**
  * The settings that divide a sequence into series: the reset rule and the scope. A template must show both the period
@@ -58,15 +60,13 @@ export function firstOfFiscalYears({ fiscalYearStart, fiscalYearStartDay }: Fisc
   return `${fiscalYearStart}-${fiscalYearStartDay}`;
 }
 
-/** Why the template cannot tell the series apart, in a sentence; undefined if it can. */
-export function seriesProblem(identity: Identity, template: Template): string | undefined {
-  if (!showsPeriod(identity, template.dateTokens)) {
-    return `the template cannot tell ${periodsOf(identity)} apart: it needs ${neededFor(identity)}`;
-  }
+/** Why the template cannot tell the series apart; undefined if it can. */
+export function seriesProblem(identity: Identity, template: Template): Message | undefined {
+  if (!showsPeriod(identity, template.dateTokens)) return phrase(hiddenPeriod(identity));
   if (identity.scope === "global") return undefined;
   const field = SCOPE_FIELDS[identity.scope];
   if (!template.scopeFields.has(field)) {
-    return `the template cannot tell the series of one ${identity.scope} from those of another: it needs ${SCOPE_TOKENS[field]}`;
+    return phrase("hidesScope", { scope: identity.scope, token: SCOPE_TOKENS[field] });
   }
   return undefined;
 }
@@ -133,33 +133,12 @@ function isSteady({ fiscalYearStart, fiscalYearStartDay }: FiscalStart): boolean
   return fiscalYearStart !== 2 || fiscalYearStartDay <= 28;
 }
 
-function periodsOf(rule: PeriodRule): string {
-  switch (rule.resetRule) {
-    case "yearly":
-      return isCalendarYear(rule) ? "years" : "fiscal years";
-    case "quarterly":
-      return "quarters";
-    case "monthly":
-      return "months";
-    case "weekly":
-      return "weeks";
-    default:
-      return "days";
-  }
-}
-
-function neededFor(rule: PeriodRule): string {
-  switch (rule.resetRule) {
-    case "yearly":
-      if (isCalendarYear(rule)) return "{YYYY}, {YY} or {FY}";
-      return rule.fiscalYearStartDay === 1 ? "{FY}, or {YYYY} and {MM}" : "{FY}, or {YYYY}, {MM} and {DD}";
-    case "quarterly":
-      return "{YYYY} and {Q}, or {YYYY} and {MM}";
-    case "monthly":
-      return "{YYYY} and {MM}";
-    case "weekly":
-      return "{IYYY} and {WW}, or {YYYY}, {MM} and {DD}";
-    default:
-      return "{YYYY}, {MM} and {DD}, or {YYYY} and {DOY}";
-  }
+function hiddenPeriod(rule: PeriodRule) {
+  const { resetRule } = rule;
+  if (resetRule === "quarterly") return "hidesQuarters";
+  if (resetRule === "monthly") return "hidesMonths";
+  if (resetRule === "weekly") return "hidesWeeks";
+  if (resetRule !== "yearly") return "hidesDays";
+  if (isCalendarYear(rule)) return "hidesYears";
+  return beginsMonth(rule) ? "hidesFiscalYears" : "hidesMidMonthYears";
 }

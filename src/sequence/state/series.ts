@@ -164,8 +164,7 @@ export function planReset(
   const oldValue = currentCounter(slots, series, floor);
   if (newValue < guard) {
     if (reset.force) return { oldValue, newEpoch: true, skipped: undefined };
-    const detail = `numbers up to ${guard} were issued already: a reset to ${newValue} would hand some of them out again, which needs force`;
-    return refused("CONFLICT", "newValue", detail);
+    return refused("CONFLICT", "newValue", "resetNeedsForce", { guard, newValue });
   }
   return { oldValue, newEpoch: false, skipped: skippedSlots(slots, series, floor, reset) };
 }

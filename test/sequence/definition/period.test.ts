@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import { renderMessage } from "../../../src/lib/messages.js";
 import { civilFromDays, daysFromCivil } from "../../../src/sequence/definition/civil-date.js";
 import type { ResetRule, ZoneTransition } from "../../../src/sequence/definition/definition.js";
 import {
@@ -10,6 +11,7 @@ import {
   periodStartDays,
 } from "../../../src/sequence/definition/period.js";
 import { localDate, transitionsProblem } from "../../../src/sequence/definition/time-zone.js";
+import { MESSAGES } from "../../../src/sequence/messages.js";
 import { holds } from "../holds.js";
 
 const rules = fc.record({
@@ -183,16 +185,20 @@ t.test("the last transition at or before a time is the one that counts, and befo
 });
 
 t.test("a table out of order or with an offset of more than a day is none", (t) => {
-  t.equal(transitionsProblem([]), undefined);
+  const problem = (...given: Parameters<typeof transitionsProblem>) => {
+    const message = transitionsProblem(...given);
+    return message && renderMessage(MESSAGES, message);
+  };
+  t.equal(problem([]), undefined);
   t.match(
-    transitionsProblem([
+    problem([
       { from: 1, offsetSeconds: 0 },
       { from: 1, offsetSeconds: 60 },
     ]),
     /ascending/,
   );
-  t.match(transitionsProblem([{ from: 1.5, offsetSeconds: 0 }]), /whole milliseconds/);
-  t.match(transitionsProblem([{ from: 1, offsetSeconds: 86_400 }]), /within a day/);
-  t.match(transitionsProblem(Array.from({ length: 2001 }, (_, from) => ({ from, offsetSeconds: 0 }))), /at most/);
+  t.match(problem([{ from: 1.5, offsetSeconds: 0 }]), /whole milliseconds/);
+  t.match(problem([{ from: 1, offsetSeconds: 86_400 }]), /within a day/);
+  t.match(problem(Array.from({ length: 2001 }, (_, from) => ({ from, offsetSeconds: 0 }))), /at most/);
   t.end();
 });

@@ -8,7 +8,7 @@ import {
   SETTING_NAMES,
 } from "../../../src/sequence/definition/definition.js";
 import { decodeCommand, encodeCommand, prefixOfCommand } from "../../../src/sequence/machine/codec/commands.js";
-import { decodeResult, encodeResult, recordOf } from "../../../src/sequence/machine/codec/results.js";
+import { decodeResult } from "../../../src/sequence/machine/codec/results.js";
 import { normalForms } from "../../../src/sequence/state/normalize.js";
 import { holds } from "../holds.js";
 import { batch, configure, draw, NOBODY, NOWHERE, reset, seed, World } from "../world.js";
@@ -234,7 +234,7 @@ t.test("bytes that are no command are a broken invariant", (t) => {
 
 t.test("a record tells what the journal needs, and is never empty", (t) => {
   const world = new World();
-  const kept = (one: Command) => decodeResult(encodeResult(recordOf(world.apply(one), one)));
+  const kept = (one: Command) => decodeResult(world.entry([one]).records[0] ?? new Uint8Array(0));
   t.match(kept(seed()), { $case: "seeded" });
   t.match(kept(draw("SG", { idempotencyKey: "k" })), {
     $case: "drawn",

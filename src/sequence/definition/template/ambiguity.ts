@@ -1,3 +1,5 @@
+import type { Message } from "../../../lib/messages.js";
+import { phrase } from "../../rejection.js";
 import {
   type Delimiter,
   endsDigits,
@@ -87,11 +89,11 @@ function endOfText(
   return character === undefined ? undefined : { field: item.field, character };
 }
 
-function unreadable(items: readonly TemplateItem[]): string {
-  const ends = [items.at(0), items.at(-1)].map((item) => {
+function unreadable(items: readonly TemplateItem[]): Message {
+  const [left = "", right = ""] = [items.at(0), items.at(-1)].map((item) => {
     if (item?.kind === "date") return `{${item.token}}`;
-    if (item?.kind !== "scope") return "the counter";
+    if (item?.kind !== "scope") return phrase("theCounter");
     return { site: "{SITE}", partition: "{PARTITION}", documentType: "{TYPE}" }[item.field];
   });
-  return `its numbers could not be read back: put a separator that is no digit between ${ends.join(" and ")}`;
+  return phrase("unreadableTemplate", { left, right });
 }

@@ -1,3 +1,5 @@
+import type { Message } from "../../../lib/messages.js";
+import { phrase } from "../../rejection.js";
 import {
   type CivilDate,
   civilFromDays,
@@ -87,23 +89,19 @@ export function dateText(token: DateToken, date: CivilDate, start: FiscalStart):
   }
 }
 
-/** Why a token cannot write the date, in a sentence; undefined if all can. */
+/** Why a token cannot write the date; undefined if all can. */
 export function dateTextProblem(
   tokens: ReadonlySet<DateToken>,
   date: CivilDate,
   start: FiscalStart,
-): string | undefined {
+): Message | undefined {
   for (const token of tokens) {
     const year = shortYear(token, date, start);
     if (year !== undefined && (year < SHORT_YEAR_MIN || year > SHORT_YEAR_MAX)) {
-      return `the template shows two digits of the year, which name the years ${SHORT_YEAR_MIN} to ${SHORT_YEAR_MAX} only`;
+      return phrase("twoDigitYear", { first: SHORT_YEAR_MIN, last: SHORT_YEAR_MAX });
     }
-    if (token === "BBBB" && date.year + BUDDHIST_YEARS > FOUR_DIGITS_MAX) {
-      return "the template shows the Buddhist year, which has four digits only";
-    }
-    if ((token === "G" || token === "E" || token === "EE") && !hasEra(date)) {
-      return "the template shows the year of a Japanese era: Showa (from 1926-12-25), Heisei or Reiwa, up to its year 99";
-    }
+    if (token === "BBBB" && date.year + BUDDHIST_YEARS > FOUR_DIGITS_MAX) return phrase("buddhistYear");
+    if ((token === "G" || token === "E" || token === "EE") && !hasEra(date)) return phrase("japaneseEra");
   }
   return undefined;
 }

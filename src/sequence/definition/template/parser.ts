@@ -1,5 +1,8 @@
 import type { Rule, Rules } from "../../levels.js";
 import { NEWEST_RULES, supports } from "../../levels.js";
+import type { MessageId } from "../../messages.js";
+import type { Said } from "../../rejection.js";
+import { phrase } from "../../rejection.js";
 import { isPrintable } from "../../text.js";
 import type { CheckAlgorithm } from "./check-digits.js";
 import type { DateToken, ScopeField, TemplateItem, TemplateProblem } from "./template.js";
@@ -69,18 +72,16 @@ const SCOPE_FIELDS: ReadonlyMap<string, ScopeField> = new Map([
  * @param rules tokens that they lack are rejected; omit it for a stored template
  */
 export function readNotation(template: string, prefix: string, rules = NEWEST_RULES): Notation | TemplateProblem {
-  if (template.length > TEMPLATE_LENGTH_MAX) return problem(`it has more than ${TEMPLATE_LENGTH_MAX} characters`);
-  if (!isPrintable(template)) return problem("it holds a character that cannot be printed");
+  if (template.length > TEMPLATE_LENGTH_MAX) return problem("templateTooLong", { max: TEMPLATE_LENGTH_MAX });
+  if (!isPrintable(template)) return problem("templateUnprintable");
   const hasTokens = TOKEN.test(template);
-  if (hasTokens && DIRECTIVE.test(template)) {
-    return problem("it mixes two notations: write either %s and %d or tokens such as {SEQ:6}");
-  }
+  if (hasTokens && DIRECTIVE.test(template)) return problem("templateMixed");
   const pieces =
     hasTokens || !template.includes("%") ? tokenPieces(template, prefix, rules) : printfPieces(template, prefix);
   if ("problem" in pieces) return pieces;
   const counters = pieces.filter(isCounter).length;
-  if (counters === 0) return problem("it has no counter: it needs one {SEQ} or %d");
-  if (counters > 1) return problem("it has more than one counter");
+  if (counters === 0) return problem("noCounter");
+  if (counters > 1) return problem("severalCounters");
   return notation(pieces, hasTokens);
 }
 
@@ -122,7 +123,7 @@ function tokenPieces(template: string, prefix: string, rules: Rules): Pieces {
 }
 
 function tokenItems(text: string, prefix: string, rules: Rules): readonly TemplateItem[] | TemplateProblem {
-  if (text.length === 1) return problem("it has a brace without its partner");
+  if (text.length === 1) return problem("unmatchedBrace");
   const name = text.slice(1, -1);
   const dates = supports(rules, tokenNeeds(name)) ? dateItems(name) : undefined;
   if (dates !== undefined) return dates;
@@ -148,7 +149,7 @@ function otherItem(text: string, prefix: string, rules: Rules): TemplateItem | T
   const argument = colon < 0 ? undefined : text.slice(colon + 1, -1);
   if (name === "SEQ") return counterItem(text, argument);
   if (name === "CHECK") {
-    if (argument === undefined || !isCheck(argument)) return problem(`${text} must be {CHECK:luhn|damm|mod97}`);
+    if (argument === undefined || !isCheck(argument)) return problem("invalidCheckToken", { text });
     return { kind: "check", algorithm: argument };
   }
   if (argument === undefined && name === "PREFIX") return literal(prefix);
@@ -160,13 +161,13 @@ function unknownToken(text: string, rules: Rules): TemplateProblem {
   const dates = [...DATE_TOKENS].flatMap(([name, { needs }]) => (supports(rules, needs) ? [`{${name}}`] : []));
   if (rules.calendars) dates.push("{FY:YY-YY} {FY:YYYY-YY} {FY:YYYY-YYYY}");
   const tokens = `{PREFIX} {SEQ} {SEQ:6} ${dates.join(" ")} {SITE} {PARTITION} {TYPE} {CHECK:luhn|damm|mod97}`;
-  return problem(`${text} is not a token; there are ${tokens}`);
+  return problem("unknownToken", { text, tokens });
 }
 
 function counterItem(text: string, argument: string | undefined): TemplateItem | TemplateProblem {
   if (argument === undefined) return { kind: "counter", width: 0 };
   if (!/^[1-9]\d?$/.test(argument) || Number(argument) > PADDING_MAX) {
-    return problem(`${text} must have a width from 1 to ${PADDING_MAX}`);
+    return problem("invalidWidth", { text, max: PADDING_MAX });
   }
   return { kind: "counter", width: Number(argument) };
 }
@@ -174,7 +175,7 @@ function counterItem(text: string, argument: string | undefined): TemplateItem |
 function printfPieces(template: string, prefix: string): Pieces {
   const texts = template.match(PRINTF_PIECE) ?? [];
   const numbers = texts.filter((text) => /^%\d*d$/.test(text)).length;
-  if (numbers > 2) return problem("it has more than two %d: the year and the counter");
+  if (numbers > 2) return problem("tooManyDirectives");
   const pieces: Piece[] = [];
   let yearIsDue = numbers === 2;
   for (const text of texts) {
@@ -190,16 +191,12 @@ function directiveItem(text: string, prefix: string, isYear: boolean): TemplateI
   if (text === "%%") return literal("%");
   if (text === "%s") return literal(prefix);
   const match = DIRECTIVE.exec(text);
-  if (match === null || match[0] !== text) {
-    return problem(`${text} is not understood: there are %s, %d, %06d and, for a percent sign, %%`);
-  }
+  if (match === null || match[0] !== text) return problem("unknownDirective", { text });
   const width = Number(match[1] ?? 0);
   if (isYear) {
-    return width <= YEAR_WIDTH_MAX
-      ? { kind: "date", token: "YYYY" }
-      : problem("a year has four digits: write %d or %04d");
+    return width <= YEAR_WIDTH_MAX ? { kind: "date", token: "YYYY" } : problem("invalidYearWidth");
   }
-  return width <= PADDING_MAX ? { kind: "counter", width } : problem(`${text} is wider than ${PADDING_MAX} digits`);
+  return width <= PADDING_MAX ? { kind: "counter", width } : problem("counterTooWide", { text, max: PADDING_MAX });
 }
 
 export function mergeLiterals(items: readonly TemplateItem[]): TemplateItem[] {
@@ -220,6 +217,6 @@ function isCheck(name: string): name is CheckAlgorithm {
   return CHECKS.includes(name);
 }
 
-function problem(text: string): TemplateProblem {
-  return { problem: text };
+function problem<Id extends MessageId>(...said: Said<Id>): TemplateProblem {
+  return { problem: phrase<Id>(...said) };
 }

@@ -1,3 +1,4 @@
+import type { Message } from "../../../lib/messages.js";
 import { isDigit } from "../../text.js";
 import { type CheckAlgorithm, checkWidth } from "./check-digits.js";
 
@@ -85,9 +86,9 @@ export interface Delimiter {
   readonly character: string;
 }
 
-/** The template cannot be used; a sentence for the caller. */
+/** The template cannot be used. */
 export interface TemplateProblem {
-  readonly problem: string;
+  readonly problem: Message;
 }
 
 /** The number of characters an item always has; undefined for free text and for numbers that grow. */

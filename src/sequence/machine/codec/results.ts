@@ -1,14 +1,22 @@
 import type { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Result } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
+import { encodeMessage, renderStored } from "../../../lib/messages.js";
 import type { CommandPlace } from "../../apply-context.js";
 import { type Command, type CommandResult, kindNamed, kindOfResult } from "../../command.js";
 import type { History, ResultMessage } from "../../command-kind.js";
-import { isRefusalCode } from "../../rejection.js";
+import { frozenSentence } from "../../compat/messages.js";
+import type { Rules } from "../../levels.js";
+import { MESSAGES } from "../../messages.js";
+import type { Refused } from "../../rejection.js";
+import { isRefusalCode, messageOf } from "../../rejection.js";
 
 /** The journal record of a result. Together with the command, it is enough to rebuild the result. */
-export function recordOf(result: CommandResult, command: Command): ResultMessage {
-  const value = result.kind === "refused" ? result : kindOfResult(result.kind).toRecord(result, command);
+export function recordOf(result: CommandResult, command: Command, rules: Rules): ResultMessage {
+  const value =
+    result.kind === "refused"
+      ? { ...result, detail: storedText(result, rules) }
+      : kindOfResult(result.kind).toRecord(result, command);
   // Each kind produces the record named after its result.
   return { $case: result.kind, value } as ResultMessage;
 }
@@ -37,9 +45,14 @@ export function outcomeOf(
   if ($case === "refused") {
     const { code, field, detail } = value;
     invariant(isRefusalCode(code), () => `a refusal has a code that this node knows, not ${code}`);
-    return { kind: "refused", code, field, detail };
+    return { kind: "refused", code, field, detail: renderStored(MESSAGES, detail) };
   }
   const kind = kindNamed(command.kind);
   invariant(kind.result === $case, () => `a ${command.kind} comes to what it can come to, not to ${$case}`);
   return kind.fromRecord(value, command, place, history);
+}
+
+/** A refusal's message as the journal and other machines store it. */
+export function storedText(refusal: Refused, rules: Rules): string {
+  return rules.messageIds ? encodeMessage(messageOf(refusal)) : frozenSentence(refusal, rules);
 }

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import { renderMessage } from "../../../../src/lib/messages.js";
 import {
   type CivilDate,
   civilFromDays,
@@ -17,6 +18,7 @@ import {
 import { changeDefinition } from "../../../../src/sequence/definition-checks/validate.js";
 import { readNumber } from "../../../../src/sequence/format/parse.js";
 import { numberRenderer } from "../../../../src/sequence/format/render.js";
+import { MESSAGES } from "../../../../src/sequence/messages.js";
 import { seriesProblem } from "../../../../src/sequence/state/series-identity.js";
 import { holds } from "../../holds.js";
 import { NOWHERE } from "../../world.js";
@@ -153,7 +155,10 @@ t.test("numbers with these tokens are read back to their series", (t) => {
 
 t.test("the years of two digits are those of one hundred", (t) => {
   const date = (year: number): CivilDate => ({ year, month: 4, day: 5 });
-  const problem = (token: DateToken, year: number) => dateTextProblem(new Set([token]), date(year), APRIL_6);
+  const problem = (token: DateToken, year: number) => {
+    const message = dateTextProblem(new Set([token]), date(year), APRIL_6);
+    return message && renderMessage(MESSAGES, message);
+  };
   for (const token of ["YY", "BB", "IY", "FYYY"] as const) {
     t.equal(problem(token, 1970), undefined, token);
     t.match(problem(token, 2070), /two digits/, token);

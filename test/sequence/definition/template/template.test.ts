@@ -1,10 +1,12 @@
 import fc from "fast-check";
 import t from "tap";
+import { renderMessage } from "../../../../src/lib/messages.js";
 import type { Definition, DefinitionChange } from "../../../../src/sequence/definition/definition.js";
 import { readTemplate } from "../../../../src/sequence/definition/definition-template.js";
 import { checkDigits } from "../../../../src/sequence/definition/template/check-digits.js";
 import { changeDefinition } from "../../../../src/sequence/definition-checks/validate.js";
 import { NumberRenderers, numberRenderer } from "../../../../src/sequence/format/render.js";
+import { MESSAGES } from "../../../../src/sequence/messages.js";
 import { holds } from "../../holds.js";
 import { NOWHERE } from "../../world.js";
 
@@ -23,7 +25,7 @@ function written(template: string, counter: number, change: DefinitionChange = {
 
 function problemOf(template: string): string {
   const read = readTemplate({ prefix: "INV", template, padding: 6, separator: "" });
-  return "problem" in read ? read.problem : "";
+  return "problem" in read ? renderMessage(MESSAGES, read.problem) : "";
 }
 
 t.test("both notations write the same numbers", (t) => {

@@ -1,0 +1,51 @@
+import fc from "fast-check";
+import t from "tap";
+import { journalLink, readJournal } from "../../../src/raft/state-machine/journal.js";
+import { MESSAGES } from "../../../src/sequence/messages.js";
+import { arbitraryEntry } from "../arbitrary-entries.js";
+import { draw, reset, World } from "../world.js";
+
+const ENTRIES = fc.sample(arbitraryEntry, { numRuns: 400, seed: 9 });
+
+async function reworded<Result>(run: () => Promise<Result>): Promise<Result> {
+  const before = { ...MESSAGES };
+  Object.assign(MESSAGES, Object.fromEntries(Object.entries(before).map(([id, text]) => [id, `Sorry: ${text}`])));
+  return run().finally(() => Object.assign(MESSAGES, before));
+}
+
+async function play(level: number) {
+  const world = new World();
+  world.level = level;
+  const details = ENTRIES.flatMap(({ commands, waitMs }) => {
+    world.time += waitMs;
+    return world.entry(commands).results.flatMap((result) => (result.kind === "refused" ? [result.detail] : []));
+  });
+  return { details, stored: { journal: journalLink(world.state, world.index), rows: await world.rows() } };
+}
+
+t.test("rewording changes what callers read, but neither the journal's hash nor any row", async (t) => {
+  const [before, after] = [await play(9), await reworded(() => play(9))];
+  t.ok(new Set(before.details).size > 20, "many different refusals");
+  t.ok(after.details.every((detail) => detail.startsWith("Sorry: ")));
+  t.same(after.stored, before.stored);
+});
+
+t.test("below level 9, refusals keep their frozen wording", async (t) => {
+  t.same(await reworded(() => play(8)), await play(8));
+});
+
+t.test("a stored sentence keeps its wording, and a stored id gets today's", async (t) => {
+  const world = new World();
+  world.level = 8;
+  world.apply(draw("A", { count: 0 }));
+  world.level = 9;
+  world.apply(reset("B", 1));
+  const details = await reworded(async () =>
+    [1, 2].flatMap((index) =>
+      (readJournal(world.state, index)?.commands ?? []).map(({ payload, record }) =>
+        world.machine.outcomeOf(payload, record, { index, ordinal: 0, time: world.time }),
+      ),
+    ),
+  );
+  t.match(details, [{ detail: /^count must be an integer from 1 to 1000000$/ }, { detail: /^Sorry: .* B/ }]);
+});
