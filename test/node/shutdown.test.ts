@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { Agent, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { pino } from "pino";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
@@ -235,4 +236,23 @@ t.test("with a time to drain, a stopping node is not ready but still serves", as
   const drawn = await draw(restUrl);
   t.same([drawn.status, drawn.headers.get("connection")], [200, "keep-alive"]);
   await stopped;
+});
+
+t.test("the other nodes stay ready while a stopping leader hands over, so a load balancer has a target", async (t) => {
+  const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "2000" });
+  const leader = await trio.settledLeader();
+  const views = () => IDS.filter((id) => id !== leader).map((id) => trio.life(id).node.backend.cluster());
+  const reasons = new Set<string>();
+  let hasSeenElection = false;
+  const stopped = trio.life(leader).node.stop(HOUR_MS);
+  while (views().some(({ leaderId }) => leaderId === leader || leaderId === undefined)) {
+    for (const { reason, leaderId } of views()) {
+      reasons.add(reason);
+      hasSeenElection ||= leaderId === undefined;
+    }
+    await nextTurn();
+  }
+  await stopped;
+  t.ok(hasSeenElection);
+  t.same([...reasons], [""]);
 });

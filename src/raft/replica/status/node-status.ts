@@ -72,7 +72,7 @@ export class NodeStatus {
     if (this.#parts.gate.rejection !== "") return this.#parts.gate.rejection;
     const { doubt } = this.#parts.digests;
     if (doubt !== "") return doubt;
-    if (core.leader === undefined) return this.#reasonLeaderless();
+    if (core.leader === undefined && !isHandover(core)) return this.#reasonLeaderless();
     // A voter would start an election, but a learner keeps naming its last leader.
     if (!core.hasQuorum && !isVoter(core.configuration, core.id)) return "The leader has not been heard for a while.";
     if (this.#parts.fetching.isUnderway) return "The node is too far behind, and fetches a snapshot.";
@@ -98,4 +98,12 @@ export class NodeStatus {
       `was away. ${rejoinAdvice}`
     );
   }
+}
+
+/**
+ * An election that starts while the leader is still heard is a planned one, and calls just wait for it. Reporting it
+ * would make all nodes unready at once, and leave a load balancer without a target.
+ */
+function isHandover({ state }: RaftCore): boolean {
+  return state.now - state.leaderHeardAt < state.options.electionTimeoutMs;
 }
