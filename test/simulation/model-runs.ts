@@ -24,7 +24,7 @@ async function playSeeds(options: Options, print: (line: string) => void, { play
   const first = only ?? from;
   const end = first + (only !== undefined ? 1 : minutes === undefined ? seeds : Number.POSITIVE_INFINITY);
   const endsAt = performance.now() + (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
-  const total = { lives: 0, commands: 0, failures: 0 };
+  const total = { lives: 0, commands: 0, verdicts: 0, open: 0, failures: 0 };
   let seed = first;
   for (; seed < end && performance.now() < endsAt && (keepGoing || total.failures === 0); seed++) {
     const failure = await playLives({
@@ -34,6 +34,8 @@ async function playSeeds(options: Options, print: (line: string) => void, { play
       onLife: ({ books }) => {
         total.lives++;
         total.commands += books.calls.length;
+        total.verdicts += books.verdicts.count;
+        total.open += books.verdicts.open.length;
       },
     });
     if (failure === undefined) continue;
@@ -41,5 +43,6 @@ async function playSeeds(options: Options, print: (line: string) => void, { play
     print(`seed ${seed}: FAILED\n${failure}`);
   }
   print(`seeds ${first} to ${seed - 1}: ${total.lives} lives, ${total.commands} commands, ${total.failures} failed`);
+  print(`${total.open} of ${total.verdicts} verdicts accepted either outcome`);
   return total.failures === 0 ? 0 : 1;
 }

@@ -7,8 +7,20 @@ import type { Command, Draw, Provenance, ScopeValues } from "../../../src/sequen
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import * as build from "../world.js";
 import { type Books, type Call, findSeries } from "./ledger/books.js";
-import { DAY_MS, periodName, scopeName } from "./ledger/calendar.js";
-import { CHANGES, COUNTING, FAR_EAST_ZONE, FIELDS, type Fields, FORMATS, pick, rarely, recent } from "./values.js";
+import { DAY_MS, periodName } from "./ledger/calendar.js";
+import { scopeName } from "./ledger/formats.js";
+import {
+  CHANGES,
+  COUNTING,
+  FAR_EAST_ZONE,
+  FIELDS,
+  type Fields,
+  FORMATS,
+  PROFILED,
+  pick,
+  rarely,
+  recent,
+} from "./values.js";
 
 /** What a step may look at to build its command. */
 export interface Scene {
@@ -18,6 +30,8 @@ export interface Scene {
   readonly prefixes: readonly [main: string, other: string];
   /** Dates cluster around the end of this year. */
   readonly year: number;
+  /** Commands go through the REST app, so they name numbers by their text. */
+  readonly usesRest?: boolean;
 }
 
 interface StepKind<Parameters> {
@@ -109,7 +123,8 @@ const SEQUENCE_STEPS = {
   }),
   void: kind(7, { back: recent, offset: rarely(0, 1, -1, 30) }, ({ back, offset }, fields, scene) => {
     const named = numberOf(fields, scene, back, false);
-    return named && build.voided("", 0, { ...named, counter: Math.max(0, named.counter + offset) });
+    const other = named && offset !== 0 && { counter: Math.max(0, named.counter + offset), fullNumber: "" };
+    return named && build.voided("", 0, { ...named, ...other });
   }),
   confirm: kind(2, { back: recent, namesDraw: pick(false, true) }, ({ back, namesDraw }, fields, scene) => {
     const number = numberOf(fields, scene, back, namesDraw);
@@ -118,7 +133,7 @@ const SEQUENCE_STEPS = {
   correctDate: kind(3, { back: recent, namesDraw: pick(false, true) }, ({ back, namesDraw }, fields, scene) => {
     const number = numberOf(fields, scene, back, namesDraw);
     const { documentDate } = requestOf(fields, scene);
-    return number && { kind: "correctDate", ...number, fullNumber: "", documentDate, reason: "a typo" };
+    return number && { kind: "correctDate", ...number, documentDate, reason: "a typo" };
   }),
   import: kind(
     13,
@@ -136,7 +151,9 @@ const SEQUENCE_STEPS = {
       const first = Math.max(0, counter + steps * settings.step + (isOffStep ? Math.floor(settings.step / 2) : 0));
       return build.takeOver("", first, {
         ...request,
-        ...{ count: fields.count, expectedVersion: version, isDateAssumed: fields.date === "" },
+        count: fields.count,
+        expectedVersion: version,
+        isDateAssumed: fields.date === "",
         ...(isSameDate && { documentDate: date }),
         ...(isChained && { behind: counter }),
       });
@@ -198,8 +215,9 @@ const SEQUENCE_STEPS = {
   }),
 };
 
-/** Steps that concern the whole cluster. The cluster's simulator has its own. */
+/** Steps that the cluster's simulator leaves out: they concern the whole cluster, or other sequences' texts. */
 const CLUSTER_STEPS = {
+  adoptProfile: kind(1, { change: pick(...PROFILED), ifAbsent: pick(false), version }, configureOf),
   seed: kind(
     1,
     {
@@ -247,10 +265,13 @@ export interface CommandStep {
 export type Step =
   | CommandStep
   | { readonly does: "wait" | "runFast"; readonly ms: number }
+  | { readonly does: "read"; readonly which: number }
   | { readonly does: "restart" | "raiseLevel" };
 
 export interface Life {
   readonly level: number;
+  /** At the newest level, its commands go through the REST app. */
+  readonly usesRest: boolean;
   /** The main sequence's first definition. */
   readonly definition: DefinitionChange;
   /** Kinds of steps that this life skips. With fewer kinds, rare combinations of the others become likely. */
@@ -267,9 +288,15 @@ function commandSteps(kinds: Readonly<Record<string, StepKind<unknown>>>) {
 
 export const sequenceStep: fc.Arbitrary<CommandStep> = fc.oneof(...commandSteps(SEQUENCE_STEPS));
 
-export const firstDefinition: fc.Arbitrary<DefinitionChange> = fc
-  .tuple(pick(...FORMATS), fc.array(pick(...COUNTING), { maxLength: 3 }))
-  .map(([format, changes]) => Object.assign({}, format, ...changes));
+const firstDefinition: fc.Arbitrary<DefinitionChange> = fc.oneof(
+  {
+    weight: 7,
+    arbitrary: fc
+      .tuple(pick(...FORMATS), fc.array(pick(...COUNTING), { maxLength: 3 }))
+      .map(([format, changes]) => Object.assign({}, format, ...changes)),
+  },
+  { weight: 1, arbitrary: pick(...PROFILED.filter(({ validUntil }) => validUntil === undefined)) },
+);
 
 const step: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps(STEPS),
@@ -279,6 +306,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ does: pick("runFast" as const), ms: pick(1000, 2 * DAY_MS) }) },
   { weight: 2, arbitrary: fc.record({ does: pick("restart" as const) }) },
+  { weight: 4, arbitrary: fc.record({ does: pick("read" as const), which: fc.nat(999) }) },
   { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
 );
 
@@ -300,6 +328,7 @@ const counterStep: fc.Arbitrary<Step> = fc.oneof(
 export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
   return fc.record({
     level: pick(...levels),
+    usesRest: pick(false, false, true),
     definition: firstDefinition,
     skipped: fc.subarray([...Object.keys(STEPS).filter((name) => name !== "draw"), "wait"], { maxLength: 12 }),
     steps: fc.oneof(
@@ -312,6 +341,9 @@ export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
 export function toCommand({ does, parameters, fields, isJoined }: CommandStep, scene: Scene): Command | undefined {
   const command = STEPS[does]?.command(parameters, fields, scene);
   if (command === undefined || !("messageId" in command) || ("reservation" in command && command.reservation !== "")) {
+    return command;
+  }
+  if (scene.usesRest && command.fullNumber !== "" && !("idempotencyKey" in command && command.idempotencyKey)) {
     return command;
   }
   // Like the API, look up the number's date, and name its draw if another command may get in between.
@@ -346,8 +378,12 @@ function requestOf(fields: Fields, scene: Scene) {
     : "";
   const scope: ScopeValues = { site: place, partition: place, documentType: place };
   return {
-    ...{ prefix, provenance: provenanceOf(fields), scope, documentDate: inYear(fields.date, scene) },
-    ...{ documentRef: spelt(fields.document), idempotencyKey: spelt(fields.key) },
+    prefix,
+    provenance: provenanceOf(fields),
+    scope,
+    documentDate: inYear(fields.date, scene),
+    documentRef: spelt(fields.document),
+    idempotencyKey: spelt(fields.key),
   };
 }
 
@@ -356,9 +392,10 @@ function numberOf(fields: Fields, scene: Scene, back: number, namesDraw: boolean
   const { prefix, provenance } = requestOf(fields, scene);
   const holding = newest(scene.books.sequences.get(prefix)?.holdings ?? [], back);
   if (holding === undefined) return undefined;
-  const { series, counter, drawId } = holding;
+  const { series, counter, drawId, text } = holding;
   const { period, scopeKey } = series;
-  return { prefix, provenance, period, scopeKey, counter, messageId: namesDraw ? drawId : "" };
+  const fullNumber = scene.usesRest && !series.isOver && !series.sequence.isDeleted ? text : "";
+  return { prefix, provenance, period, scopeKey, counter, fullNumber, messageId: namesDraw ? drawId : "" };
 }
 
 function expectedVersion(which: "any" | "current" | "stale", current: number) {

@@ -1,65 +1,105 @@
+import { ExportCheck } from "../../../src/admin/verify/export.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { type Command, type CommandResult, levelOf } from "../../../src/sequence/command.js";
+import type { Query } from "../../../src/sequence/query.js";
 import { configure, World } from "../world.js";
-import { type Life, type Scene, type Step, toCommand } from "./generator.js";
+import { type CommandStep, type Life, type Scene, type Step, toCommand } from "./generator.js";
 import { Books, Discrepancy, insist, MANUAL_LEVEL } from "./ledger/books.js";
 import { judge } from "./ledger/commands.js";
+import { QUERY_JUDGES } from "./ledger/queries.js";
+import type { Folio } from "./ledger/reader.js";
 import { describe, numbersIn } from "./observe.js";
-import { compareReads } from "./reads.js";
-import { compareReports } from "./reports.js";
+import { type Request, type RestDriver, toRequest } from "./rest.js";
 
-/** In the past, because reports decide by the real clock which reservations have expired. */
+/** In the past, because the summary decides by the real clock which reservations have expired. */
 const YEAR = 2020;
+
+const QUERY_KINDS = Object.keys(QUERY_JUDGES) as Query["kind"][];
 
 /** Plays one life against the real state machine and the ledger. */
 export class LifeRun {
   readonly world = new World();
   readonly books = new Books();
-  /** A fault below MANUAL_LEVEL ended the life. Those levels can't be mended, since old logs must replay unchanged. */
+  /** A fault below MANUAL_LEVEL ended the life. Those levels can't be fixed, since old logs must replay unchanged. */
   isAbandoned = false;
+  /** The kinds of queries that their own judges asked. */
+  readonly judgedQueries = new Set<Query["kind"]>();
+  readonly #rest: RestDriver;
   readonly #sent: Command[] = [];
-  readonly #scene: Scene = { books: this.books, sent: this.#sent, prefixes: ["A", "B"], year: YEAR };
   readonly #transcript: (() => string)[] = [];
   #entry: Command[] = [];
+  #usesRest = false;
+
+  constructor(rest: RestDriver) {
+    this.#rest = rest;
+  }
 
   /** @returns every call so far and what went wrong, if Folio and the ledger disagree or Folio throws */
-  async play({ level, definition, skipped, steps }: Life): Promise<string | undefined> {
+  async play({ level, usesRest, definition, skipped, steps }: Life): Promise<string | undefined> {
     const { world, books } = this;
     world.time = Date.UTC(YEAR, 11, 31, 8);
     world.level = level;
     books.level = level;
+    this.#usesRest = usesRest;
     this.#transcript.push(() => `level ${level}`);
     try {
       this.#send(configure("A", definition));
       for (const step of steps) if (!skipped.includes(step.does)) await this.#take(step);
       await this.#take({ does: "raiseLevel" });
-      this.#transcript.push(() => "final reads");
-      await compareReads(world, books);
-      await compareReports(world, books);
+      for (const kind of QUERY_KINDS) await this.#read(kind);
       return undefined;
     } catch (cause) {
-      this.isAbandoned = world.level < MANUAL_LEVEL;
+      this.isAbandoned = this.world.level < MANUAL_LEVEL;
       const problem = cause instanceof Discrepancy ? cause.message : String((cause as Error).stack);
       return this.isAbandoned ? undefined : [...this.#transcript.map((line) => line()), `=> ${problem}`].join("\n");
     } finally {
-      await world.state.close();
+      await this.world.state.close();
     }
   }
 
   async #take(step: Step): Promise<void> {
     const { world } = this;
-    if (!("isJoined" in step && step.isJoined)) this.#applyEntry();
-    if ("fields" in step) {
-      this.#send(toCommand(step, this.#scene));
-      return;
-    }
-    if (step.does === "raiseLevel" && world.level === NEWEST_LEVEL) return;
+    const isNewest = world.level === NEWEST_LEVEL;
+    if ("fields" in step) return this.#command(step, this.#usesRest && isNewest);
+    this.#applyEntry();
+    if (step.does === "read") return isNewest ? this.#read(QUERY_KINDS[step.which % QUERY_KINDS.length]) : undefined;
+    if (step.does === "raiseLevel" && isNewest) return;
     this.#transcript.push(() => ("ms" in step ? `${step.does} ${step.ms} ms` : step.does));
     if ("ms" in step) world.time += step.ms;
     if (step.does === "runFast") world.aheadMs += step.ms;
     if (step.does === "raiseLevel") world.level = NEWEST_LEVEL;
     if (step.does === "restart") await world.restart();
     if (step.does === "wait") await this.#idle();
+    Object.assign(this.books, { time: world.time, steadyTime: world.steadyTime, level: world.level });
+  }
+
+  async #command(step: CommandStep, usesRest: boolean): Promise<void> {
+    const isJoined = step.isJoined && !usesRest;
+    if (!isJoined) this.#applyEntry();
+    const scene: Scene = { books: this.books, sent: this.#sent, prefixes: ["A", "B"], year: YEAR, usesRest };
+    const command = toCommand({ ...step, isJoined }, scene);
+    const { allowsOverlap } = step.fields;
+    const request = command && usesRest ? toRequest(command, this.books, allowsOverlap) : undefined;
+    if (request === undefined) this.#send(command);
+    else await this.#request(request, allowsOverlap);
+  }
+
+  async #read(kind: Query["kind"] | undefined): Promise<void> {
+    const { world, books } = this;
+    if (kind === undefined) return;
+    Object.assign(books, { time: world.time, steadyTime: world.steadyTime });
+    const folio: Folio = {
+      query: (query) => {
+        if (query.kind === kind) this.judgedQueries.add(kind);
+        return world.query(query);
+      },
+      summary: (prefix) => this.#rest.summary(world, prefix),
+      verify,
+      numbersIn,
+    };
+    this.#transcript.push(() => `read ${kind}`);
+    await QUERY_JUDGES[kind](books, folio);
+    this.#transcript.pop();
   }
 
   /** Like an idle node, writes a checkpoint and loads the store's key filter, which takes a turn per page. */
@@ -75,9 +115,27 @@ export class LifeRun {
     this.#sent.push(command);
   }
 
-  #applyEntry(): void {
+  async #request(request: Request, allowsOverlap: boolean): Promise<void> {
+    const { time, steadyTime, level } = this.world;
+    this.#sent.push(request.command);
+    this.#transcript.push(() => `REST ${describe(request.command, undefined)}`);
+    const proposals = await this.#rest.send(this.world, request);
+    this.#transcript.pop();
+    for (const proposal of proposals) {
+      const { id, command, result } = proposal;
+      const isOwn = command === request.command;
+      this.#transcript.push(() => `${id} REST ${describe(command, result)}`);
+      // Where unused numbers must be declared, the API imports a gap before it releases or voids it.
+      const isDeclared =
+        command.kind === "takeOver" && this.books.sequence(command.prefix)?.settings.profile === "brazil";
+      insist(isOwn || isDeclared, "the API sent a command that the caller didn't ask for");
+      judge(this.books, { ...proposal, time, steadyTime, level, ...(isOwn && { rest: { allowsOverlap } }) });
+    }
+  }
+
+  #applyEntry(): readonly CommandResult[] {
     const commands = this.#entry;
-    if (commands.length === 0) return;
+    if (commands.length === 0) return [];
     this.#entry = [];
     const { time, steadyTime, level, index } = this.world;
     let results: readonly CommandResult[] = [];
@@ -90,5 +148,14 @@ export class LifeRun {
       const call = { command, result, numbers: numbersIn(result), id: idOf(ordinal), time, steadyTime, level };
       judge(this.books, call);
     }
+    Object.assign(this.books, { time: this.world.time, steadyTime: this.world.steadyTime });
+    return results;
   }
+}
+
+function verify(lines: readonly string[], isPart: boolean): readonly unknown[] {
+  const check = new ExportCheck([], isPart);
+  for (const line of lines) check.read(line);
+  const { faults, accounts } = check.end();
+  return [...faults, ...accounts.flatMap(({ missing }) => missing)];
 }

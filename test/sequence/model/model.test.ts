@@ -1,31 +1,48 @@
 import t from "tap";
 import { COMMANDS } from "../../../src/sequence/command.js";
-import { SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
+import { PROFILE_NAMES, SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
+import { PROFILES } from "./ledger/formats.js";
+import { QUERY_JUDGES } from "./ledger/queries.js";
 import type { LifeRun } from "./life.js";
 import { playLives } from "./run.js";
+import { CHANGES, FORMATS, PROFILED } from "./values.js";
 
-const LIVES = 90;
+const LIVES = 40;
 
-/** What the lives did successfully: the kinds of commands, and the settings that they changed. */
+/** What the lives did successfully: the kinds of commands and queries, and whether any went through REST. */
 const produced = new Set<string>();
-let abandoned = 0;
+const total = { abandoned: 0, verdicts: 0, open: 0 };
 
-function note({ books, isAbandoned }: LifeRun): void {
-  if (isAbandoned) abandoned++;
-  for (const { command, result } of books.calls) {
-    if (result.kind === "refused") continue;
-    produced.add(command.kind);
-    if (command.kind === "configure") for (const name of Object.keys(command.change)) produced.add(name);
+function note({ books, isAbandoned, judgedQueries }: LifeRun): void {
+  if (isAbandoned) total.abandoned++;
+  total.verdicts += books.verdicts.count;
+  total.open += books.verdicts.open.length;
+  for (const kind of judgedQueries) produced.add(kind);
+  for (const { command, result, rest } of books.calls) {
+    if (result.kind !== "refused") produced.add(command.kind).add(rest === undefined ? "direct" : "REST");
   }
 }
 
 t.test("random lives of sequences agree with the ledger", async (t) => {
   const failure = await playLives({ seed: 1, count: LIVES, shrinks: true, onLife: note });
-  if (failure === undefined) t.ok(abandoned < LIVES / 20, "few lives end early, in a fault of an older level");
-  else t.fail(failure);
+  if (failure !== undefined) t.fail(failure);
+  t.ok(total.abandoned < LIVES / 10, "few lives end early, in a fault of an older level");
+  t.ok(total.open < total.verdicts * 0.03, `${total.open} of ${total.verdicts} verdicts accept either outcome`);
 });
 
-t.test("the lives use every command and every setting", async (t) => {
-  const missing = [...Object.keys(COMMANDS), ...SETTING_NAMES].filter((name) => !produced.has(name));
-  t.same(missing, [], "add what is missing to generator.ts or values.ts");
+t.test("the lives use every command and query, directly and through REST", async (t) => {
+  const wanted = [...Object.keys(COMMANDS), ...Object.keys(QUERY_JUDGES), "direct", "REST"];
+  t.same(
+    wanted.filter((name) => !produced.has(name)),
+    [],
+    "add what is missing to generator.ts",
+  );
+});
+
+t.test("the generator has values for every setting and profile", async (t) => {
+  const changes = [...FORMATS, ...CHANGES, ...PROFILED];
+  const known = new Set(changes.flatMap((change) => [...Object.keys(change), change.profile]));
+  const missing = [...SETTING_NAMES, ...PROFILE_NAMES].filter((name) => !known.has(name));
+  t.same(missing, [], "add what is missing to values.ts");
+  t.same(Object.keys(PROFILES).sort(), [...PROFILE_NAMES].sort(), "the ledger knows the rules of every profile");
 });

@@ -2,9 +2,13 @@ import fc from "fast-check";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { type Life, lives } from "./generator.js";
 import { LifeRun } from "./life.js";
+import { RestDriver } from "./rest.js";
 
 /** Half of the lives start at an older level, which rises in the middle. */
-const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 7, 6, 5, 3];
+const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 8, 7, 6, 5, 3];
+
+/** It listens on no port and has no timers, so it needs no closing. */
+const REST = new RestDriver();
 
 export interface LivesOptions {
   readonly seed: number;
@@ -33,7 +37,7 @@ interface Failure {
 }
 
 async function findFailure(life: Life, onLife?: LivesOptions["onLife"]): Promise<Failure | undefined> {
-  const run = new LifeRun();
+  const run = new LifeRun(REST);
   const text = await run.play(life);
   if (text !== undefined) return { life, text };
   onLife?.(run);
@@ -45,7 +49,7 @@ async function shrink(failure: Failure): Promise<Failure> {
   let smallest = failure;
   for (const size of [32, 16, 8, 4, 2, 1, 1]) {
     for (let end = smallest.life.steps.length; end > 0; end -= size) {
-      const steps = smallest.life.steps.filter((_, place) => place < end - size || place >= end);
+      const steps = smallest.life.steps.filter((_, index) => index < end - size || index >= end);
       smallest = (await findFailure({ ...smallest.life, steps })) ?? smallest;
     }
   }

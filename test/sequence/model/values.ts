@@ -14,6 +14,7 @@ const DATES = ["0-12-31", "1-01-01", "0-12-31", "1-01-01", "0-11-30", "1-01-04",
 
 export const FIELDS = {
   isOtherPrefix: rarely(false, true),
+  allowsOverlap: rarely(false, true),
   principal: rarely("erp", "shop"),
   isAdministrator: pick(false, false, true),
   count: fc.oneof({ weight: 40, arbitrary: pick(1, 1, 1, 1, 2, 3, 5) }, { weight: 1, arbitrary: pick(0, 12) }),
@@ -48,6 +49,25 @@ export const FORMATS: readonly DefinitionChange[] = [
   { template: "", separator: "#", resetRule: "never", scope: "global" },
 ];
 
+/** Each profile, with settings that it allows. Later changes of the format or the settings often break its rules. */
+export const PROFILED: readonly DefinitionChange[] = [
+  { profile: "free" },
+  { profile: "mexico", template: "{PREFIX}-{SEQ}" },
+  { profile: "ordered" },
+  { profile: "italy", template: "{PREFIX}-a-very-long-text-{SEQ}" },
+  { profile: "gapless", chronological: true },
+  { profile: "france", chronological: true },
+  { profile: "spain", chronological: true },
+  { profile: "india", template: "{PREFIX}/{FY}/{SEQ:2}", resetRule: "yearly", fiscalYearStart: 4 },
+  { profile: "portugal", template: "FT {PREFIX}/{SEQ}", seriesCode: "CSDF7T5H" },
+  { profile: "turkey", template: "GI{PREFIX}{YYYY}{SEQ:9}" },
+  { profile: "peru", template: "F00{PREFIX}-{SEQ}" },
+  { profile: "argentina", template: "00003-{SEQ:8}" },
+  { profile: "brazil", template: "1/{SEQ}" },
+  { profile: "granted", start: 5, maximum: 60, validUntil: "1-04-06" },
+  { profile: "chained" },
+];
+
 const FAR_EAST = "Etc/GMT-14";
 export const FAR_EAST_ZONE = {
   timeZone: FAR_EAST,
@@ -63,7 +83,7 @@ export const COUNTING = [
   ...each("step", 1, 2, 10, 10),
   ...each("start", 0, 10, 20),
 ];
-export const CHANGES = [
+export const CHANGES: readonly DefinitionChange[] = [
   ...COUNTING,
   ...each("resetRule", "never", "never", "yearly", "yearly", "monthly", "quarterly", "weekly", "daily"),
   ...each("scope", "global", "site"),
@@ -80,7 +100,7 @@ export const CHANGES = [
   ...each("daysBack", 20, 3653),
   ...each("validFrom", "", "0-12-31"),
   ...each("validUntil", "", "1-01-01"),
-  ...each("profile", "", "ordered"),
+  ...each("profile", "", "", "ordered", "free", "chained"),
   { profile: "gapless", chronological: true },
   { description: "Invoices", seriesCode: "CSDF7T5H", suppressedSeconds: 60 },
   { timeZone: "UTC" },

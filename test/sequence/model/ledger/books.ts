@@ -1,17 +1,36 @@
-/** The ledger's data: every number is an object in a map. Only types come from src. */
-import type { Command, CommandResult, Reserve } from "../../../../src/sequence/command.js";
+/** The ledger's data: every number is an object in a map. */
+import type { Command, CommandResult, Reserve, ScopeValues } from "../../../../src/sequence/command.js";
 import type { DefinitionSettings } from "../../../../src/sequence/definition/definition.js";
-import { DAY_MS, dateAt, periodName } from "./calendar.js";
+import { ALL_DAYS, DAY_MS, type Days, dateAt, includes, type PeriodRule, pad, periodName } from "./calendar.js";
 
 export type Settings = DefinitionSettings;
 
 /** The defaults in docs/numbering.md. */
 const DEFAULTS: Settings = {
-  ...{ template: "", padding: 6, separator: "", start: 1, step: 1, maximum: Number.MAX_SAFE_INTEGER },
-  ...{ resetRule: "never", timeZone: "UTC", fiscalYearStart: 1, fiscalYearStartDay: 1, scope: "global" },
-  ...{ gapPolicy: "keep", isActive: true, anyDate: false, daysAhead: 366, daysBack: 3653, chronological: false },
-  ...{ validFrom: "", validUntil: "", documentRequired: false, suppressedSeconds: 1800 },
-  ...{ profile: "", seriesCode: "", description: "" },
+  template: "",
+  padding: 6,
+  separator: "",
+  start: 1,
+  step: 1,
+  maximum: Number.MAX_SAFE_INTEGER,
+  resetRule: "never",
+  timeZone: "UTC",
+  fiscalYearStart: 1,
+  fiscalYearStartDay: 1,
+  scope: "global",
+  gapPolicy: "keep",
+  isActive: true,
+  anyDate: false,
+  daysAhead: 366,
+  daysBack: 3653,
+  chronological: false,
+  validFrom: "",
+  validUntil: "",
+  documentRequired: false,
+  suppressedSeconds: 1800,
+  profile: "",
+  seriesCode: "",
+  description: "",
 };
 
 /** One life of a number: from a draw or an import until it is drawn again. */
@@ -19,14 +38,21 @@ export interface Holding {
   readonly counter: number;
   readonly text: string;
   readonly series: Series;
-  /** The message id of the command that issued it. */
+  readonly scope: ScopeValues;
+  /** The step of the run of numbers that its counter first came with. */
+  readonly step: number;
+  /** The command that issued it: its message id, kind and time. */
   readonly drawId: string;
+  readonly issuedBy: Command["kind"];
+  readonly issuedAt: number;
   date: string;
   state: "issued" | "reserved" | "confirmed" | "released" | "void";
   /** When a reserved number is released, in steady time. */
   readonly expiresAt: number;
   /** Once released, it is drawn again. */
   isReusable: boolean;
+  /** The call that last changed its state. */
+  changedBy: Call;
 }
 
 /** One epoch of a counter. */
@@ -35,14 +61,30 @@ export interface Series {
   readonly period: string;
   readonly scopeKey: string;
   readonly epoch: number;
+  readonly days: Days;
   /** The newest life of each counter. */
   readonly slots: Map<number, Holding>;
   readonly imported: Set<number>;
+  /** The counters that resets and imports passed over. Only complete if `hasKnownGaps`. */
+  readonly skipped: Set<number>;
+  /** The days that passed counters count for, oldest first. */
+  readonly passed: { readonly first: number; readonly last: number; readonly date: string }[];
+  /**
+   * False once the step has changed, a number was imported between two steps of a gap, or a level below 8 has moved the
+   * counter. The manual doesn't say which counters are listed then.
+   */
+  hasKnownGaps: boolean;
   current: number | undefined;
+  /** The last new number that was drawn, or imported before the first draw. */
+  runEnd: number | undefined;
+  /** Folio has drawn a new number. */
+  hasDrawn: boolean;
   /** A reset below this needs force. */
   guard: number;
+  /** The last floor that went into `guard`. */
+  floor: Floor | undefined;
   lastDate: string;
-  /** A forced reset has begun the next epoch. */
+  /** A later epoch has begun. */
   isOver: boolean;
   /** The level at which a restore skipped a safety distance; 0 if none did. */
   restoredAt: number;
@@ -54,20 +96,53 @@ export interface Series {
   lowest: number;
 }
 
+/** Counters continue above `counter`, unless their period begins after `lastDate`. */
+export interface Floor {
+  counter: number;
+  readonly lastDate: string;
+}
+
+/** A format together with a way to divide numbers into counters (src/sequence/definition-checks/README.md). */
+export interface Form {
+  readonly settings: Settings;
+  readonly datedYears: number;
+  readonly widths: Set<number>;
+  /** The highest counter that was, or may have been, issued in it; -1 before the first. */
+  highest: number;
+}
+
 export interface Sequence {
   readonly prefix: string;
+  /** The deleted sequence that had this prefix before. */
+  readonly former: Sequence | undefined;
   settings: Settings;
   version: number;
+  /** A definition was set, and named a time zone. Both count as changes, even with the default values. */
+  isDefined: boolean;
+  hasChosenZone: boolean;
   /** The current epoch of each counter, by period and scope. */
   readonly series: Map<string, Series>;
+  /** Every epoch of every counter, oldest first. */
+  readonly epochs: Series[];
   /** Every life of every number, oldest first. */
   readonly holdings: Holding[];
   readonly closedDays: Map<string, "soft" | "hard">;
+  /** Every close that changed something, oldest first. */
+  readonly closes: { readonly period: string; readonly days: Days; readonly call: Call }[];
+  /** Which call changed the numbers or gaps of which day, oldest first. */
+  readonly changes: { readonly date: string; readonly call: Call }[];
+  /** The current form comes last. */
+  forms: Form[];
+  floor: Floor;
+  /** Years up to this one are named after their first day, such as 2027-FY01. */
+  datedYears: number;
   /** The highest counter that was, or may have been, issued; -1 before the first. */
   highest: number;
+  /** The latest day that has, or may have, a number; "" before the first. */
+  lastDate: string;
   largestStep: number;
-  /** Its periods or scope changed while it had numbers, so new counters may start above the old ones. */
-  isRedefined: boolean;
+  /** It has had a floor, so its counters may have jumped. */
+  hadFloor: boolean;
   wasForced: boolean;
   isDeleted: boolean;
   /** It was deleted at level 7 or later, so retries get their numbers until the prefix is used again. */
@@ -93,7 +168,7 @@ export interface KeyUse {
   /** The fields that a retry must repeat. */
   readonly request: string;
   readonly expiresAt: number;
-  /** Older levels and the limit of keys have other rules, so the cluster may or may not know the key. */
+  /** Older levels have other rules, so the cluster may or may not know the key. */
   readonly isUncertain: boolean;
   readonly grant?: Grant | undefined;
   readonly ticket?: Ticket;
@@ -110,6 +185,8 @@ export interface Call<Request extends Command = Command> {
   readonly time: number;
   readonly steadyTime: number;
   readonly level: number;
+  /** Set if the call went through the REST app, which looks up numbers by their text and checks overlaps. */
+  readonly rest?: { readonly allowsOverlap: boolean };
 }
 
 export class Books {
@@ -121,12 +198,17 @@ export class Books {
   readonly keys = new Map<string, KeyUse[]>();
   /** The newest key of each lane, by caller and lane. */
   readonly lanes = new Map<string, { readonly turn: number; readonly key: string; readonly use: KeyUse }>();
+  /** The uses that count towards the limit of keys. */
+  readonly countedKeys = new Set<KeyUse>();
+  /** The steady time by which all keys from before lanes have expired. */
+  lanelessKeysEnd = 0;
   readonly tickets: Ticket[] = [];
   readonly calls: Call[] = [];
-  cluster = { isSeeded: false, autoCreate: true, retentionMs: DAY_MS, keysMax: 5_000_000, timeZone: "UTC" };
-  keysStored = 0;
-  /** The level of the first call, and of the newest. */
-  firstLevel: number | undefined;
+  /** The callers that have an API key. */
+  readonly keyHolders = new Set<string>();
+  cluster = { isSeeded: false, autoCreate: true, retentionMs: DAY_MS, keysMax: 5_000_000, timeZone: "" };
+  /** How many verdicts there were at the manual's levels, and why some of them accepted either outcome. */
+  readonly verdicts = { count: 0, open: [] as string[] };
   level = 1;
   time = 0;
   steadyTime = 0;
@@ -138,22 +220,58 @@ export class Books {
 
   /** The sequence, or the one that a first call would create. Store that in `sequences` if the call succeeds. */
   sequenceOrNew(prefix: string): Sequence {
-    return (
-      this.sequence(prefix) ?? {
-        ...{ prefix, settings: { ...DEFAULTS, timeZone: this.cluster.timeZone } },
-        ...{ version: (this.sequences.get(prefix)?.version ?? 0) + 1, highest: -1, largestStep: 1 },
-        ...{ series: new Map(), holdings: [], closedDays: new Map() },
-        ...{ isRedefined: false, wasForced: false, isDeleted: false },
-      }
-    );
+    const former = this.sequences.get(prefix);
+    if (former !== undefined && !former.isDeleted) return former;
+    const settings = { ...DEFAULTS, timeZone: this.cluster.timeZone || "UTC" };
+    return {
+      prefix,
+      former,
+      settings,
+      version: (former?.version ?? 0) + 1,
+      isDefined: false,
+      hasChosenZone: this.cluster.timeZone !== "",
+      series: new Map(),
+      epochs: [],
+      holdings: [],
+      closedDays: new Map(),
+      closes: [],
+      changes: [],
+      forms: [{ settings, datedYears: 0, widths: new Set([settings.padding]), highest: -1 }],
+      floor: { counter: -1, lastDate: "" },
+      datedYears: 0,
+      highest: -1,
+      lastDate: "",
+      largestStep: 1,
+      hadFloor: false,
+      wasForced: false,
+      isDeleted: false,
+    };
+  }
+
+  /** The sequences that exist now, ordered by prefix. */
+  get living(): Sequence[] {
+    return [...this.sequences.keys()].sort().flatMap((prefix) => this.sequence(prefix) ?? []);
+  }
+
+  /** Every sequence that has had the prefix, oldest first. */
+  history(prefix: string): Sequence[] {
+    const all: Sequence[] = [];
+    for (let sequence = this.sequences.get(prefix); sequence; sequence = sequence.former) all.unshift(sequence);
+    return all;
+  }
+
+  /** Every number that was issued under the prefix, oldest first. */
+  holdings(prefix: string): Holding[] {
+    return this.history(prefix).flatMap(({ holdings }) => holdings);
   }
 
   today({ settings }: Sequence): string {
     return dateAt(this.time, settings.timeZone);
   }
 
-  stateOf({ state, expiresAt }: Holding): Holding["state"] {
-    return state === "reserved" && expiresAt <= this.steadyTime ? "released" : state;
+  stateOf(holding: Holding): Holding["state"] {
+    const { state, expiresAt } = holding;
+    return state === "reserved" && (expiresAt <= this.steadyTime || !isNewest(holding)) ? "released" : state;
   }
 
   /** The grant's numbers that still belong to it. */
@@ -177,23 +295,98 @@ export class Books {
     insist(this.document(prefix, documentRef) === undefined, `the document ${documentRef} got a second number`);
     this.documents.set(`${prefix} ${documentRef.trim()}`, grant);
   }
+
+  /**
+   * Checks that the call was refused if a reason in `must` applies, accepted unless one in `may` does, and that its code is
+   * that of a reason that applies. `may` is for cases that the manual leaves to Folio.
+   */
+  wasAccepted({ result, level }: Pick<Call, "result" | "level">, must: Reasons, may: Reasons = {}): boolean {
+    if (level < MANUAL_LEVEL) return result.kind !== "refused";
+    const [certain, possible] = [applicable(must), applicable(may)];
+    this.verdicts.count++;
+    if (certain.length === 0) this.verdicts.open.push(...possible.slice(0, 1));
+    if (result.kind !== "refused") {
+      insist(certain.length === 0, `accepted, despite ${certain[0]}`);
+      return true;
+    }
+    const reasons = [...certain, ...possible];
+    insist(
+      reasons.some((reason) => reason.startsWith(`${result.code}:`)),
+      `refused with ${result.code}, expected ${reasons.join(" or ") || "success"}`,
+    );
+    return false;
+  }
+}
+
+/** Reasons to refuse a call, each after its error code, and whether it applies. */
+export type Reasons = Readonly<Record<`${Extract<CommandResult, { kind: "refused" }>["code"]}: ${string}`, boolean>>;
+
+function applicable(reasons: Reasons): string[] {
+  return Object.entries(reasons).flatMap(([reason, applies]) => (applies ? [reason] : []));
+}
+
+/** Whether its counter hasn't been drawn again in the same epoch. */
+export function isNewest(holding: Holding): boolean {
+  return holding.series.slots.get(holding.counter) === holding;
+}
+
+/** The name of the counter's period that includes the date. */
+export function periodOf(date: string, rule: PeriodRule, datedYears: number): string {
+  const name = periodName(date, rule);
+  if (rule.resetRule !== "yearly" || Number(name) > datedYears) return name;
+  return `${name}-FY${pad(rule.fiscalYearStart, 2)}${rule.fiscalYearStartDay === 1 ? "" : pad(rule.fiscalYearStartDay, 2)}`;
 }
 
 export function findSeries(sequence: Sequence | undefined, period: string, scopeKey: string): Series | undefined {
   return sequence?.series.get(`${period}/${scopeKey}`);
 }
 
-/** Starts a counter, or its next epoch. */
-export function startSeries(sequence: Sequence, period: string, scopeKey: string, epoch: number): Series {
+/** Starts a counter, or its next epoch. Epochs continue those of a deleted sequence. */
+export function startSeries(sequence: Sequence, name: Pick<Series, "period" | "scopeKey" | "days">): Series {
+  const { period, scopeKey, days } = name;
   const previous = findSeries(sequence, period, scopeKey);
   if (previous !== undefined) previous.isOver = true;
+  let last = previous;
+  for (let { former } = sequence; former; former = former.former) last ??= findSeries(former, period, scopeKey);
   const series: Series = {
-    ...{ sequence, period, scopeKey, epoch, slots: new Map(), imported: new Set(), current: undefined, guard: -1 },
-    ...{ lastDate: previous?.lastDate ?? "", isOver: false, restoredAt: 0, hasOldImports: false, unlisted: [] },
+    sequence,
+    period,
+    scopeKey,
+    epoch: (last?.epoch ?? -1) + 1,
+    days,
+    slots: new Map(),
+    imported: new Set(),
+    skipped: new Set(),
+    passed: [],
+    hasKnownGaps: true,
+    current: undefined,
+    runEnd: undefined,
+    hasDrawn: false,
+    guard: -1,
+    floor: undefined,
+    lastDate: previous?.lastDate ?? "",
+    isOver: false,
+    restoredAt: 0,
+    hasOldImports: false,
+    unlisted: [],
     lowest: Number.POSITIVE_INFINITY,
   };
   sequence.series.set(`${period}/${scopeKey}`, series);
+  sequence.epochs.push(series);
   return series;
+}
+
+/** Records that counters up to this one were, or may have been, issued for days up to this one. */
+export function noteReach(sequence: Sequence, counter: number, date: string): void {
+  const form = sequence.forms.at(-1) as Form;
+  form.highest = Math.max(form.highest, counter);
+  sequence.highest = Math.max(sequence.highest, counter);
+  if (date > sequence.lastDate) sequence.lastDate = date;
+}
+
+/** The day that a passed counter counts for; undefined if it was passed below level 7, or never. */
+export function gapDate({ passed }: Series, counter: number): string | undefined {
+  return passed.findLast(({ first, last }) => first <= counter && counter <= last)?.date;
 }
 
 /** Whether an import below level 7 may have put a number between two steps, which tore pools and confuses reports. */
@@ -201,10 +394,8 @@ export function mayBeOffStep({ largestStep, holdings }: Sequence): boolean {
   return largestStep > 1 && holdings.some((holding) => holding.series.hasOldImports);
 }
 
-/** Whether any day is closed for good: in the named period of the reset rule, or else at all. */
-export function hasHardClose({ closedDays, settings }: Sequence, period?: string): boolean {
-  const isIn = (date: string) => period === undefined || periodName(date, settings) === period;
-  return [...closedDays].some(([date, mode]) => mode === "hard" && isIn(date));
+export function hasHardClose({ closedDays }: Sequence, days = ALL_DAYS): boolean {
+  return [...closedDays].some(([date, mode]) => mode === "hard" && includes(days, date));
 }
 
 /** The manual describes the levels from this one on. Below it, the ledger follows the results and only checks what every level promises. */
@@ -218,26 +409,12 @@ export function insist(condition: boolean, message: string): asserts condition {
   if (!condition) throw new Discrepancy(message);
 }
 
-/** Checks a rule of the manual. */
-export function expectSame(call: Pick<Call, "level">, what: string, actual: unknown, expected: unknown): void {
+export function same(what: string, actual: unknown, expected: unknown): void {
   const [got, wanted] = [JSON.stringify(actual), JSON.stringify(expected)];
-  insist(call.level < MANUAL_LEVEL || got === wanted, `${what}: got ${got}, expected ${wanted}`);
+  insist(got === wanted, `${what}: got ${got}, expected ${wanted}`);
 }
 
-/** Reasons to refuse a call, and whether each applies. */
-export type Reasons = Readonly<Record<string, boolean>>;
-
-/**
- * Checks that the call was refused if a reason in `must` applies, and accepted unless one in `may` does. `may` is for cases
- * that the manual leaves to Folio.
- */
-export function wasAccepted({ result, level }: Call, must: Reasons, may: Reasons = {}): boolean {
-  const reason = Object.keys(must).find((name) => must[name]);
-  if (level < MANUAL_LEVEL) return result.kind !== "refused";
-  if (result.kind === "refused") {
-    insist(reason !== undefined || Object.values(may).includes(true), "refused without a reason in the manual");
-    return false;
-  }
-  insist(reason === undefined, `accepted, although ${reason}`);
-  return true;
+/** Checks a rule of the manual. */
+export function expectSame(call: Pick<Call, "level">, what: string, actual: unknown, expected: unknown): void {
+  if (call.level >= MANUAL_LEVEL) same(what, actual, expected);
 }

@@ -1,9 +1,17 @@
-/** Dates, periods and formats as docs/numbering.md describes them. Dates are YYYY-MM-DD texts, which sort chronologically. */
-import type { ScopeValues } from "../../../../src/sequence/command.js";
-import type { DefinitionSettings as Settings } from "../../../../src/sequence/definition/definition.js";
+/** Dates and periods as docs/numbering.md describes them. Dates are YYYY-MM-DD texts, which sort chronologically. */
+import type { DefinitionSettings } from "../../../../src/sequence/definition/definition.js";
+
+export type PeriodRule = Pick<DefinitionSettings, "resetRule" | "fiscalYearStart" | "fiscalYearStartDay">;
+
+/** Both days are included. */
+export interface Days {
+  readonly first: string;
+  readonly last: string;
+}
 
 export const DAY_MS = 86_400_000;
 export const ZONE_OFFSETS_MS: Readonly<Record<string, number>> = { UTC: 0, "Etc/GMT-14": 14 * 3_600_000 };
+export const ALL_DAYS: Days = { first: "0001-01-01", last: "9998-12-31" };
 
 export function dateAt(time: number, timeZone = "UTC"): string {
   return new Date(time + (ZONE_OFFSETS_MS[timeZone] ?? 0)).toISOString().slice(0, 10);
@@ -13,58 +21,75 @@ export function isDate(text: string): boolean {
   return !Number.isNaN(Date.parse(text)) && dateAt(Date.parse(text)) === text;
 }
 
-export function daysBetween(from: string, to: string): number {
-  return (Date.parse(to) - Date.parse(from)) / DAY_MS;
+/** Days since 1970-01-01, as queries count them. */
+export function dayNumber(date: string): number {
+  return Date.parse(date) / DAY_MS;
 }
 
-export function datesFrom(first: string, last: string): string[] {
-  return Array.from({ length: daysBetween(first, last) + 1 }, (_, days) => dateAt(Date.parse(first) + days * DAY_MS));
+export function addDays(date: string, days: number): string {
+  return dateAt(Date.parse(date) + days * DAY_MS);
+}
+
+export function daysBetween(from: string, to: string): number {
+  return dayNumber(to) - dayNumber(from);
+}
+
+export function datesOf({ first, last }: Days): string[] {
+  return Array.from({ length: daysBetween(first, last) + 1 }, (_, days) => addDays(first, days));
+}
+
+export function includes({ first, last }: Days, date: string): boolean {
+  return date >= first && date <= last;
+}
+
+export function pad(value: number, digits: number): string {
+  return String(value).padStart(digits, "0");
+}
+
+/** The first day of a fiscal year, as MM-DD. */
+export function fiscalStart({ fiscalYearStart, fiscalYearStartDay }: PeriodRule): string {
+  return `${pad(fiscalYearStart, 2)}-${pad(fiscalYearStartDay, 2)}`;
+}
+
+function mondayOf(date: string): string {
+  return addDays(date, -((new Date(date).getUTCDay() + 6) % 7));
 }
 
 /** What each date token writes. */
-function dateTokens(date: string, { fiscalYearStart, fiscalYearStartDay }: Settings) {
+export function dateTokens(date: string, rule: PeriodRule) {
   const [YYYY = "", MM = "", DD = ""] = date.split("-");
-  const fiscalStart = `${pad(fiscalYearStart, 2)}-${pad(fiscalYearStartDay, 2)}`;
-  const FY = String(Number(YYYY) + (fiscalStart !== "01-01" && date.slice(5) >= fiscalStart ? 1 : 0));
+  const start = fiscalStart(rule);
+  const FY = String(Number(YYYY) + (start !== "01-01" && date.slice(5) >= start ? 1 : 0));
   // An ISO week belongs to the year of its Thursday.
-  const thursday = dateAt(Date.parse(date) + (3 - ((new Date(date).getUTCDay() + 6) % 7)) * DAY_MS);
+  const thursday = addDays(mondayOf(date), 3);
   const IYYY = thursday.slice(0, 4);
   const WW = pad(Math.floor(daysBetween(`${IYYY}-01-01`, thursday) / 7) + 1, 2);
   return { YYYY, YY: YYYY.slice(2), MM, DD, Q: String(Math.ceil(Number(MM) / 3)), FY, IYYY, WW };
 }
 
-export function periodName(date: string, settings: Settings): string {
-  const { YYYY, MM, Q, FY, IYYY, WW } = dateTokens(date, settings);
+export function periodName(date: string, rule: PeriodRule): string {
+  if (rule.resetRule === "never") return "";
+  const { YYYY, MM, Q, FY, IYYY, WW } = dateTokens(date, rule);
   const names = { yearly: FY, quarterly: `${YYYY}-Q${Q}`, monthly: `${YYYY}-${MM}`, weekly: `${IYYY}-W${WW}` };
-  return { ...names, daily: date, never: "" }[settings.resetRule];
+  return { ...names, daily: date }[rule.resetRule];
 }
 
-export function scopeName({ scope }: Settings, { site, partition, documentType }: ScopeValues): string {
-  const value = { global: "", site, partition, document_type: documentType }[scope];
-  return scope === "global" ? "" : `${scope}=${value.trim()}`;
-}
-
-/** Whether the format shows a site, partition or type that the request doesn't name. */
-export function lacksScope({ template }: Settings, scope: ScopeValues): boolean {
-  return Object.entries(scopeTokens(scope)).some(([token, value]) => value === "" && template.includes(`{${token}}`));
-}
-
-function scopeTokens({ site, partition, documentType }: ScopeValues) {
-  return { SITE: site.trim(), PARTITION: partition.trim(), TYPE: documentType.trim() };
-}
-
-export function numberFormat(
-  prefix: string,
-  settings: Settings,
-  date: string,
-  scope: ScopeValues,
-): (counter: number) => string {
-  const tokens: Record<string, string> = { PREFIX: prefix, ...dateTokens(date, settings), ...scopeTokens(scope) };
-  const template = settings.template || `{PREFIX}${settings.separator}{SEQ}`;
-  const dated = template.replace(/\{(\w+)\}/g, (token, name: string) => tokens[name] ?? token);
-  return (counter) => dated.replace(/\{SEQ(:\d+)?\}/, pad(counter, settings.padding));
-}
-
-function pad(value: number, digits: number): string {
-  return String(value).padStart(digits, "0");
+/** The days of a fiscal year, quarter, month, week or day; "" names all days. */
+export function daysOfPeriod(period: string, rule: PeriodRule): Days {
+  if (period === "") return ALL_DAYS;
+  if (period.length === 10 && isDate(period)) return { first: period, last: period };
+  const year = Number(period.slice(0, 4));
+  const [, kind, ordinal] = /^\d{4}-([QW]?)(\d+)$/.exec(period) ?? [];
+  if (kind === undefined) {
+    const start = fiscalStart(rule);
+    const firstYear = start === "01-01" ? year : year - 1;
+    return { first: `${firstYear}-${start}`, last: addDays(`${firstYear + 1}-${start}`, -1) };
+  }
+  if (kind === "W") {
+    const first = addDays(mondayOf(`${year}-01-04`), 7 * (Number(ordinal) - 1));
+    return { first, last: addDays(first, 6) };
+  }
+  const months = kind === "Q" ? 3 : 1;
+  const end = Number(ordinal) * months;
+  return { first: dateAt(Date.UTC(year, end - months, 1)), last: dateAt(Date.UTC(year, end, 0)) };
 }

@@ -1,27 +1,31 @@
-/** Judges each command by the manual, and keeps the books. Administration is judged here; numbers in the files beside this one. */
-import type { ClosePeriod, Command, Configure, Reset } from "../../../../src/sequence/command.js";
+/** Judges each command by the manual, and keeps the books. Administration is judged here; the rest in the files beside this one. */
+import type { ClosePeriod, Command, Reset } from "../../../../src/sequence/command.js";
 import {
   type Books,
   type Call,
   expectSame,
-  findSeries,
+  gapDate,
   hasHardClose,
   insist,
   MANUAL_LEVEL,
+  noteReach,
+  type Reasons,
+  type Sequence,
   type Series,
-  type Settings,
   startSeries,
-  wasAccepted,
 } from "./books.js";
-import { datesFrom, periodName, scopeName } from "./calendar.js";
+import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodName } from "./calendar.js";
+import { judgeConfigure } from "./definitions.js";
 import { judgeDraw, judgeReserve } from "./draws.js";
+import { forbidsGaps } from "./formats.js";
 import { judgeImport } from "./imports.js";
+import { countersBetween, findTarget, firstAbove, passOver, type Target, useSeries } from "./numbers.js";
 import { judgeCorrection, judgeSettlement } from "./settlements.js";
 
 type CallOf<Kind extends Command["kind"]> = Call<Extract<Command, { readonly kind: Kind }>>;
 
-/** These commands must not affect any number, which the later calls and the final reads show. */
-const leavesNumbersAlone = () => undefined;
+/** These commands must not affect any number, which the later calls and queries show. */
+const alwaysSucceeds = (books: Books, call: Call) => books.wasAccepted(call, {});
 
 /** A command without a judge doesn't compile. */
 const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<Kind>) => void } = {
@@ -37,140 +41,201 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
   delete: judgeDelete,
   closePeriod: judgeClosePeriod,
   seedSettings: judgeSeed,
-  explain: (books, call) => wasAccepted(call, { "there is no such sequence": !books.sequence(call.command.prefix) }),
-  setClockBack: leavesNumbersAlone,
-  changeKey: leavesNumbersAlone,
-  noteMember: leavesNumbersAlone,
-  noteBackup: leavesNumbersAlone,
+  explain: (books, call) => books.wasAccepted(call, sequenceReasons(books, call.command)),
+  changeKey: judgeKey,
+  setClockBack: alwaysSucceeds,
+  noteMember: alwaysSucceeds,
+  noteBackup: alwaysSucceeds,
 };
 
 /** @throws Discrepancy if the result contradicts the manual or the earlier calls */
 export function judge(books: Books, call: Call): void {
   const { time, steadyTime, level } = call;
   books.calls.push(call);
-  books.firstLevel ??= level;
   Object.assign(books, { time, steadyTime, level });
   (JUDGES[call.command.kind] as (books: Books, call: Call) => void)(books, call);
 }
 
-function judgeSeed(books: Books, call: CallOf<"seedSettings">): void {
-  const { autoCreate, idempotencyRetentionMs: retentionMs, idempotencyKeysMax: keysMax, timeZone } = call.command;
-  if (!wasAccepted(call, { "keys would never be remembered": retentionMs < 1 }) || books.cluster.isSeeded) return;
-  books.cluster = { isSeeded: true, autoCreate, retentionMs, keysMax, timeZone: timeZone ?? "UTC" };
+function sequenceReasons(books: Books, command: { readonly prefix: string; readonly expectedVersion?: number }) {
+  const sequence = books.sequence(command.prefix);
+  const { expectedVersion = sequence?.version } = command;
+  return {
+    "NOT_FOUND: there is no such sequence": sequence === undefined,
+    "PRECONDITION_FAILED: the version differs": sequence !== undefined && expectedVersion !== sequence.version,
+  } satisfies Reasons;
 }
 
-const SERIES_SETTINGS = ["resetRule", "scope", "fiscalYearStart", "fiscalYearStartDay"] as const;
-const FORMAT_SETTINGS = ["template", "padding", "separator", ...SERIES_SETTINGS] as const;
+function judgeSeed(books: Books, call: CallOf<"seedSettings">): void {
+  const { autoCreate, idempotencyRetentionMs: retentionMs, idempotencyKeysMax: keysMax, timeZone = "" } = call.command;
+  const must: Reasons = { "VALIDATION_ERROR: keys would never be remembered": retentionMs < 1 };
+  if (!books.wasAccepted(call, must) || books.cluster.isSeeded) return;
+  books.cluster = { isSeeded: true, autoCreate, retentionMs, keysMax, timeZone };
+}
 
-function judgeConfigure(books: Books, call: Call<Configure>): void {
-  const { prefix, change, expectedVersion, ifAbsent } = call.command;
-  const existing = books.sequence(prefix);
-  const sequence = books.sequenceOrNew(prefix);
-  const before = sequence.settings;
-  const isIgnored = ifAbsent && existing !== undefined;
-  const { zoneTransitions: _, ...changed } = change;
-  const width = change.template ? { padding: Number(/\{SEQ:(\d+)\}/.exec(change.template)?.[1] ?? 0) } : {};
-  const next = { ...before, ...width, ...changed } as Settings;
-  const must = {
-    "the version differs": expectedVersion !== undefined && expectedVersion !== (existing?.version ?? 0),
-    "the maximum is below the start or an issued number": next.maximum < Math.max(next.start, sequence.highest),
-    "reused numbers can't be chronological": next.chronological && next.gapPolicy === "reuse",
-    "it would never be valid": next.validUntil !== "" && next.validFrom > next.validUntil,
-  };
-  const may = {
-    "the format may be ambiguous or repeat a number": FORMAT_SETTINGS.some((name) => name in change),
-    "a profile has further rules": next.profile !== "",
-  };
-  if (!(isIgnored ? wasAccepted(call, {}) : wasAccepted(call, must, may)) || isIgnored) return;
-  const { result } = call;
-  insist(result.kind === "configured", "a definition has another kind of result");
-  if (existing !== undefined && result.changed) sequence.version++;
-  expectSame(call, "version", result.definition.version, sequence.version);
-  if (SERIES_SETTINGS.some((name) => next[name] !== before[name])) sequence.isRedefined ||= sequence.highest >= 0;
-  sequence.settings = next;
-  sequence.largestStep = Math.max(sequence.largestStep, next.step);
-  books.sequences.set(prefix, sequence);
+function judgeKey(books: Books, call: CallOf<"changeKey">): void {
+  const { name } = call.command;
+  if (books.wasAccepted(call, { "CONFLICT: it has a key": books.keyHolders.has(name) })) books.keyHolders.add(name);
 }
 
 function judgeReset(books: Books, call: Call<Reset>): void {
   const { command, result } = call;
-  const { prefix, newValue, force, expectedVersion } = command;
+  const { prefix, scope, newValue, force, mayBeIssued = false } = command;
   const sequence = books.sequenceOrNew(prefix);
-  const { settings, isRedefined } = sequence;
-  const named = command.period || periodName(books.today(sequence), settings);
-  const period = result.kind === "reset" && isRedefined ? result.period : named;
-  const scopeKey = scopeName(settings, command.scope);
-  const known = findSeries(sequence, period, scopeKey);
-  const repeats = newValue < (known?.guard ?? -1);
-  const shapeOf = (name: string) => name.replace(/\d/g, "0");
-  const must = {
-    "there is no such sequence": books.sequence(prefix) === undefined,
-    "the version differs": expectedVersion !== undefined && expectedVersion !== sequence.version,
-    "the maximum is exceeded": newValue > settings.maximum,
-    "the sequence has no such period": shapeOf(named) !== shapeOf(periodName("2020-01-01", settings)),
-    "its site, partition or type is missing": scopeKey.endsWith("="),
-    "it repeats numbers without force": repeats && !force,
-    "it repeats numbers of a hard-closed period": repeats && hasHardClose(sequence, period),
-    "a profile forbids repeats": repeats && settings.profile !== "" && command.mayBeIssued !== true,
+  const { settings } = sequence;
+  const named = command.period.replace(/-FY\d+$/, "");
+  const { first: firstDay } = daysOfPeriod(named, settings);
+  const target = findTarget(books, { prefix, scope, documentDate: named === "" ? "" : firstDay });
+  const { series: known, days, floor, guard } = target;
+  const repeats = newValue < guard;
+  const oldValue = known?.current ?? firstAbove(guard, settings.start, settings.step) - settings.step;
+  const skipped = repeats ? [] : skippedUpTo(target, newValue);
+  const undone = repeats || known === undefined ? [] : countersBetween(newValue + 1, oldValue);
+  const undoneDates = undone.map((counter) => gapDate(known as Series, counter));
+  const isProfiled = settings.profile !== "" && !mayBeIssued;
+  const isHard = (date = "") => sequence.closedDays.get(date) === "hard";
+  const must: Reasons = {
+    ...sequenceReasons(books, command),
+    "VALIDATION_ERROR: the maximum is exceeded": newValue > settings.maximum,
+    "VALIDATION_ERROR: the sequence has no such period": named !== "" && periodName(firstDay, settings) !== named,
+    "VALIDATION_ERROR: its site, partition or type is missing": target.scopeKey.endsWith("="),
+    "CONFLICT: its whole period is hard-closed": isHard(days.first) && isHard(days.last) && datesOf(days).every(isHard),
+    "CONFLICT: it repeats numbers without force": repeats && !force,
+    "CONFLICT: it repeats numbers of a hard-closed period":
+      repeats && hasHardClose(sequence, newValue < floor ? ALL_DAYS : days),
+    "CONFLICT: it undoes a gap of a hard-closed day": undoneDates.some(isHard),
+    "CONFLICT: a profile forbids repeats": repeats && isProfiled,
+    "CONFLICT: a profile forbids gaps":
+      isProfiled && forbidsGaps(settings) && known?.runEnd !== undefined && skipped.length > 0,
   };
-  const may = {
-    "an earlier counter may have issued them": isRedefined,
-    "a profile has further rules": settings.profile !== "",
-    "it may undo a gap of a hard-closed day": hasHardClose(sequence, period),
+  const may: Reasons = {
+    "CONFLICT: it may undo an undated gap of a hard-closed day":
+      undoneDates.includes(undefined) && hasHardClose(sequence, days),
   };
-  if (!wasAccepted(call, must, may)) return;
-  insist(result.kind === "reset" && result.period === period, "another period was reset");
-  const isNewEpoch = known !== undefined && result.epoch !== known.epoch;
-  insist(isNewEpoch === repeats || (force && isRedefined), `epoch ${result.epoch} after ${known?.epoch}`);
-  const series = known === undefined || isNewEpoch ? startSeries(sequence, period, scopeKey, result.epoch) : known;
-  sequence.wasForced ||= force && result.epoch > 0;
-  if (call.level < 8 && series.slots.size === series.imported.size && !isNewEpoch) noteOldReset(series, newValue);
+  if (!books.wasAccepted(call, must, may)) return;
+  insist(result.kind === "reset" && result.period === target.period, "another period was reset");
+  let series = useSeries(target);
+  if (repeats) {
+    series = Object.assign(startSeries(sequence, target), { guard: newValue, floor: sequence.floor });
+    sequence.wasForced = true;
+  } else moveCounter(books, call, series, { oldValue, skipped });
+  insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
+  expectSame(call, "old and new value", [result.oldValue, result.newValue], [oldValue, newValue]);
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
   series.current = newValue;
-  if (isNewEpoch) series.guard = newValue;
-  if (command.mayBeIssued !== true) return;
+  if (!mayBeIssued) return;
   series.guard = newValue;
   series.restoredAt = call.level;
-  sequence.highest = Math.max(sequence.highest, newValue);
+  noteReach(sequence, newValue, days.last);
   for (const holding of series.slots.values()) holding.isReusable = false;
+}
+
+/** The counters that draws would have reached, from the last number on. */
+function skippedUpTo({ sequence, series, guard }: Target, newValue: number): number[] {
+  const { start, step } = sequence.settings;
+  const last = series?.runEnd ?? (series !== undefined && series.epoch > 0 && series.guard >= 0 ? series.guard : -1);
+  const first = last >= 0 ? last + step : Math.min(start, (series?.current ?? start) + step);
+  return countersBetween(firstAbove(guard, first, step), newValue, step);
+}
+
+/** Updates the gaps of a series for a reset that repeats no number. */
+function moveCounter(
+  books: Books,
+  call: Call<Reset>,
+  series: Series,
+  { oldValue, skipped }: { readonly oldValue: number; readonly skipped: readonly number[] },
+): void {
+  const { newValue } = call.command;
+  const { sequence } = series;
+  if (call.level < 8) {
+    series.hasKnownGaps = false;
+    if (series.slots.size === series.imported.size) noteOldReset(series, newValue);
+  }
+  for (const counter of series.skipped) {
+    if (counter <= newValue) continue;
+    series.skipped.delete(counter);
+    const date = gapDate(series, counter);
+    if (date !== undefined && series.hasKnownGaps) sequence.changes.push({ date, call });
+  }
+  const date = resetDate(books, sequence, series.days);
+  const isBeforeFirst = series.runEnd === undefined && call.level >= 8;
+  passOver(series, call, Math.max(oldValue + 1, isBeforeFirst ? (skipped[0] ?? newValue + 1) : 0), newValue, date);
+  const added = skipped.filter((counter) => !series.skipped.has(counter));
+  if (added.length > 0 && series.hasKnownGaps) sequence.changes.push({ date, call });
+  for (const counter of added) series.skipped.add(counter);
+}
+
+/** The day of the reset, or the nearest day of the counter's period that isn't hard-closed. */
+function resetDate(books: Books, sequence: Sequence, days: Days): string {
+  const today = books.today(sequence);
+  const nearest = [days.first, today, days.last].sort()[1] as string;
+  const firstOpen = (direction: number) => {
+    let date = nearest;
+    while (sequence.closedDays.get(date) === "hard") date = addDays(date, direction);
+    return date;
+  };
+  return includes(days, firstOpen(1)) ? firstOpen(1) : firstOpen(-1);
 }
 
 /** Below level 8, a reset before the first draw missed counters below `start`, and listed too many after a deletion. */
 function noteOldReset(series: Series, newValue: number): void {
   const { current, epoch, guard, sequence } = series;
   const { start, step } = sequence.settings;
-  const last = Math.min(newValue, start - 1);
-  for (let counter = (current ?? start - step) + 1; counter <= last; counter++) series.unlisted.push(counter);
+  series.unlisted.push(...countersBetween((current ?? start - step) + 1, Math.min(newValue, start - 1)));
   if (current !== undefined && epoch > 0 && guard < 0) series.lowest = 0;
 }
 
 function judgeDelete(books: Books, call: CallOf<"delete">): void {
-  const { prefix, force, expectedVersion } = call.command;
-  const sequence = books.sequenceOrNew(prefix);
-  const must = {
-    "there is no such sequence": books.sequence(prefix) === undefined,
-    "the version differs": expectedVersion !== undefined && expectedVersion !== sequence.version,
-    "it has issued numbers": sequence.highest >= 0 && (!force || sequence.settings.profile !== ""),
-    "a period is closed for good": hasHardClose(sequence),
+  const { command, result } = call;
+  const sequence = books.sequenceOrNew(command.prefix);
+  const must: Reasons = {
+    ...sequenceReasons(books, command),
+    "CONFLICT: it has issued numbers": sequence.highest >= 0 && (!command.force || sequence.settings.profile !== ""),
+    "CONFLICT: a period is hard-closed": hasHardClose(sequence),
   };
-  if (!wasAccepted(call, must)) return;
+  if (!books.wasAccepted(call, must)) return;
+  insist(result.kind === "deleted", "a deletion has another kind of result");
+  expectSame(call, "version and count", [result.version, result.issued], [sequence.version, sequence.holdings.length]);
   sequence.isDeleted = true;
   sequence.stillReplays = call.level >= 7;
 }
 
+/** A closed fiscal year keeps its days if the start of the year changes. The API looks them up. */
+export function closableDays(books: Books, { prefix, settings, closedDays }: Sequence, period: string): Days {
+  const { days } = books
+    .history(prefix)
+    .flatMap(({ closes }) => closes)
+    .findLast((close) => close.period === period) ?? { days: undefined };
+  return days && [...closedDays.keys()].some((date) => includes(days, date)) ? days : daysOfPeriod(period, settings);
+}
+
 function judgeClosePeriod(books: Books, call: Call<ClosePeriod>): void {
   const { command, result } = call;
-  const sequence = books.sequenceOrNew(command.prefix);
-  const must = { "there is no such sequence": books.sequence(command.prefix) === undefined };
-  if (
-    !wasAccepted(call, must, { "the period may be closed for good": command.mode === "open" && hasHardClose(sequence) })
-  )
-    return;
-  insist(result.kind === "periodClosed", "a closing has another kind of result");
-  const hardUntil = call.level < MANUAL_LEVEL ? result.lastDay : books.today(sequence);
-  for (const date of datesFrom(result.firstDay, result.lastDay)) {
-    if (sequence.closedDays.get(date) === "hard") insist(command.mode !== "open", `${date} was reopened`);
-    else if (command.mode === "open") sequence.closedDays.delete(date);
-    else sequence.closedDays.set(date, command.mode === "hard" && date <= hardUntil ? "hard" : "soft");
+  const { prefix, period, mode } = command;
+  const sequence = books.sequenceOrNew(prefix);
+  const { closedDays } = sequence;
+  const named = call.rest ? closableDays(books, sequence, period) : daysOfPeriod(period, sequence.settings);
+  // Only the days after the last hard-closed one can be reopened.
+  const lastHard = mode === "open" ? datesOf(named).findLast((date) => closedDays.get(date) === "hard") : undefined;
+  const days = lastHard === undefined ? named : { ...named, first: addDays(lastHard, 1) };
+  const dates = datesOf(days);
+  const must: Reasons = {
+    ...sequenceReasons(books, command),
+    "CONFLICT: it is hard-closed": lastHard !== undefined && !dates.some((date) => closedDays.has(date)),
+  };
+  if (!books.wasAccepted(call, must)) return;
+  insist(result.kind === "periodClosed", "a close has another kind of result");
+  const hardUntil = call.level < MANUAL_LEVEL ? days.last : books.today(sequence);
+  const before = dates.map((date) => closedDays.get(date));
+  for (const date of dates.filter((one) => closedDays.get(one) !== "hard")) {
+    if (mode === "open") closedDays.delete(date);
+    else closedDays.set(date, mode === "hard" && date <= hardUntil ? "hard" : "soft");
   }
+  const isChanged = dates.some((date, index) => closedDays.get(date) !== before[index]);
+  expectSame(
+    call,
+    "days, end of the hard close, changed",
+    [result.firstDay, result.lastDay, result.hardUntil, result.changed],
+    [days.first, days.last, mode === "hard" && hardUntil < days.last ? hardUntil : undefined, isChanged],
+  );
+  if (isChanged && mode !== "open") sequence.closes.push({ period, days, call });
 }

@@ -10,12 +10,15 @@ import {
   MANUAL_LEVEL,
   type Reasons,
   type Ticket,
-  wasAccepted,
 } from "./books.js";
+import { forbidsGaps } from "./formats.js";
 import { admit, issueNext, malformedReasons, scopeText, textsOf } from "./numbers.js";
 
 const LANE_KEY = /^~(.+)~(\d+)~.+$/;
-const LANE_LEVEL = 6;
+export const LANE_LEVEL = 6;
+const HOUR_MS = 3_600_000;
+
+const hourOf = (time: number) => time - (time % HOUR_MS);
 
 /** What the ledger knows about a call's idempotency key. */
 export class Key {
@@ -34,7 +37,8 @@ export class Key {
     const [, lane, turn] = (command.kind === "draw" && LANE_KEY.exec(key)) || [];
     this.#books = books;
     this.#name = `${principal} ${command.prefix} ${key}${lane === undefined ? "" : " lane"}`;
-    this.#mayPredateLanes = LANE_KEY.test(key) && (books.firstLevel ?? 0) < LANE_LEVEL;
+    this.#mayPredateLanes =
+      LANE_KEY.test(key) && (books.level < LANE_LEVEL || books.steadyTime < books.lanelessKeysEnd);
     this.#lane = lane === undefined ? undefined : { name: `${principal} ${lane}`, turn: Number(turn) };
     this.#request = JSON.stringify([command.kind, ...request]);
     this.isGiven = key !== "";
@@ -70,7 +74,7 @@ export class Key {
     return this.use !== undefined && this.use.request !== this.#request;
   }
 
-  get isStaleTurn(): boolean {
+  get #isStaleTurn(): boolean {
     if (this.#lane === undefined || this.isUncertain) return false;
     const row = this.#laneRow;
     return row === undefined ? this.#lane.turn > 1 : this.#lane.turn <= row.turn;
@@ -80,25 +84,62 @@ export class Key {
     return this.#lane !== undefined && this.#books.level >= LANE_LEVEL;
   }
 
-  /** Reasons for which the key may be refused. */
-  doubts({ result }: Call): Reasons {
-    const isAboutKey = this.isGiven && result.kind === "refused" && result.field === "idempotencyKey";
-    const isFull = this.#books.keysStored >= this.#books.cluster.keysMax;
-    return { "the key may be in use": isAboutKey && this.isUncertain, "the keys may be full": isAboutKey && isFull };
+  /** The keys that count towards the limit. Those that expired in the current hour still do. */
+  get #counted(): readonly KeyUse[] {
+    const { countedKeys, steadyTime } = this.#books;
+    return [...countedKeys].filter(({ expiresAt }) => hourOf(expiresAt) >= hourOf(steadyTime));
+  }
+
+  /** Whether the key needs room, and there is none. */
+  get #lacksRoom(): "yes" | "no" | "maybe" {
+    const counted = this.#counted;
+    const { keysMax } = this.#books.cluster;
+    if (!this.isGiven || counted.length < keysMax) return "no";
+    if (this.isUncertain) return "maybe";
+    if (this.#laneRow !== undefined) return "no";
+    return counted.filter(({ isUncertain }) => !isUncertain).length < keysMax ? "maybe" : "yes";
+  }
+
+  /** Why a call that is not a retry is refused. */
+  get reasons(): Reasons {
+    return {
+      "OUTCOME_UNKNOWN: its lane has moved on": this.#isStaleTurn,
+      "NOT_EXECUTED: there is no room for its key": this.#lacksRoom === "yes",
+    };
+  }
+
+  /** Why it may be refused, as long as keys of an older level count. */
+  get doubts(): Reasons {
+    const { keys, steadyTime } = this.#books;
+    const name = this.#name.replace(/ lane$/, "");
+    const uses = [name, `${name} lane`].flatMap((one) => keys.get(one) ?? []);
+    const mayBeInUse = this.isUncertain && uses.some(({ expiresAt }) => expiresAt > steadyTime);
+    return {
+      "IDEMPOTENCY_MISMATCH: an older level's key may be in use": mayBeInUse,
+      "CONFLICT: an older level's key may be in use": mayBeInUse,
+      "OUTCOME_UNKNOWN: an older level's lane may have moved on":
+        this.isUncertain && (this.#laneRow !== undefined || (this.#lane?.turn ?? 1) > 1),
+      "NOT_EXECUTED: an older level's keys may fill the limit": this.#lacksRoom === "maybe",
+    };
   }
 
   /** @param isOptional the call succeeds even if there is no room for its key */
   store(outcome: Pick<KeyUse, "grant" | "ticket">, isOptional = false): void {
     const books = this.#books;
-    if (!this.isGiven) return;
-    const isFull = books.keysStored++ >= books.cluster.keysMax;
+    const lacksRoom = this.#lacksRoom;
+    if (!this.isGiven || (isOptional && lacksRoom === "yes")) return;
     // A replay doesn't store a key that the cluster still knows, so it may expire with its earlier use.
-    const mayBeSkipped = isOptional && (isFull || this.isUncertain);
-    const isUncertain = this.#lane === undefined && (books.level < MANUAL_LEVEL || mayBeSkipped);
+    const mayBeSkipped = isOptional && (lacksRoom === "maybe" || this.isUncertain);
+    const isUncertain = (books.level < MANUAL_LEVEL && !this.isLane) || mayBeSkipped;
     const expiresAt = books.steadyTime + books.cluster.retentionMs;
     const use = { request: this.#request, expiresAt, isUncertain, ...outcome };
     books.keys.set(this.#name, [...(books.keys.get(this.#name) ?? []), use]);
-    if (this.#lane !== undefined) books.lanes.set(this.#lane.name, { turn: this.#lane.turn, key: this.#name, use });
+    books.countedKeys.add(use);
+    if (books.level < LANE_LEVEL) books.lanelessKeysEnd = Math.max(books.lanelessKeysEnd, hourOf(expiresAt) + HOUR_MS);
+    if (this.#lane === undefined || !this.isLane) return;
+    const row = this.#laneRow;
+    if (row !== undefined) books.countedKeys.delete(row.use);
+    books.lanes.set(this.#lane.name, { turn: this.#lane.turn, key: this.#name, use });
   }
 
   /** A key is free again once its call has lost all its numbers. */
@@ -142,22 +183,22 @@ export function judgeDraw(books: Books, call: Call<Draw>): void {
   const earlier = use === undefined ? document : use.grant;
   if (use === undefined && document === undefined && !isReplay(call)) {
     const isNamed = documentRef !== "" || !books.sequenceOrNew(prefix).settings.documentRequired;
-    const must = { "its lane has moved on": key.isStaleTurn, "it names no document": !isNamed };
-    const target = admit(books, call, command, must, key.doubts(call));
+    const must: Reasons = { ...key.reasons, "VALIDATION_ERROR: it names no document": !isNamed };
+    const target = admit(books, call, command, must, key.doubts);
     if (target === undefined) return;
     const grant = { holdings: issueNext(books, call, target, command, { state: "issued", expiresAt: 0 }), scope };
     key.store({ grant });
     books.giveToDocument(prefix, documentRef, grant);
     return;
   }
-  const must = {
+  const must: Reasons = {
     ...malformedReasons(command),
-    "the key stands for another request": key.isMismatch,
-    "the document has another count or scope":
+    "IDEMPOTENCY_MISMATCH: the key stands for another request": key.isMismatch,
+    "IDEMPOTENCY_MISMATCH: the document has another count or scope":
       earlier !== undefined && (earlier.holdings.length !== count || earlier.scope !== scope),
-    "some of the numbers have ended": earlier !== undefined && isPartlyLost(books, earlier),
+    "CONFLICT: some of the numbers have ended": earlier !== undefined && isPartlyLost(books, earlier),
   };
-  if (!wasAccepted(call, must, key.doubts(call))) return;
+  if (!books.wasAccepted(call, must, key.isUncertain ? key.doubts : {})) return;
   insist(isReplay(call), "drew again, although its key or document has a number");
   const keyed = key.isUncertain ? key.candidates.map(({ grant }) => grant) : [earlier];
   const grant = checkReplay(books, call, documentRef === "" ? keyed : [document]) ?? document;
@@ -168,15 +209,18 @@ export function judgeReserve(books: Books, call: Call<Reserve>): void {
   const { command } = call;
   const { count, late, documentDate, limitMs } = command;
   const key = new Key(books, command, [count, late, scopeText(command.scope), documentDate]);
-  const malformed = { ...malformedReasons(command), "a late reservation has a date": late && documentDate !== "" };
+  const malformed: Reasons = {
+    ...malformedReasons(command),
+    "VALIDATION_ERROR: a late reservation has a date": late && documentDate !== "",
+  };
   const { use } = key;
   if (use !== undefined || isReplay(call)) {
-    const must = {
+    const must: Reasons = {
       ...malformed,
-      "the key stands for another request": key.isMismatch,
-      "some of the numbers have ended": !late && use?.ticket !== undefined && isPartlyLost(books, use.ticket),
+      "IDEMPOTENCY_MISMATCH: the key stands for another request": key.isMismatch,
+      "CONFLICT: some of the numbers have ended": !late && use?.ticket !== undefined && isPartlyLost(books, use.ticket),
     };
-    if (!wasAccepted(call, must)) return;
+    if (!books.wasAccepted(call, must)) return;
     const tickets = (key.isUncertain ? key.candidates : [use]).map((one) => one?.ticket);
     const ticket = tickets.find((one) => "messageId" in call.result && one?.id === call.result.messageId);
     expectSame(call, "replays its own reservation", ticket !== undefined, true);
@@ -184,7 +228,13 @@ export function judgeReserve(books: Books, call: Call<Reserve>): void {
     return;
   }
   const wanted = { ...command, contiguous: false };
-  const target = admit(books, call, wanted, malformed, key.doubts(call));
+  const must: Reasons = {
+    ...malformed,
+    ...key.reasons,
+    "CONFLICT: a profile forbids early reservations":
+      !late && forbidsGaps(books.sequenceOrNew(command.prefix).settings),
+  };
+  const target = admit(books, call, wanted, must, key.doubts);
   if (target === undefined) return;
   const expiresAt = books.steadyTime + limitMs;
   insist(!late || call.numbers.length === 0, "a late reservation has numbers");

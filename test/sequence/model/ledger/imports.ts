@@ -4,58 +4,96 @@ import {
   type Books,
   type Call,
   expectSame,
+  gapDate,
   type Holding,
   hasHardClose,
   insist,
   MANUAL_LEVEL,
+  mayBeOffStep,
   type Reasons,
-  wasAccepted,
+  type Series,
 } from "./books.js";
-import { lacksScope } from "./calendar.js";
+import { lacksScope, profileAllowsNumbers } from "./formats.js";
 import {
+  countersBetween,
   countersFrom,
   dateReasons,
   enterNumbers,
   findTarget,
   malformedReasons,
+  nextCounters,
+  passOver,
   scopeText,
   type Target,
 } from "./numbers.js";
 
-export function judgeImport(books: Books, call: Call<TakeOver>): void {
-  const { command, result } = call;
-  const { prefix, documentRef, documentDate, behind } = command;
-  const target = findTarget(books, call, command);
-  const { sequence, series, date } = target;
+/** Splits an import's numbers into new and known ones, and lists the reasons to refuse it. */
+export function planImport(books: Books, command: TakeOver) {
+  const { prefix, documentDate, behind } = command;
+  const target = findTarget(books, command);
+  const { sequence, series } = target;
   const { settings } = sequence;
   const listed = countersFrom(command.first, command.count, settings.step);
   const added = listed.filter((counter) => !series?.slots.has(counter));
   const known = listed.flatMap((counter) => series?.slots.get(counter) ?? []);
-  const must = {
+  const order = orderReasons(target, listed, added);
+  const must: Reasons = {
     ...malformedReasons(command),
-    "there is no such sequence": books.sequence(prefix) === undefined,
-    "the definition has changed": command.expectedVersion !== sequence.version,
-    "the maximum is exceeded": listed.some((counter) => counter > settings.maximum),
-    "a site, partition or type is missing": lacksScope(settings, command.scope),
+    "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined,
+    "PRECONDITION_FAILED: the definition has changed": command.expectedVersion !== sequence.version,
+    "VALIDATION_ERROR: the maximum is exceeded": listed.some((counter) => counter > settings.maximum),
+    "VALIDATION_ERROR: a site, partition or type is missing": lacksScope(settings, command.scope),
     ...holderReasons(books, command, known),
     ...(added.length > 0 && {
-      ...dateReasons(books, call, target, documentDate),
-      "the number before it is missing":
+      ...dateReasons(books, command, target, documentDate),
+      ...order.must,
+      "CONFLICT: the profile has no such number": !profileAllowsNumbers(prefix, settings, target, listed),
+      "CONFLICT: the number before it is missing":
         behind !== undefined && (behind >= command.first || !series?.slots.has(behind)),
     }),
   };
-  if (!wasAccepted(call, must, doubts(target, command, listed, known))) return;
+  const may: Reasons = {
+    ...order.may,
+    "CONFLICT: the void number may have been another document's":
+      command.documentRef !== "" && known.length === 1 && known[0]?.state === "void",
+  };
+  return { target, added, known, must, may };
+}
+
+export function judgeImport(books: Books, call: Call<TakeOver>): void {
+  const { command, result } = call;
+  const { target, added, known, must, may } = planImport(books, command);
+  if (!books.wasAccepted(call, must, may)) return;
   insist(result.kind === "takenOver", "an import has another kind of result");
   const counters = result.repeated ? [] : call.numbers.map(({ counter }) => counter);
   expectSame(call, "new counters", counters, added);
   if (result.repeated) return;
-  const holdings = enterNumbers(books, call, target, { state: "issued", expiresAt: 0 });
-  for (const { series: filled, counter } of holdings) {
-    filled.imported.add(counter);
-    filled.hasOldImports ||= call.level < MANUAL_LEVEL;
-    if ((!command.isDateAssumed || call.level < 4) && date > filled.lastDate) filled.lastDate = date;
-  }
-  books.giveToDocument(prefix, documentRef, { holdings: [...known, ...holdings], scope: scopeText(command.scope) });
+  const hole = holeBeside(books, target, command);
+  const reached = target.series?.current ?? -1;
+  const { series, holdings } = enterNumbers(books, call, target, { state: "issued", expiresAt: 0 });
+  for (const counter of counters) series.imported.add(counter);
+  const { step } = target.sequence.settings;
+  const isBesideGap = (counter: number) => [...series.skipped].some((one) => Math.abs(one - counter) < step);
+  series.hasKnownGaps &&= !counters.some(isBesideGap);
+  for (const counter of hole) series.skipped.add(counter);
+  passOver(series, call, hole[0] ?? 1, hole.at(-1) ?? 0, target.date);
+  if (!series.hasDrawn && series.current !== reached) series.runEnd = series.current;
+  series.hasKnownGaps &&= call.level >= 8;
+  series.hasOldImports ||= call.level < MANUAL_LEVEL;
+  if ((!command.isDateAssumed || call.level < 4) && target.date > series.lastDate) series.lastDate = target.date;
+  const grant = { holdings: [...known, ...holdings], scope: scopeText(command.scope) };
+  books.giveToDocument(command.prefix, command.documentRef, grant);
+}
+
+/** The counters that the list lacks: before its numbers, or after them if they precede the whole series. */
+function holeBeside(books: Books, target: Target, { first, count }: TakeOver): number[] {
+  const { series, sequence } = target;
+  const { step } = sequence.settings;
+  const [next = 0] = nextCounters(books, target, { count: 1, contiguous: true });
+  if (next < first || series === undefined) return countersBetween(next, first - 1, step);
+  const { slots, skipped, passed, current = 0 } = series;
+  const knownFrom = Math.min(current + 1, ...slots.keys(), ...skipped, ...passed.map((range) => range.first));
+  return countersBetween(first + count * step, knownFrom - 1, step);
 }
 
 /** Why the list contradicts what the ledger knows about numbers and documents. */
@@ -64,34 +102,61 @@ function holderReasons(books: Books, { prefix, documentRef, count }: TakeOver, k
   const last = books.documents.get(`${prefix} ${documentRef.trim()}`);
   const isOwn = (holding: Holding) =>
     last?.holdings.some(({ series, counter }) => series === holding.series && counter === holding.counter) === true;
-  const isAgreed = known.length === count && known.every(isOwn);
   // A document that lost a void number may have drawn again since.
   const isVoid = count === 1 && known[0]?.state === "void" && last !== undefined;
+  const isListed = known.length === count && last?.holdings.length === count && known.every(isOwn);
+  const isAgreed = isListed && (document !== undefined || isVoid);
   const drawn = known.filter(({ series, counter }) => !series.imported.has(counter));
   return {
-    "two systems issued a number": !isAgreed && drawn.some(({ series }) => series.restoredAt < MANUAL_LEVEL),
-    "a number may still go to another document":
+    "CONFLICT: two systems issued a number": !isAgreed && drawn.some(({ series }) => series.restoredAt < MANUAL_LEVEL),
+    "CONFLICT: a number may still go to another document":
       !isAgreed && drawn.some((holding) => ["released", "reserved"].includes(books.stateOf(holding))),
-    "the document has another number": document !== undefined && !isAgreed && !isVoid,
-    "a number belongs to another document": documentRef !== "" && known.length > 0 && !isAgreed && !isVoid,
+    "CONFLICT: the document has another number": document !== undefined && !isAgreed && !isVoid,
+    "CONFLICT: a number belongs to another document": documentRef !== "" && known.length > 0 && !isAgreed && !isVoid,
   };
 }
 
-/** Imports must succeed in the plain cases: into an unused counter, into skipped numbers, and as an exact repeat. */
-function doubts(
-  { sequence, series }: Target,
-  { documentRef }: TakeOver,
-  listed: readonly number[],
-  known: readonly Holding[],
-): Reasons {
-  const hasDrawn = series !== undefined && series.slots.size > series.imported.size;
-  return {
-    "Folio has drawn numbers before them": hasDrawn && listed.some((counter) => counter > (series.current ?? -1)),
-    "they may lie between two steps": sequence.largestStep > 1 && (series?.slots.size ?? 0) > 0,
-    "an earlier counter may have issued them": sequence.isRedefined || (series?.epoch ?? 0) > 0,
-    "a document may not match": known.length > 0 && (documentRef !== "" || hasDrawn),
-    "a profile has further rules": sequence.settings.profile !== "",
-    "they may fill a gap of a hard-closed day":
-      listed.some((one) => one <= (series?.current ?? -1)) && hasHardClose(sequence),
+/** Why new numbers can't join their series: beyond its counter, or in its gaps. */
+function orderReasons(target: Target, listed: readonly number[], added: readonly number[]) {
+  const { sequence, series, guard, floor, days } = target;
+  const reached = series?.current ?? -1;
+  const beyond = added.filter((counter) => counter > reached);
+  const fills = series?.hasDrawn ? added : added.filter((counter) => counter <= reached);
+  const dates = series ? added.filter((counter) => counter <= reached).map((one) => gapDate(series, one)) : [];
+  const must: Reasons = {
+    "CONFLICT: Folio has drawn the numbers before them":
+      beyond.length > 0 && series?.hasDrawn === true && reached === series.runEnd,
+    "CONFLICT: another counter may have issued them":
+      beyond.some((counter) => counter <= guard) || fills.some((counter) => counter <= floor),
+    "CONFLICT: they fill a gap of a hard-closed day": dates.some(
+      (date = "") => sequence.closedDays.get(date) === "hard",
+    ),
+    "CONFLICT: one would lie between two steps": series !== undefined && isOffStep(series, listed, added),
   };
+  const may: Reasons = {
+    "CONFLICT: an earlier epoch may have issued them":
+      series !== undefined &&
+      series.epoch > 0 &&
+      fills.some((one) => one <= Math.min(series.guard, ...series.slots.keys())),
+    "CONFLICT: they may fill an undated gap of a hard-closed day":
+      dates.includes(undefined) && hasHardClose(sequence, days),
+    "CONFLICT: an older level may have put numbers between two steps": mayBeOffStep(sequence),
+  };
+  return { must, may };
+}
+
+/** Whether a number would lie between two others that are one step apart. */
+function isOffStep({ slots, sequence }: Series, listed: readonly number[], added: readonly number[]): boolean {
+  const { step } = sequence.settings;
+  const has = (counter: number) => slots.has(counter) || listed.includes(counter);
+  const encloses = (low: number, high: number) =>
+    has(low) && has(high) && countersBetween(low + 1, high - 1).some((counter) => slots.has(counter));
+  return added.some(
+    (counter) =>
+      encloses(counter - step, counter) ||
+      encloses(counter, counter + step) ||
+      [...slots.values()].some(
+        (next) => counter < next.counter && next.counter - next.step < counter && slots.has(next.counter - next.step),
+      ),
+  );
 }

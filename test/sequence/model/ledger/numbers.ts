@@ -5,16 +5,20 @@ import {
   type Call,
   expectSame,
   findSeries,
+  gapDate,
   type Holding,
   insist,
+  MANUAL_LEVEL,
   mayBeOffStep,
+  noteReach,
+  periodOf,
   type Reasons,
   type Sequence,
   type Series,
   startSeries,
-  wasAccepted,
 } from "./books.js";
-import { daysBetween, isDate, lacksScope, numberFormat, periodName, scopeName } from "./calendar.js";
+import { type Days, daysBetween, daysOfPeriod, includes, isDate } from "./calendar.js";
+import { lacksScope, numberFormat, profileAllowsNumbers, scopeName } from "./formats.js";
 
 export type Wanted = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
 
@@ -25,95 +29,135 @@ export interface Target {
   readonly scope: ScopeValues;
   readonly period: string;
   readonly scopeKey: string;
+  readonly days: Days;
   readonly series: Series | undefined;
+  /** Other counters may have written the texts up to this one; -1 if none did. */
+  readonly floor: number;
+  /** New numbers are above this counter. */
+  readonly guard: number;
 }
 
-export function findTarget(books: Books, { result }: Call, wanted: Omit<Wanted, "contiguous">): Target {
-  const sequence = books.sequenceOrNew(wanted.prefix);
-  const date = isDate(wanted.documentDate) ? wanted.documentDate : books.today(sequence);
-  const plain = periodName(date, sequence.settings);
-  // After a change of the fiscal year, a year can be called 2027-FY01.
-  const isDated = sequence.isRedefined && "period" in result && result.period.startsWith(`${plain}-FY`);
-  const period = isDated ? result.period : plain;
-  const scopeKey = scopeName(sequence.settings, wanted.scope);
-  return { sequence, date, scope: wanted.scope, period, scopeKey, series: findSeries(sequence, period, scopeKey) };
+export function findTarget(books: Books, wanted: Pick<Wanted, "prefix" | "scope" | "documentDate">): Target {
+  const { prefix, scope, documentDate } = wanted;
+  const sequence = books.sequenceOrNew(prefix);
+  const { settings } = sequence;
+  const date = isDate(documentDate) ? documentDate : books.today(sequence);
+  const [period, scopeKey] = [periodOf(date, settings, sequence.datedYears), scopeName(settings, scope)];
+  const days = daysOfPeriod(period, settings);
+  const series = findSeries(sequence, period, scopeKey);
+  const floor = days.first > sequence.floor.lastDate ? -1 : sequence.floor.counter;
+  const guard = Math.max(series?.guard ?? -1, series?.floor === sequence.floor ? -1 : floor);
+  return { sequence, date, scope, period, scopeKey, days, series, floor, guard };
+}
+
+/** The target's series, after a call that uses it was accepted. */
+export function useSeries(target: Target): Series {
+  const series = target.series ?? startSeries(target.sequence, target);
+  series.guard = Math.max(series.guard, target.guard);
+  series.floor = target.sequence.floor;
+  return series;
 }
 
 /** The reasons that apply to every new document date. */
 export function dateReasons(
   books: Books,
-  { command }: Call,
+  { provenance }: Pick<Draw, "provenance">,
   target: Pick<Target, "sequence" | "date">,
   documentDate: string,
 ): Reasons {
   const { sequence, date } = target;
-  const { anyDate, daysAhead, validFrom, validUntil } = sequence.settings;
+  const { anyDate, daysAhead } = sequence.settings;
   const closing = sequence.closedDays.get(date);
   return {
-    "its date is too far ahead":
+    "VALIDATION_ERROR: its date is too far ahead":
       documentDate !== "" && !anyDate && daysBetween(books.today(sequence), date) > daysAhead,
-    "its day is closed": closing === "hard" || (closing === "soft" && command.provenance.isAdministrator !== true),
-    "the sequence is not valid on its date": date < validFrom || (validUntil !== "" && date > validUntil),
+    "CONFLICT: its day is closed": closing === "hard" || (closing === "soft" && provenance.isAdministrator !== true),
+    "CONFLICT: the sequence is not valid on its date": !isValidOn(sequence, date),
   };
 }
 
+export function isValidOn({ settings: { validFrom, validUntil } }: Sequence, date: string): boolean {
+  return date >= validFrom && (validUntil === "" || date <= validUntil);
+}
+
+export function isBackdated(books: Books, sequence: Sequence, date: string): boolean {
+  const { anyDate, daysBack } = sequence.settings;
+  return !anyDate && daysBetween(date, books.today(sequence)) > daysBack;
+}
+
 export function malformedReasons({ count, documentDate }: Pick<Wanted, "count" | "documentDate">): Reasons {
-  return { "its count is 0": count < 1, "its date doesn't exist": documentDate !== "" && !isDate(documentDate) };
+  return {
+    "VALIDATION_ERROR: its count is 0": count < 1,
+    "VALIDATION_ERROR: its date doesn't exist": documentDate !== "" && !isDate(documentDate),
+  };
 }
 
 /** Judges a request for new numbers, and returns its series if it was accepted. */
 export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, may: Reasons): Target | undefined {
-  const target = findTarget(books, call, wanted);
+  const { prefix } = wanted;
+  const target = findTarget(books, wanted);
   const { sequence, series, date } = target;
   const { settings } = sequence;
-  const isBackdated = !settings.anyDate && daysBetween(date, books.today(sequence)) > settings.daysBack;
-  const isExhausted = nextCounters(books, target, wanted).some((counter) => counter > settings.maximum);
-  const isOpen = isChoiceOpen(books, sequence);
-  const code = call.result.kind === "refused" ? call.result.code : "";
-  // A late reservation's result has no period, so it doesn't show that the year got another name.
-  const isLate = "late" in call.command && call.command.late;
-  const isSeriesKnown = !(isLate && sequence.isRedefined && settings.resetRule === "yearly");
-  const reasons = {
+  const fresh = nextCounters(books, target, wanted).filter((counter) => !series?.slots.has(counter));
+  const exceedsMaximum = (counters: readonly number[]) => counters.some((counter) => counter > settings.maximum);
+  const isOpen = isReuseOpen(target, wanted);
+  const reasons: Reasons = {
     ...must,
     ...malformedReasons(wanted),
-    ...dateReasons(books, call, target, wanted.documentDate),
-    "there is no such sequence": books.sequence(wanted.prefix) === undefined && !books.cluster.autoCreate,
-    "the sequence is not active": !settings.isActive,
-    "a site, partition or type is missing": lacksScope(settings, wanted.scope),
-    "its date is too far back": isBackdated,
-    "it is dated before the last number": settings.chronological && isSeriesKnown && date < (series?.lastDate ?? ""),
-    "the maximum is reached": isExhausted && !isOpen,
+    ...dateReasons(books, call.command, target, wanted.documentDate),
+    "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined && !books.cluster.autoCreate,
+    "CONFLICT: the sequence is not active": !settings.isActive,
+    "VALIDATION_ERROR: a site, partition or type is missing": lacksScope(settings, wanted.scope),
+    "VALIDATION_ERROR: its date is too far back": isBackdated(books, sequence, date),
+    "CONFLICT: it is dated before the last number": settings.chronological && date < (series?.lastDate ?? ""),
+    "EXHAUSTED: the maximum is reached": exceedsMaximum(fresh),
+    "CONFLICT: the profile has no such number": !profileAllowsNumbers(prefix, settings, target, fresh),
   };
-  const allowed = {
+  const allowed: Reasons = {
     ...may,
-    "a profile has further rules": settings.profile !== "",
-    "the counter may have to start higher": isOpen && code === "EXHAUSTED",
-    "the year may have another name": sequence.isRedefined && settings.chronological && code === "CONFLICT",
+    "EXHAUSTED: an older level may have lost released numbers":
+      isOpen && exceedsMaximum(nextCounters(books, target, { ...wanted, contiguous: true })),
   };
-  if (!wasAccepted(call, reasons, allowed)) return undefined;
-  books.sequences.set(wanted.prefix, sequence);
+  if (!books.wasAccepted(call, reasons, allowed)) return undefined;
+  books.sequences.set(prefix, sequence);
   return target;
 }
 
-/** Whether the manual doesn't say exactly which numbers come next. Numbers released below level 6 have no date. */
-function isChoiceOpen(books: Books, sequence: Sequence): boolean {
-  const hasUndatedNumbers = (books.firstLevel ?? 0) < 6 && sequence.closedDays.size > 0;
-  return sequence.isRedefined || hasUndatedNumbers || mayBeOffStep(sequence);
+/** Whether the manual doesn't say which released numbers come next, because an older level lost track of them. */
+export function isReuseOpen({ sequence, series }: Target, { contiguous }: Pick<Wanted, "contiguous">): boolean {
+  const isReused = sequence.settings.gapPolicy === "reuse" && !contiguous;
+  const isFreed = ({ state }: Holding) => state === "released" || state === "reserved";
+  return isReused && mayBeOffStep(sequence) && [...(series?.slots.values() ?? [])].some(isFreed);
 }
 
 /** The lowest released numbers, if they are reused, and then new ones. */
-function nextCounters(books: Books, { sequence, series }: Target, { count, contiguous }: Wanted): number[] {
+export function nextCounters(books: Books, target: Target, wanted: Pick<Wanted, "count" | "contiguous">): number[] {
+  const { sequence, series, floor, guard, days } = target;
   const { gapPolicy, start, step } = sequence.settings;
-  const reused = [...(gapPolicy === "reuse" && !contiguous ? (series?.slots.values() ?? []) : [])]
-    .filter((one) => books.stateOf(one) === "released" && one.isReusable && !sequence.closedDays.has(one.date))
+  // Numbers that were released below level 6 have no date, so any closed day of their period keeps them.
+  const isClosed = ({ date, changedBy }: Holding) =>
+    changedBy.level < 6
+      ? [...sequence.closedDays.keys()].some((day) => includes(days, day))
+      : sequence.closedDays.has(date);
+  const reused = [...(gapPolicy === "reuse" && !wanted.contiguous ? (series?.slots.values() ?? []) : [])]
+    .filter((one) => books.stateOf(one) === "released" && one.isReusable && one.counter > floor && !isClosed(one))
     .map(({ counter }) => counter)
-    .sort((one, other) => one - other);
-  const first = series?.current === undefined ? start : series.current + step;
-  return [...reused, ...countersFrom(first, count, step)].slice(0, count);
+    .sort((a, b) => a - b);
+  const first = firstAbove(guard, series?.current === undefined ? start : series.current + step, step);
+  return [...reused, ...countersFrom(first, wanted.count, step)].slice(0, wanted.count);
+}
+
+/** Counts on from `first` until it is above `guard`. */
+export function firstAbove(guard: number, first: number, step: number): number {
+  return first > guard ? first : first + (Math.floor((guard - first) / step) + 1) * step;
 }
 
 export function countersFrom(first: number, count: number, step: number): number[] {
-  return Array.from({ length: count }, (_, place) => first + place * step);
+  return Array.from({ length: count }, (_, index) => first + index * step);
+}
+
+export function countersBetween(first: number, last: number, step = 1): number[] {
+  return countersFrom(first, Math.max(0, Math.floor((last - first) / step) + 1), step);
 }
 
 /** Checks that an accepted request got the next numbers, and enters them. */
@@ -124,58 +168,68 @@ export function issueNext(
   wanted: Wanted,
   initial: Pick<Holding, "state" | "expiresAt">,
 ): Holding[] {
-  const { sequence } = target;
   const counters = call.numbers.map(({ counter }) => counter);
-  const expected = nextCounters(books, target, wanted);
+  const fresh = counters.filter((counter) => !target.series?.slots.has(counter));
   insist(counters.length === wanted.count, `${counters.length} numbers instead of ${wanted.count}`);
-  if (isChoiceOpen(books, sequence)) {
-    const { start, step, maximum } = sequence.settings;
-    const next = target.series?.current === undefined ? start : target.series.current + step;
-    const fresh = counters.filter((counter) => !target.series?.slots.has(counter));
-    const [first = next] = fresh;
-    const isInOrder = first === next || (sequence.isRedefined && first > next && first - step <= sequence.highest);
-    insist(isInOrder && (fresh.at(-1) ?? 0) <= maximum, `the new numbers start at ${first}, not at ${next}`);
-    expectSame(call, "new counters", fresh, countersFrom(first, fresh.length, step));
-  } else expectSame(call, "counters", counters, expected);
-  const holdings = enterNumbers(books, call, target, initial);
-  for (const { series } of holdings) series.lastDate = target.date;
+  if (isReuseOpen(target, wanted)) {
+    if (call.level >= MANUAL_LEVEL) books.verdicts.open.push("an older level may have lost released numbers");
+    expectSame(call, "new counters", fresh, nextCounters(books, target, { count: fresh.length, contiguous: true }));
+  } else expectSame(call, "counters", counters, nextCounters(books, target, wanted));
+  const { series, holdings } = enterNumbers(books, call, target, initial);
+  series.lastDate = target.date;
+  series.hasDrawn ||= fresh.length > 0;
+  series.runEnd = fresh.at(-1) ?? series.runEnd;
   return holdings;
 }
 
-/** Enters the result's numbers, after checking their texts and that nobody else has them. */
+/** Enters the result's numbers, after checking their texts and that no other holder has them. */
 export function enterNumbers(
   books: Books,
   call: Call,
-  { sequence, date, scope, period, scopeKey, series: known }: Target,
+  target: Target,
   initial: Pick<Holding, "state" | "expiresAt">,
-): Holding[] {
-  const { result } = call;
+): { readonly series: Series; readonly holdings: Holding[] } {
+  const { result, command } = call;
+  const { sequence, date, scope, period } = target;
+  const { prefix, settings } = sequence;
   insist("ranges" in result && result.period === period, `the numbers are not of the period "${period}"`);
-  const series = known ?? startSeries(sequence, period, scopeKey, result.epoch);
+  const series = useSeries(target);
   insist(series.epoch === result.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
-  const format = numberFormat(sequence.prefix, sequence.settings, date, scope);
-  const isReusable = sequence.settings.gapPolicy === "reuse";
-  return call.numbers.map(({ counter, text }) => {
+  const format = numberFormat(prefix, settings, date, scope);
+  const issue = { drawId: call.id, issuedBy: command.kind, issuedAt: call.time, changedBy: call };
+  const holdings = call.numbers.map(({ counter, text }) => {
     insist(text === format(counter), `${text} should read ${format(counter)}`);
+    const earlier = series.slots.get(counter);
     const rivals = sequence.holdings.filter((other) => other.text === text && !mayRepeat(other, series));
-    for (const other of [...rivals, series.slots.get(counter)]) {
+    for (const other of [...rivals, earlier]) {
       const state = other === undefined ? "released" : books.stateOf(other);
       insist(state === "released", `${text} was issued again, although ${other?.text} of ${other?.drawId} is ${state}`);
     }
-    const holding = { counter, text, series, drawId: call.id, date, isReusable, ...initial };
+    const oldDate = series.skipped.delete(counter) ? gapDate(series, counter) : earlier?.date;
+    sequence.changes.push({ date, call }, { date: oldDate ?? date, call });
+    const [step, isReusable] = [earlier?.step ?? settings.step, settings.gapPolicy === "reuse"];
+    const holding = { counter, text, series, scope, step, date, isReusable, ...issue, ...initial };
     series.slots.set(counter, holding);
     series.current = Math.max(series.current ?? counter, counter);
-    series.lowest = Math.min(series.lowest, counter, sequence.settings.start);
+    series.lowest = Math.min(series.lowest, counter, settings.start);
     series.guard = Math.max(series.guard, counter);
-    sequence.highest = Math.max(sequence.highest, counter);
+    noteReach(sequence, counter, date);
     sequence.holdings.push(holding);
     return holding;
   });
+  return { series, holdings };
 }
 
-/** Only a forced reset repeats numbers. After a redefinition, those can be numbers of another series. */
+/** Only a forced reset repeats numbers. Below a floor, those can be numbers of another series. */
 function mayRepeat({ series: earlier }: Holding, series: Series): boolean {
-  return earlier.isOver || (earlier !== series && series.sequence.isRedefined && series.sequence.wasForced);
+  const { hadFloor, wasForced } = series.sequence;
+  return wasForced && (earlier.isOver || (earlier !== series && hadFloor));
+}
+
+/** Records that a reset or an import passed over the counters from `first` to `last`, which count for this day. */
+export function passOver(series: Series, call: Call, first: number, last: number, date: string): void {
+  if (first > last || call.level < MANUAL_LEVEL) return;
+  series.passed.push({ first, last, date });
 }
 
 export function scopeText({ site, partition, documentType }: ScopeValues): string {

@@ -8,11 +8,12 @@ import {
   findSeries,
   type Holding,
   insist,
+  isNewest,
   type Reasons,
+  same,
   type Ticket,
-  wasAccepted,
 } from "./books.js";
-import { isDate, periodName } from "./calendar.js";
+import { includes, isDate } from "./calendar.js";
 import { Key } from "./draws.js";
 import { admit, dateReasons, issueNext, scopeText, textsOf } from "./numbers.js";
 
@@ -36,9 +37,9 @@ export function judgeSettlement(books: Books, call: Settling): void {
   const ticket = books.tickets.find(
     ({ id, request }) => id === command.reservation && request.prefix === command.prefix,
   );
-  if (ticket === undefined) wasAccepted(call, { "there is no such reservation": true });
+  if (ticket === undefined) books.wasAccepted(call, { "NOT_FOUND: there is no such reservation": true });
   else if (command.counter !== undefined) judgeOneOfTicket(books, call, ticket);
-  else if (ticket.settled !== undefined) judgeTicketAgain(call, ticket.settled);
+  else if (ticket.settled !== undefined) judgeTicketAgain(books, call, ticket.settled);
   else if (ticket.request.late) judgeLateTicket(books, call, ticket);
   else judgeTicket(books, call, ticket);
 }
@@ -56,8 +57,8 @@ function documentReasons(books: Books, call: Settling): Reasons {
   const { kind, prefix } = call.command;
   const isRequired = kind === "confirm" && books.sequence(prefix)?.settings.documentRequired === true;
   return {
-    "it names no document": isRequired && documentOf(call) === "",
-    "the document has a number": books.document(prefix, documentOf(call)) !== undefined,
+    "VALIDATION_ERROR: it names no document": isRequired && documentOf(call) === "",
+    "CONFLICT: the document has a number": books.document(prefix, documentOf(call)) !== undefined,
   };
 }
 
@@ -65,12 +66,20 @@ function settle(books: Books, call: Settling, holdings: readonly Holding[], tick
   const to = OUTCOMES[call.command.kind];
   const counters = (numbers: readonly { readonly counter: number }[]) => numbers.map(({ counter }) => counter).join();
   insist(counters(call.numbers) === counters(holdings), `settled ${counters(call.numbers)}, not ${counters(holdings)}`);
-  if (ticket !== undefined) expectSame(call, "texts", textsOf(call.numbers), textsOf(holdings));
+  if (ticket !== undefined || call.rest !== undefined)
+    expectSame(call, "texts", textsOf(call.numbers), textsOf(holdings));
+  const { result } = call;
+  for (const { series } of holdings) {
+    const settled = "scopeKey" in result ? [result.period, result.scopeKey, result.epoch] : [];
+    same("series", settled, [series.period, series.scopeKey, series.epoch]);
+  }
   const changed = holdings.filter((holding) => books.stateOf(holding) !== to);
   expectSame(call, "repeated", isRepeat(call), changed.length === 0);
   for (const holding of changed) {
     insist(CAN_BECOME[books.stateOf(holding)].includes(to), `${holding.text} went from ${holding.state} to ${to}`);
+    holding.series.sequence.changes.push({ date: holding.date, call });
     holding.state = to;
+    holding.changedBy = call;
     holding.isReusable = holding.series.sequence.settings.gapPolicy === "reuse";
   }
   if (ticket === undefined || changed.length === 0) return;
@@ -79,69 +88,90 @@ function settle(books: Books, call: Settling, holdings: readonly Holding[], tick
 
 function judgeNumber(books: Books, call: Settling): void {
   const { command } = call;
-  const { period, scopeKey, counter = -1, messageId } = command;
+  const { period, scopeKey, counter = -1 } = command;
   const key = command.kind === "release" ? new Key(books, command, [period, scopeKey, counter]) : undefined;
-  const series = findSeries(books.sequence(command.prefix), period, scopeKey);
-  const holding = series?.slots.get(counter);
+  const { holding, ...named } = findNamed(books, call);
   if (key?.use !== undefined || (key?.isUncertain && key.candidates.length > 0 && isRepeat(call))) {
-    if (wasAccepted(call, { "the key stands for another request": key.isMismatch })) {
+    if (books.wasAccepted(call, { "IDEMPOTENCY_MISMATCH: the key stands for another request": key.isMismatch })) {
       insist(isRepeat(call), "a retry released the number again");
     }
     return;
   }
   const state = holding && books.stateOf(holding);
   const to = OUTCOMES[command.kind];
-  const isFrozen = series?.sequence.closedDays.get(holding?.date ?? "") === "hard";
-  const owner = ownerReasons(holding, messageId);
-  const must = {
-    ...owner.must,
-    "its state can't change that way": state !== undefined && state !== to && !CAN_BECOME[state].includes(to),
-    "its day is closed for good": isFrozen && state !== to && state !== "reserved" && to !== "confirmed",
-    "only a reservation is confirmed for a document": documentOf(call) !== "",
+  const isFrozen = holding?.series.sequence.closedDays.get(holding.date) === "hard";
+  const must: Reasons = {
+    ...named.must,
+    ...key?.reasons,
+    "CONFLICT: its state can't change that way": state !== undefined && state !== to && !CAN_BECOME[state].includes(to),
+    "CONFLICT: its day is hard-closed": isFrozen && state !== to && state !== "reserved" && to !== "confirmed",
+    "VALIDATION_ERROR: only a reservation is confirmed for a document": documentOf(call) !== "",
     ...(state === "reserved" && documentReasons(books, call)),
   };
-  const may = { ...key?.doubts(call), ...owner.may };
-  if (!wasAccepted(call, must, may)) return;
+  const may = { ...key?.doubts, ...named.may };
+  if (!books.wasAccepted(call, must, may)) return;
   insist(holding !== undefined, "settled a number that was never issued");
   settle(books, call, [holding]);
   key?.store({});
 }
 
-/** A call may name the draw that it expects the number to belong to. Folio only has to check that once the number was reused. */
-function ownerReasons(holding: Holding | undefined, messageId: string): { must: Reasons; may: Reasons } {
-  const { series, counter, drawId } = holding ?? {};
-  const isOthers = messageId !== "" && drawId !== messageId;
-  const lives = series?.sequence.holdings.filter((one) => one.series === series && one.counter === counter) ?? [];
-  return {
-    must: {
-      "the number was never issued": holding === undefined,
-      "it belongs to a later draw": isOthers && lives.length > 1,
-    },
-    may: { "it names another draw": isOthers },
+/** The number that a call names: by its text if it came through the REST app, or else by its counter. */
+function findNamed(books: Books, { command, rest }: Settling | Call<CorrectDate>) {
+  const { prefix, period, scopeKey, counter = -1, fullNumber, messageId } = command;
+  const series = findSeries(books.sequence(prefix), period, scopeKey);
+  const lives =
+    rest !== undefined && fullNumber !== ""
+      ? books.holdings(prefix).filter(({ text }) => text === fullNumber)
+      : books.holdings(prefix).filter((one) => one.series === series && one.counter === counter);
+  const holding = lives.at(-1);
+  const isOthers = holding !== undefined && messageId !== "" && holding.drawId !== messageId;
+  const isGone = holding !== undefined && (holding.series.isOver || holding.series.sequence.isDeleted);
+  const must: Reasons = {
+    "NOT_FOUND: the number was never issued": holding === undefined,
+    "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined,
+    "CONFLICT: it belongs to another draw": isOthers && (rest !== undefined || lives.length > 1),
+    "CONFLICT: its counter was drawn again with another text": holding !== undefined && !isNewest(holding),
+    "CONFLICT: its counter has started over": isGone,
+    "CONFLICT: the same release was made before, and the number was drawn again":
+      rest !== undefined && command.kind === "release" && messageId === "" && isReleasedAgain(books, command, lives),
   };
+  // Apply only has to check the draw once the number was reused.
+  const may: Reasons = { "CONFLICT: it names another draw": isOthers };
+  return { holding, must, may };
+}
+
+function isReleasedAgain(books: Books, { provenance, reason }: Release, lives: readonly Holding[]): boolean {
+  const [before, now] = [lives.at(-2)?.changedBy.command, lives.at(-1)];
+  if (before?.kind !== "release" || now === undefined || books.stateOf(now) === "released") return false;
+  return before.provenance.principal === provenance.principal && before.reason === reason;
 }
 
 export function judgeCorrection(books: Books, call: Call<CorrectDate>): void {
-  const { prefix, period, scopeKey, counter, messageId, documentDate: date } = call.command;
+  const { command, result } = call;
+  const { prefix, documentDate: date } = command;
   const sequence = books.sequenceOrNew(prefix);
-  const { settings, closedDays, isRedefined } = sequence;
-  const holding = findSeries(sequence, period, scopeKey)?.slots.get(counter);
-  const owner = ownerReasons(holding, messageId);
-  const must = {
-    ...owner.must,
-    "its date doesn't exist": !isDate(date),
-    "the number is not in use": holding !== undefined && !["issued", "confirmed"].includes(books.stateOf(holding)),
+  const { closedDays } = sequence;
+  const { holding, ...named } = findNamed(books, call);
+  const must: Reasons = {
+    ...named.must,
+    "VALIDATION_ERROR: its date doesn't exist": !isDate(date),
+    "CONFLICT: the number is not in use":
+      holding !== undefined && !["issued", "confirmed"].includes(books.stateOf(holding)),
     ...(holding !== undefined &&
       holding.date !== date &&
       isDate(date) && {
-        ...dateReasons(books, call, { sequence, date }, date),
-        "the old or the new day is closed": closedDays.has(holding.date) || closedDays.has(date),
-        "the date is in another period": !isRedefined && periodName(date, settings) !== period,
+        ...dateReasons(books, command, { sequence, date }, date),
+        "CONFLICT: the old or the new day is closed": closedDays.has(holding.date) || closedDays.has(date),
+        "CONFLICT: the date is in another period": !includes(holding.series.days, date),
       }),
   };
-  if (!wasAccepted(call, must, { ...owner.may, "its series may follow an earlier rule": isRedefined })) return;
-  insist(holding !== undefined, "corrected a number that was never issued");
-  if (holding.date !== date && date > holding.series.lastDate) holding.series.lastDate = date;
+  if (!books.wasAccepted(call, must, named.may)) return;
+  insist(holding !== undefined && result.kind === "dateCorrected", "corrected a number that was never issued");
+  const isChanged = holding.date !== date;
+  same("old date, changed", [result.oldDocumentDate, result.earlier.length > 0], [holding.date, isChanged]);
+  if (!isChanged) return;
+  sequence.changes.push({ date, call }, { date: holding.date, call });
+  if (date > holding.series.lastDate) holding.series.lastDate = date;
   holding.date = date;
 }
 
@@ -150,26 +180,30 @@ function isGone(books: Books, { holdings: [first], request }: Ticket): boolean {
   return sequence === undefined || (first !== undefined && (first.series.isOver || first.series.sequence !== sequence));
 }
 
-function judgeTicketAgain(call: Settling, settled: NonNullable<Ticket["settled"]>): void {
+function judgeTicketAgain(books: Books, call: Settling, settled: NonNullable<Ticket["settled"]>): void {
   const { to, document, holdings } = settled;
-  const must = {
-    "it was settled differently": to !== OUTCOMES[call.command.kind] || document !== documentOf(call),
-    "a number is void": to === "confirmed" && holdings.some((one) => one.state === "void" && !one.series.isOver),
+  const isVoid = ({ state, series }: Holding) => state === "void" && !series.isOver && !series.sequence.isDeleted;
+  const must: Reasons = {
+    "CONFLICT: it was settled differently": to !== OUTCOMES[call.command.kind] || document !== documentOf(call),
+    "CONFLICT: a number is void": to === "confirmed" && holdings.some(isVoid),
   };
-  const isOld = holdings.some(({ series }) => series.isOver || series.sequence.isDeleted);
-  if (!wasAccepted(call, isOld ? {} : must, { "its counter has started over": isOld })) return;
+  if (!books.wasAccepted(call, must)) return;
   insist(isRepeat(call), "a reservation was settled twice");
   if (to === "confirmed") expectSame(call, "texts", textsOf(call.numbers), textsOf(holdings));
 }
 
 function judgeLateTicket(books: Books, call: Settling, ticket: Ticket): void {
-  const gone = { "its sequence was deleted": isGone(books, ticket) };
+  const gone = { "CONFLICT: its sequence was deleted": isGone(books, ticket) };
   if (call.command.kind === "release") {
-    if (wasAccepted(call, gone)) ticket.settled = { to: "released", document: "", holdings: [] };
+    if (books.wasAccepted(call, gone)) ticket.settled = { to: "released", document: "", holdings: [] };
     return;
   }
   const wanted = { ...ticket.request, contiguous: true };
-  const must = { ...gone, ...documentReasons(books, call), "it has expired": ticket.expiresAt <= books.steadyTime };
+  const must: Reasons = {
+    ...gone,
+    ...documentReasons(books, call),
+    "CONFLICT: it has expired": ticket.expiresAt <= books.steadyTime,
+  };
   const target = admit(books, call, wanted, must, {});
   if (target === undefined) return;
   const holdings = issueNext(books, call, target, wanted, { state: "confirmed", expiresAt: 0 });
@@ -182,13 +216,13 @@ function judgeTicket(books: Books, call: Settling, ticket: Ticket): void {
   const to = OUTCOMES[call.command.kind];
   const hasExpired = ticket.expiresAt <= books.steadyTime;
   const open = ticket.holdings.filter((holding) => books.stateOf(holding) === "reserved");
-  const must = {
-    "its counter has started over": isGone(books, ticket),
-    "it has expired": hasExpired && to === "confirmed",
-    "its numbers were settled one by one": !hasExpired && open.length === 0,
+  const must: Reasons = {
+    "CONFLICT: its counter has started over": isGone(books, ticket),
+    "CONFLICT: it has expired": hasExpired && to === "confirmed",
+    "CONFLICT: its numbers were settled one by one": !hasExpired && open.length === 0,
     ...documentReasons(books, call),
   };
-  if (!wasAccepted(call, must)) return;
+  if (!books.wasAccepted(call, must)) return;
   if (hasExpired) insist(isRepeat(call), "an expired reservation changed numbers");
   else settle(books, call, open, ticket);
   ticket.settled = { to, document: documentOf(call), holdings: open };
@@ -201,14 +235,15 @@ function judgeOneOfTicket(books: Books, call: Settling, ticket: Ticket): void {
   const state = holding && books.stateOf(holding);
   const document = books.document(command.prefix, documentOf(call));
   const isOthers = documentOf(call) !== "" && !document?.holdings.some((one) => one === holding);
-  const must = {
-    "its counter has started over": isGone(books, ticket),
-    "the reservation has no such number": holding === undefined,
-    "the number is no longer reserved": state !== "reserved" && state !== to,
-    "it was confirmed for another document": state === "confirmed" && isOthers,
+  const must: Reasons = {
+    "CONFLICT: its counter has started over": isGone(books, ticket),
+    "VALIDATION_ERROR: a late reservation has no numbers yet": ticket.holdings.length === 0,
+    "NOT_FOUND: the reservation has no such number": ticket.holdings.length > 0 && holding === undefined,
+    "CONFLICT: the number is no longer reserved": state !== undefined && state !== "reserved" && state !== to,
+    "CONFLICT: it was confirmed for another document": state === "confirmed" && isOthers,
     ...(state === "reserved" && documentReasons(books, call)),
   };
-  if (!wasAccepted(call, must)) return;
+  if (!books.wasAccepted(call, must)) return;
   insist(holding !== undefined, "settled a number of another reservation");
   settle(books, call, [holding], ticket);
 }

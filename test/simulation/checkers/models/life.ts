@@ -2,6 +2,7 @@ import { type Command, levelOf, type Provenance } from "../../../../src/sequence
 import { type CommandStep, toCommand } from "../../../sequence/model/generator.js";
 import { Books, MANUAL_LEVEL } from "../../../sequence/model/ledger/books.js";
 import { judge } from "../../../sequence/model/ledger/commands.js";
+import { LANE_LEVEL } from "../../../sequence/model/ledger/draws.js";
 import { describe, numbersIn } from "../../../sequence/model/observe.js";
 import { isLiving } from "../../operations/prefixes.js";
 import type { Effect } from "../effect.js";
@@ -52,7 +53,8 @@ export class LifeModel {
   applied(effect: Effect): void {
     const { command, result, place: id, time, level, attempt } = effect;
     const steadyTime = this.#clock.at(effect);
-    this.#books.firstLevel ??= level;
+    // The ledger doesn't see when other clients' keys from before lanes expire.
+    if (level < LANE_LEVEL) this.#books.lanelessKeysEnd = Number.POSITIVE_INFINITY;
     this.#books.level = level;
     if (this.#isAbandoned || !(isOfLife(effect) || command.kind === "seedSettings")) return;
     this.#applied.push(command);

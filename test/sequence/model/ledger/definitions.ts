@@ -1,0 +1,160 @@
+/** Definitions, and the rules that keep their texts apart (src/sequence/definition-checks/README.md). */
+import type { Configure } from "../../../../src/sequence/command.js";
+import {
+  type Books,
+  type Call,
+  expectSame,
+  type Form,
+  insist,
+  type Reasons,
+  type Sequence,
+  type Settings,
+} from "./books.js";
+import { dateAt, dateTokens, fiscalStart } from "./calendar.js";
+import {
+  COUNTER_DIGITS_MAX,
+  type Pattern,
+  patternOf,
+  profileAllowsSettings,
+  shareText,
+  showsSeries,
+  spellingOf,
+} from "./formats.js";
+
+/** The template and `padding` always agree on the counter's width. */
+export function changeSettings(before: Settings, { zoneTransitions: _, ...change }: Configure["change"]): Settings {
+  const next = { ...before, ...change } as Settings;
+  if (next.template === "") return next;
+  const padding = change.padding ?? Number(/\{SEQ:(\d+)\}/.exec(next.template)?.[1] ?? 0);
+  const template = next.template.replace(/\{SEQ(:\d+)?\}/, padding === 0 ? "{SEQ}" : `{SEQ:${padding}}`);
+  return { ...next, template, padding };
+}
+
+/** A fiscal year that starts on another day is another spelling. */
+function isSameSpelling(prefix: string, a: Settings, b: Settings): boolean {
+  const spelling = spellingOf(prefix, a);
+  return spelling === spellingOf(prefix, b) && (!spelling.includes("{FY}") || fiscalStart(a) === fiscalStart(b));
+}
+
+/** Forms with the same name have the same counters. */
+function countersName({ settings, datedYears }: Pick<Form, "settings" | "datedYears">): string {
+  const { resetRule, scope } = settings;
+  return `${scope} ${resetRule} ${resetRule === "yearly" ? `${fiscalStart(settings)} ${datedYears}` : ""}`;
+}
+
+function usedForms({ forms }: Sequence): Form[] {
+  return forms.filter(({ highest }) => highest >= 0);
+}
+
+/** The texts that a form has written. */
+function writtenPattern(prefix: string, { settings, widths, highest }: Form): Pattern {
+  return patternOf(spellingOf(prefix, settings), Math.min(...widths), Math.max(...widths, String(highest).length));
+}
+
+/** Whether the settings could write a text of a form with another spelling. */
+function mayRepeatText(sequence: Sequence, next: Settings): boolean {
+  const { prefix } = sequence;
+  const coming = patternOf(spellingOf(prefix, next), next.padding, COUNTER_DIGITS_MAX);
+  return usedForms(sequence).some(
+    (form) => !isSameSpelling(prefix, form.settings, next) && shareText(writtenPattern(prefix, form), coming),
+  );
+}
+
+/** The texts of a format, up to the counter's width. Those that outgrow it aren't checked between sequences. */
+export function intendedPattern(prefix: string, settings: Settings): Pattern {
+  const { padding } = settings;
+  return patternOf(spellingOf(prefix, settings), padding, padding > 1 ? padding : COUNTER_DIGITS_MAX);
+}
+
+/** The other sequences that could write a text of these settings. An unchanged format isn't checked again. */
+export function overlapping(books: Books, prefix: string, next: Settings): Sequence[] {
+  const before = books.sequence(prefix)?.settings;
+  if ((["template", "padding", "separator"] as const).every((name) => before?.[name] === next[name])) return [];
+  const own = intendedPattern(prefix, next);
+  return books.living.filter(
+    (other) => other.prefix !== prefix && shareText(own, intendedPattern(other.prefix, other.settings)),
+  );
+}
+
+export function configureReasons(books: Books, { prefix, change, expectedVersion, ifAbsent }: Configure): Reasons {
+  const existing = books.sequence(prefix);
+  if (ifAbsent && existing !== undefined) return {};
+  const sequence = books.sequenceOrNew(prefix);
+  const next = changeSettings(sequence.settings, change);
+  const today = dateAt(books.time, next.timeZone);
+  return {
+    "PRECONDITION_FAILED: the version differs":
+      expectedVersion !== undefined && expectedVersion !== (existing?.version ?? 0),
+    "VALIDATION_ERROR: the maximum is below the start": next.maximum < next.start,
+    "VALIDATION_ERROR: reused numbers can't be chronological": next.chronological && next.gapPolicy === "reuse",
+    "VALIDATION_ERROR: it would never be valid": next.validUntil !== "" && next.validFrom > next.validUntil,
+    "VALIDATION_ERROR: the format doesn't show the period or scope": !showsSeries(next),
+    "VALIDATION_ERROR: the profile forbids it": !profileAllowsSettings(prefix, next, today),
+    "CONFLICT: the maximum is below an issued number": next.maximum < sequence.highest,
+    "CONFLICT: the format could repeat a number": mayRepeatText(sequence, next),
+  };
+}
+
+export function judgeConfigure(books: Books, call: Call<Configure>): void {
+  const { command, result, rest } = call;
+  const { prefix, change, ifAbsent } = command;
+  const existing = books.sequence(prefix);
+  const sequence = books.sequenceOrNew(prefix);
+  const before = sequence.settings;
+  const next = changeSettings(before, change);
+  const must: Reasons = {
+    ...configureReasons(books, command),
+    "CONFLICT: another sequence has the same texts":
+      rest?.allowsOverlap === false && overlapping(books, prefix, next).length > 0,
+  };
+  if (!books.wasAccepted(call, must)) return;
+  insist(result.kind === "configured", "a definition has another kind of result");
+  const choosesZone = change.timeZone !== undefined && !sequence.hasChosenZone;
+  const differs = JSON.stringify(next) !== JSON.stringify(before) || !sequence.isDefined || choosesZone;
+  const isChanged = differs && !(ifAbsent && existing !== undefined);
+  expectSame(call, "created, changed", [result.created, result.changed], [existing === undefined, isChanged]);
+  if (existing !== undefined && result.changed) sequence.version++;
+  expectSame(call, "version", result.definition.version, sequence.version);
+  if (!isChanged) return;
+  changeForm(sequence, next, call.level);
+  if (next.step !== before.step) for (const series of sequence.series.values()) series.hasKnownGaps = false;
+  sequence.settings = next;
+  sequence.isDefined = true;
+  sequence.hasChosenZone ||= choosesZone;
+  sequence.largestStep = Math.max(sequence.largestStep, next.step);
+  books.sequences.set(prefix, sequence);
+}
+
+/** The same spelling with other counters sets a floor, so that they continue above every number so far. */
+function changeForm(sequence: Sequence, settings: Settings, level: number): void {
+  const { prefix, forms } = sequence;
+  const current = forms.at(-1) as Form;
+  const hasOtherCounters = countersName({ settings, datedYears: current.datedYears }) !== countersName(current);
+  if (level >= 4 && hasOtherCounters && settings.resetRule === "yearly") {
+    sequence.datedYears = lastDatedYear(sequence, settings);
+  }
+  const unused: Form = { settings, datedYears: sequence.datedYears, widths: new Set(), highest: -1 };
+  const isSpeltAlike = (form: Form) => isSameSpelling(prefix, form.settings, settings);
+  const isSameForm = (form: Form) => isSpeltAlike(form) && countersName(form) === countersName(unused);
+  const used = usedForms(sequence);
+  const form = used.find(isSameForm) ?? unused;
+  form.widths.add(settings.padding);
+  sequence.forms = [...used.filter((other) => other !== form), form];
+  if (isSameForm(current)) return;
+  if (used.some((other) => other !== form && isSpeltAlike(other))) {
+    sequence.floor = { counter: sequence.highest, lastDate: sequence.lastDate };
+    sequence.hadFloor = true;
+  } else sequence.floor.counter = -1;
+}
+
+/** The last year whose plain name already belongs to a fiscal year with other days. */
+function lastDatedYear(sequence: Sequence, next: Settings): number {
+  const years = usedForms(sequence)
+    .filter(({ settings }) => settings.resetRule === "yearly")
+    .map(({ settings, datedYears }) => {
+      if (fiscalStart(settings) === fiscalStart(next)) return datedYears;
+      const year = Number(dateTokens(sequence.lastDate, settings).FY);
+      return year > datedYears ? year : 0;
+    });
+  return Math.max(0, ...years);
+}

@@ -1,0 +1,263 @@
+/** Every way of reading must agree with the ledger. Sequences and lookups are judged here; gaps and records in the files beside this one. */
+import type { Command } from "../../../../src/sequence/command.js";
+import type { DefinitionsAnswer, FoundNumber, Query } from "../../../../src/sequence/query.js";
+import { type Books, type Holding, insist, isNewest, type Sequence, type Series, same } from "./books.js";
+import { dateAt, dayNumber } from "./calendar.js";
+import { closableDays } from "./commands.js";
+import { changeSettings, configureReasons, intendedPattern, overlapping } from "./definitions.js";
+import { lacksScope, NO_SCOPE, numberFormat, shareText } from "./formats.js";
+import { planImport } from "./imports.js";
+import { findTarget, firstAbove, isReuseOpen, isValidOn, nextCounters, textsOf } from "./numbers.js";
+import { type Folio, type QueryJudge, read, sample } from "./reader.js";
+import { judgeAudit, judgeCheckpoints, judgeEvents, judgeExport } from "./records.js";
+import { judgeGaps, judgeReports, judgeValidation } from "./reports.js";
+
+const HQ = { site: "HQ", partition: "HQ", documentType: "HQ" };
+
+/** A query without a judge doesn't compile. */
+export const QUERY_JUDGES: Readonly<Record<Query["kind"], QueryJudge>> = {
+  definition: judgeDefinition,
+  definitions: judgeDefinitions,
+  status: each(judgeStatus),
+  preview: each(judgePreview),
+  closings: each(judgeClosings),
+  period: each(judgePeriod),
+  dryRun: judgeDryRun,
+  importDryRun: judgeImportDryRun,
+  sharedNumbers: each(judgeSharedNumbers),
+  document: each(judgeDocuments),
+  number: judgeNumbers,
+  counter: each(judgeCounters),
+  counterSearch: judgeCounterSearch,
+  gaps: each(judgeGaps),
+  validation: each(judgeValidation),
+  periodReport: each(judgeReports),
+  audit: judgeAudit,
+  events: judgeEvents,
+  export: judgeExport,
+  checkpoints: judgeCheckpoints,
+  keyHolders: async (books, folio) => {
+    const { holders } = await read(folio, { kind: "keyHolders" });
+    const names = holders.map(({ name }) => name);
+    same("callers with keys", names, [...books.keyHolders]);
+  },
+};
+
+function each(judge: (books: Books, folio: Folio, sequence: Sequence) => Promise<void>): QueryJudge {
+  return async (books, folio) => {
+    for (const sequence of books.living) await judge(books, folio, sequence);
+  };
+}
+
+async function judgeDefinition(books: Books, folio: Folio): Promise<void> {
+  for (const prefix of [...books.sequences.keys(), "UNUSED"]) {
+    const answer = await folio.query({ kind: "definition", prefix });
+    const sequence = books.sequence(prefix);
+    if (sequence === undefined) {
+      const found = answer.kind === "absent" && [answer.wasDeleted === true, answer.needsDefinition === true];
+      same(`${prefix} was deleted, needs a definition`, found, [
+        books.sequences.has(prefix),
+        !books.cluster.autoCreate,
+      ]);
+      continue;
+    }
+    insist(answer.kind === "definition", `${prefix} has no definition`);
+    for (const [name, value] of Object.entries({ ...sequence.settings, version: sequence.version })) {
+      same(`${name} of ${prefix}`, Reflect.get(answer.definition, name), value);
+    }
+  }
+}
+
+async function judgeDefinitions(books: Books, folio: Folio): Promise<void> {
+  const listed: string[] = [];
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const page: DefinitionsAnswer = await read(folio, { kind: "definitions", after, limit: 2 });
+    listed.push(...page.definitions.map(({ prefix, version }) => `${prefix} ${version}`));
+    after = page.next;
+  }
+  const expected = books.living.map(({ prefix, version }) => `${prefix} ${version}`);
+  same("definitions", listed, expected);
+}
+
+/** The next numbers of today, as single draws would get them. */
+function upcoming(books: Books, sequence: Sequence, scope: typeof HQ, count: number) {
+  const { prefix, settings } = sequence;
+  const target = findTarget(books, { prefix, scope, documentDate: "" });
+  const wanted = { count, contiguous: false };
+  const counters = nextCounters(books, target, wanted).filter((counter) => counter <= settings.maximum);
+  const isShut =
+    !settings.isActive ||
+    lacksScope(settings, scope) ||
+    sequence.closedDays.get(target.date) === "hard" ||
+    !isValidOn(sequence, target.date);
+  const texts = isShut ? [] : counters.map(numberFormat(prefix, settings, target.date, scope));
+  return { target, counters, texts, isKnown: !isReuseOpen(target, wanted) };
+}
+
+async function judgeStatus(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
+  const { prefix, settings, holdings } = sequence;
+  const status = await read(folio, { kind: "status", prefix, scope: HQ });
+  const { target, counters, texts, isKnown } = upcoming(books, sequence, HQ, 1);
+  const { period, series, guard } = target;
+  const count = (state: string) => [...(series?.slots.values() ?? [])].filter((one) => books.stateOf(one) === state);
+  const expected = {
+    period,
+    epoch: series?.epoch ?? 0,
+    totalGenerated: holdings.length,
+    lastGenerated: holdings.at(-1)?.issuedAt,
+    released: count("released").length,
+    reserved: count("reserved").length,
+    ...((series !== undefined || counters.length > 0) && {
+      currentCounter: series?.current ?? firstAbove(guard, settings.start, settings.step) - settings.step,
+    }),
+    ...(isKnown && { nextCounter: counters[0], nextFullNumber: texts[0] }),
+  };
+  for (const [name, value] of Object.entries(expected)) same(`${name} of ${prefix}`, Reflect.get(status, name), value);
+}
+
+async function judgePreview(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
+  for (const scope of [HQ, NO_SCOPE]) {
+    const { fullNumbers, period } = await read(folio, { kind: "preview", prefix: sequence.prefix, scope, count: 3 });
+    const { target, texts, isKnown } = upcoming(books, sequence, scope, 3);
+    if (isKnown) same(`preview of ${sequence.prefix}`, [period, fullNumbers], [target.period, texts]);
+  }
+}
+
+async function judgeClosings(_books: Books, folio: Folio, { prefix, closedDays }: Sequence): Promise<void> {
+  const expected: { first: number; last: number; mode: string }[] = [];
+  for (const [date, mode] of [...closedDays].sort()) {
+    const [day, before] = [dayNumber(date), expected.at(-1)];
+    if (before?.mode === mode && before.last + 1 === day) before.last = day;
+    else expected.push({ first: day, last: day, mode });
+  }
+  const { closings } = await read(folio, { kind: "closings", prefix });
+  const found = closings.map(({ first, last, mode }) => ({ first, last, mode }));
+  same(`closed days of ${prefix}`, found, expected);
+}
+
+async function judgePeriod(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
+  const year = books.today(sequence).slice(0, 4);
+  const closed = sequence.closes.map(({ period }) => period);
+  for (const period of new Set([year, `${year}-Q1`, `${year}-02`, `${year}-W01`, ...closed.slice(-1)])) {
+    const { days } = await read(folio, { kind: "period", prefix: sequence.prefix, period });
+    const { first, last } = closableDays(books, sequence, period);
+    same(`days of ${period}`, [days?.first, days?.last], [dayNumber(first), dayNumber(last)]);
+  }
+}
+
+function commandsOf<Kind extends Command["kind"]>({ calls }: Books, kind: Kind) {
+  return calls.flatMap(({ command }) => (command.kind === kind ? [command as Extract<Command, { kind: Kind }>] : []));
+}
+
+/** A dry run of an earlier definition gets the verdict that the command would get now. */
+async function judgeDryRun(books: Books, folio: Folio): Promise<void> {
+  const { level } = books;
+  for (const command of sample(commandsOf(books, "configure"), 2)) {
+    const [outcome] = (await read(folio, { kind: "dryRun", commands: [command], level })).outcomes;
+    insist(outcome !== undefined, "a dry run has no outcome");
+    same("version before a dry run", outcome.before?.version, books.sequence(command.prefix)?.version);
+    books.wasAccepted({ result: outcome.result, level }, configureReasons(books, command));
+  }
+}
+
+async function judgeImportDryRun(books: Books, folio: Folio): Promise<void> {
+  const { level } = books;
+  for (const earlier of sample(commandsOf(books, "takeOver"), 2)) {
+    const { prefix } = earlier;
+    const sequence = books.sequence(prefix);
+    if (sequence === undefined) continue;
+    const command = { ...earlier, expectedVersion: sequence.version };
+    const [result] = (await read(folio, { kind: "importDryRun", prefix, commands: [command], level })).results;
+    insist(result !== undefined, "a dry run has no result");
+    const { must, may, added } = planImport(books, command);
+    if (!books.wasAccepted({ result, level }, must, may) || result.kind === "refused") continue;
+    same("new counters of a dry run", result.repeated ? [] : folio.numbersIn(result).map((one) => one.counter), added);
+  }
+}
+
+/** Tries the sequence's earlier formats for a new sequence. */
+async function judgeSharedNumbers(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
+  const { definition } = await read(folio, { kind: "definition", prefix: sequence.prefix });
+  for (const form of sample(sequence.forms, 2)) {
+    const template = form.settings.template.replace("{PREFIX}", sequence.prefix);
+    const settings = changeSettings(form.settings, { template });
+    const definitions = [{ ...definition, ...settings, prefix: "NEW" }];
+    const [shared] = (await read(folio, { kind: "sharedNumbers", definitions })).shared;
+    const others = overlapping(books, "NEW", settings).map(({ prefix }) => prefix);
+    insist(
+      shared === undefined
+        ? others.length === 0
+        : others.includes(shared.prefix) && shareText([...shared.fullNumber], intendedPattern("NEW", settings)),
+      `${template} overlaps with ${JSON.stringify(shared)}, expected ${others.join(" or ") || "nothing"}`,
+    );
+  }
+}
+
+async function judgeDocuments(books: Books, folio: Folio, { prefix }: Sequence): Promise<void> {
+  for (const documentRef of new Set([...books.documents.keys()].map((name) => name.split(" ")[1] ?? ""))) {
+    const { drawn } = await read(folio, { kind: "document", prefix, documentRef });
+    const expected = books.document(prefix, documentRef)?.holdings ?? [];
+    same(`numbers of the document ${documentRef}`, textsOf(drawn ? folio.numbersIn(drawn) : []), textsOf(expected));
+  }
+}
+
+function sameLives(what: string, books: Books, found: readonly FoundNumber[], lives: readonly Holding[]): void {
+  const got = found.map(({ draw, fullNumber, state, date, isCurrent }) => {
+    const day = dateAt(Date.UTC(date.year, date.month - 1, date.day));
+    return [draw.prefix, draw.messageId, fullNumber, state, day, isCurrent].join(" ");
+  });
+  const expected = lives.map((holding) => {
+    const { isOver, sequence } = holding.series;
+    const isCurrent = isNewest(holding) && !isOver && !sequence.isDeleted;
+    return [sequence.prefix, holding.drawId, holding.text, books.stateOf(holding), holding.date, isCurrent].join(" ");
+  });
+  same(what, got.sort(), expected.sort());
+}
+
+/** Looks up current and old texts, those of other sequences, and near misses. */
+async function judgeNumbers(books: Books, folio: Folio): Promise<void> {
+  const prefixes = [...books.sequences.keys()];
+  const all = prefixes.flatMap((prefix) => books.holdings(prefix));
+  const issued = sample([...new Set(textsOf(all))], 16);
+  const misses = sample(issued, 2).flatMap((text) => [`${text}0`, text.replace(/\d+$/, "0$&"), text.replace("0", "")]);
+  for (const [index, fullNumber] of [...issued, ...misses].entries()) {
+    const lives = all.filter(({ text }) => text === fullNumber);
+    const owner = lives.at(-1)?.series.sequence.prefix ?? prefixes[0];
+    for (const prefix of index % 4 === 0 ? [undefined, ...prefixes] : [owner]) {
+      const { numbers } = await read(folio, { kind: "number", prefix, fullNumber });
+      const own = lives.filter(({ series }) => prefix === undefined || series.sequence.prefix === prefix);
+      sameLives(`lookup of ${fullNumber} in ${prefix ?? "all sequences"}`, books, numbers, own);
+    }
+  }
+}
+
+function livesOfSlot(books: Books, { sequence, period, scopeKey }: Series, counter: number): Holding[] {
+  return books
+    .holdings(sequence.prefix)
+    .filter((one) => one.counter === counter && one.series.period === period && one.series.scopeKey === scopeKey);
+}
+
+async function judgeCounters(books: Books, folio: Folio, { prefix }: Sequence): Promise<void> {
+  for (const holding of sample(books.holdings(prefix), 4)) {
+    const { period, scopeKey } = holding.series;
+    for (const counter of [holding.counter, holding.counter + 1]) {
+      const { numbers } = await read(folio, { kind: "counter", prefix, counter, period, scopeKey, scope: NO_SCOPE });
+      sameLives(
+        `counter ${counter} of ${period}/${scopeKey}`,
+        books,
+        numbers,
+        livesOfSlot(books, holding.series, counter),
+      );
+    }
+  }
+}
+
+/** The search covers the counters that have reached the number. */
+async function judgeCounterSearch(books: Books, folio: Folio): Promise<void> {
+  const { living } = books;
+  const counter = living[0]?.holdings.at(-1)?.counter ?? 1;
+  const { numbers } = await read(folio, { kind: "counterSearch", prefix: undefined, counter });
+  const reached = living.flatMap(({ series }) => [...series.values()]).filter(({ current = 0 }) => current >= counter);
+  const lives = reached.flatMap((series) => livesOfSlot(books, series, counter));
+  if (reached.length <= 50) sameLives(`search for the counter ${counter}`, books, numbers, lives);
+}

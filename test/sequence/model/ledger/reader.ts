@@ -1,0 +1,61 @@
+/** How the judges of queries read Folio. */
+import type { ExportAnswer, Query, QueryAnswer } from "../../../../src/sequence/query.js";
+import type { Gap, GapPlace, GapsQuery } from "../../../../src/sequence/slot-query.js";
+import { type Books, type Call, insist } from "./books.js";
+
+export interface SummaryLine {
+  readonly month: string;
+  readonly first_full_number: string;
+  readonly last_full_number: string;
+  readonly total: number;
+  readonly cancelled: number;
+}
+
+/** The product, as far as it is read. Nothing that it returns is trusted. */
+export interface Folio {
+  query(query: Query): Promise<QueryAnswer>;
+  /** GET /summary */
+  summary(prefix: string): Promise<readonly SummaryLine[]>;
+  /** The faults and missing numbers that `folio verify` finds in an export, or in its end. */
+  verify(lines: readonly string[], isPart: boolean): readonly unknown[];
+  /** The numbers in a result, formatted as the API formats them. */
+  numbersIn(result: Call["result"]): Call["numbers"];
+}
+
+export type QueryJudge = (books: Books, folio: Folio) => Promise<void>;
+
+type AnswerKind<Kind> = Kind extends "counter" | "counterSearch" ? "number" : Kind;
+
+export async function read<Kind extends Query["kind"]>(folio: Folio, query: Query & { readonly kind: Kind }) {
+  const answer = await folio.query(query);
+  const kind = query.kind === "counter" || query.kind === "counterSearch" ? "number" : query.kind;
+  insist(answer.kind === kind, `${query.kind} answered ${answer.kind}`);
+  return answer as Extract<QueryAnswer, { readonly kind: AnswerKind<Kind> }>;
+}
+
+export async function listGaps(folio: Folio, query: Pick<GapsQuery, "prefix" | "states" | "unconfirmed">) {
+  const gaps: Gap[] = [];
+  let after: GapPlace | undefined;
+  do {
+    const page = await read(folio, { kind: "gaps", after, limit: 7, ...query });
+    gaps.push(...page.gaps);
+    after = page.next;
+  } while (after !== undefined);
+  return gaps;
+}
+
+export async function exportLines(folio: Folio, prefix: string): Promise<string[]> {
+  const lines: string[] = [];
+  for (let after: number | undefined = 0; after !== undefined; ) {
+    const page: ExportAnswer = await read(folio, { kind: "export", prefix, after, until: 0 });
+    lines.push(...page.lines);
+    after = page.next;
+  }
+  return lines;
+}
+
+/** Up to `count` items, evenly spread, always with the newest. Reading every number would make a life slow. */
+export function sample<Item>(items: readonly Item[], count: number): Item[] {
+  const distance = Math.ceil(items.length / count);
+  return items.filter((_, index) => (items.length - 1 - index) % distance === 0);
+}

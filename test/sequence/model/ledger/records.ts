@@ -1,0 +1,105 @@
+/** The audit trail, the event feed and the export have one record for each call that changed something (docs/audit.md). */
+import { createHash } from "node:crypto";
+import type { AuditAnswer } from "../../../../src/sequence/query.js";
+import { type Books, type Call, same } from "./books.js";
+import { countersBetween, textsOf } from "./numbers.js";
+import { exportLines, type Folio, read } from "./reader.js";
+
+/** The judges of the commands have checked each of these flags. */
+function hasRecord({ result }: Call): boolean {
+  if (result.kind === "dateCorrected") return result.earlier.length > 0;
+  const isRetry = ("replayed" in result && result.replayed) || ("repeated" in result && result.repeated);
+  return result.kind !== "refused" && !isRetry && !("changed" in result && result.changed === false);
+}
+
+function recordedCalls({ calls }: Books, prefix?: string): Call[] {
+  const isOwn = ({ command }: Call) => "prefix" in command && (prefix === undefined || command.prefix === prefix);
+  return calls.filter((call) => isOwn(call) && hasRecord(call));
+}
+
+function outline({ id, result, time, command }: Call): string {
+  return [id, result.kind, time, command.provenance.principal].join(" ");
+}
+
+export async function judgeAudit(books: Books, folio: Folio): Promise<void> {
+  for (const [index, prefix] of [...books.sequences.keys()].entries()) {
+    const newestFirst = (books.calls.length + index) % 2 === 0;
+    const found: string[] = [];
+    for (let after: string | undefined = ""; after !== undefined; ) {
+      const page: AuditAnswer = await read(folio, { kind: "audit", prefix, newestFirst, after, limit: 25, filter: {} });
+      found.push(...page.records.map((one) => [one.messageId, one.kind, one.time, one.principal].join(" ")));
+      after = page.next;
+    }
+    same(`audit trail of ${prefix}`, newestFirst ? found.reverse() : found, recordedCalls(books, prefix).map(outline));
+  }
+}
+
+/** Follows the last twenty records, with the numbers that they issued. */
+export async function judgeEvents(books: Books, folio: Folio): Promise<void> {
+  const calls = recordedCalls(books);
+  const holdings = [...books.sequences.keys()].flatMap((prefix) => books.holdings(prefix));
+  const found: string[] = [];
+  for (let [after, isMore] = [calls.at(-21)?.id ?? "", true]; isMore; ) {
+    const page = await read(folio, { kind: "events", after, limit: 12, filter: {}, expand: true });
+    for (const { messageId, numbers = [] } of page.records) {
+      found.push([messageId, ...numbers.map(({ fullNumber }) => fullNumber)].join(" "));
+    }
+    [after, isMore] = [page.next, page.isMore];
+  }
+  const expected = calls.slice(-20).map(({ id }) => [id, ...textsOf(holdings.filter((one) => one.drawId === id))]);
+  same(
+    "events",
+    found,
+    expected.map((parts) => parts.join(" ")),
+  );
+}
+
+/** The hash of the last link, by "Verify without Folio". */
+function lastLink(lines: readonly string[]): string {
+  let [link, text] = ["", ""];
+  for (const line of lines) {
+    const record = line.replace(/,"previous":"[0-9a-f]*","link":"[0-9a-f]*"}$/, "}");
+    text += `${record}\n`;
+    if (record === line) continue;
+    link = createHash("sha256").update(`${link}\n${text}`).digest("hex");
+    text = "";
+    same("link", JSON.parse(line).link, link);
+  }
+  same("records after the last link", text, "");
+  return link;
+}
+
+/** The export has every record and number, and `folio verify` accepts it and its second half. */
+export async function judgeExport(books: Books, folio: Folio): Promise<void> {
+  for (const prefix of books.sequences.keys()) {
+    const lines = await exportLines(folio, prefix);
+    const records = lines.map((line) => JSON.parse(line));
+    same(
+      `export of ${prefix}`,
+      records.map((one) => [one.message_id, one.kind, Date.parse(one.time), one.principal].join(" ")),
+      recordedCalls(books, prefix).map(outline),
+    );
+    const middle = lines.findIndex((line, index) => index >= lines.length / 2 && line.includes('"link"')) + 1;
+    for (const from of new Set([0, middle % lines.length])) {
+      same(`faults in the export from line ${from}`, folio.verify(lines.slice(from), from > 0), []);
+    }
+    const holdings = books.holdings(prefix);
+    for (const { message_id: id, ranges = [], step } of records) {
+      const issued = holdings.filter(({ drawId }) => drawId === id).map(({ counter }) => counter);
+      const exported = (ranges as { first_counter: number; last_counter: number }[]).flatMap((range) =>
+        countersBetween(range.first_counter, range.last_counter, step),
+      );
+      if (issued.length > 0) same(`exported numbers of ${id}`, exported, issued);
+    }
+  }
+}
+
+export async function judgeCheckpoints(books: Books, folio: Folio): Promise<void> {
+  const expected: unknown[] = [];
+  for (const prefix of [...books.sequences.keys()].sort()) {
+    expected.push([prefix, recordedCalls(books, prefix).length, lastLink(await exportLines(folio, prefix))]);
+  }
+  const { heads } = await read(folio, { kind: "checkpoints", prefix: undefined, after: "", limit: 10 });
+  const found = heads.map(({ prefix, record, link }) => [prefix, record, link]);
+  same("checkpoints", found, expected);
+}

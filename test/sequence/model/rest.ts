@@ -1,0 +1,229 @@
+/** Sends the model's commands through the real REST app, to a state machine without a cluster. */
+import type { InjectOptions } from "fastify";
+import { pino } from "pino";
+import { Registry } from "prom-client";
+import type { Backend } from "../../../src/api/backend.js";
+import type { RestApp } from "../../../src/api/rest/types.js";
+import { buildRestApp } from "../../../src/api/rest-app.js";
+import type { Command, CommandResult, ScopeValues } from "../../../src/sequence/command.js";
+import { ScriptedAdministration } from "../../api/harness/scripted-administration.js";
+import { ScriptedBackend } from "../../api/harness/scripted-backend.js";
+import { ownSigner } from "../../api/harness/signer.js";
+import type { World } from "../world.js";
+import { type Books, type Call, insist, same } from "./ledger/books.js";
+import { isDate } from "./ledger/calendar.js";
+import { lacksScope, lastDayLike, numberFormat, shownScope } from "./ledger/formats.js";
+import type { SummaryLine } from "./ledger/reader.js";
+import { numbersIn } from "./observe.js";
+
+/** The statuses in docs/api.md. */
+const STATUSES: Readonly<Record<string, number>> = {
+  VALIDATION_ERROR: 400,
+  NOT_FOUND: 404,
+  CONFLICT: 409,
+  EXHAUSTED: 409,
+  PRECONDITION_FAILED: 412,
+  IDEMPOTENCY_MISMATCH: 422,
+  NOT_EXECUTED: 503,
+  OUTCOME_UNKNOWN: 504,
+};
+
+/** The settings whose REST names aren't their own in snake case. */
+const SETTING_NAMES: Readonly<Record<string, string>> = { template: "format_template", padding: "padding_length" };
+
+export interface Request {
+  /** What the request means, which is what the ledger judges. */
+  readonly command: Command;
+  readonly url: string;
+  readonly fields: Readonly<Record<string, unknown>>;
+  readonly method?: "DELETE";
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** The request for a command; undefined if REST can't express it, as with a key for a reservation. */
+export function toRequest(command: Command, books: Books, allowsOverlap: boolean): Request | undefined {
+  const post = (url: string, fields: Request["fields"], headers = {}) => ({ command, url, fields, headers });
+  switch (command.kind) {
+    case "draw": {
+      const { prefix, count, batch, contiguous, scope, documentDate, documentRef, idempotencyKey } = command;
+      const fields = { prefix, ...scopeFields(scope), document_date: documentDate, document_ref: documentRef };
+      const headers = idempotencyKey === "" ? {} : { "idempotency-key": idempotencyKey };
+      if (batch) return post("/batch", { ...fields, count, contiguous }, headers);
+      return contiguous ? undefined : post("/next", fields, headers);
+    }
+    case "reserve": {
+      const { prefix, count, limitMs, late, scope, documentDate, idempotencyKey } = command;
+      if (idempotencyKey || limitMs < 1000) return undefined;
+      const terms = { ttl_seconds: limitMs / 1000, binding: late ? "late" : "early", document_date: documentDate };
+      return post("/reservations", { prefix, count, ...terms, ...scopeFields(scope) });
+    }
+    case "confirm":
+    case "release":
+    case "void": {
+      const { kind, prefix, counter, fullNumber, messageId } = command;
+      if (kind === "release" && command.idempotencyKey) return undefined;
+      const more = kind === "confirm" ? { document_ref: command.documentRef } : { reason: command.reason };
+      if (kind !== "void" && command.reservation !== "") {
+        return post(`/reservations/${prefix}~${command.reservation}/${kind}`, { counter, ...more });
+      }
+      if (fullNumber === "") return undefined;
+      return post(`/${kind}`, { prefix, full_number: fullNumber, message_id: messageId, ...more });
+    }
+    case "correctDate": {
+      const { prefix, fullNumber, documentDate, reason } = command;
+      if (fullNumber === "") return undefined;
+      const request = post(`/dates/${prefix}`, { full_number: fullNumber, document_date: documentDate, reason });
+      return { ...request, command: { ...command, messageId: "" } };
+    }
+    case "takeOver":
+      return importRequest(command, books);
+    case "configure": {
+      const { prefix, expectedVersion, ifAbsent } = command;
+      const { zoneTransitions: _, ...change } = command.change;
+      if (ifAbsent || Object.values(change).includes("")) return undefined;
+      const settings = Object.entries(change).map(([name, value]) => [restName(name), value]);
+      const condition = expectedVersion === 0 ? { "if-none-match": "*" } : { "if-match": `"${expectedVersion}"` };
+      const fields = { ...Object.fromEntries(settings), allow_overlap: allowsOverlap };
+      return post(`/sequences/${prefix}`, fields, expectedVersion === undefined ? {} : condition);
+    }
+    case "reset": {
+      const { prefix, newValue, reason, force, expectedVersion, period, scope, mayBeIssued } = command;
+      const fields = { new_value: newValue, reason, force, expected_version: expectedVersion, period };
+      return mayBeIssued ? undefined : post(`/reset/${prefix}`, { ...fields, ...scopeFields(scope) });
+    }
+    case "closePeriod":
+      return post(`/periods/${command.prefix}/close`, {
+        period: command.period,
+        mode: command.mode,
+        reason: "audited",
+      });
+    case "delete": {
+      const { prefix, force, reason } = command;
+      return { command, method: "DELETE", url: `/sequences/${prefix}`, fields: { force, reason } };
+    }
+    case "explain":
+      return post(`/audit/${command.prefix}`, { reason: command.reason, document_ref: command.documentRef });
+    default:
+      return undefined;
+  }
+}
+
+/** A list has only texts. The API finds their counters and scopes, and dates them if the list doesn't. */
+function importRequest(given: Extract<Command, { readonly kind: "takeOver" }>, books: Books): Request | undefined {
+  const { prefix, first, count, documentRef, reason, behind } = given;
+  const sequence = books.sequenceOrNew(prefix);
+  const { settings, version } = sequence;
+  const date = given.documentDate || books.today(sequence);
+  if (behind !== undefined || !isDate(date) || lacksScope(settings, given.scope)) return undefined;
+  const isDateAssumed = given.isDateAssumed || given.documentDate === "";
+  const documentDate = isDateAssumed ? lastDayLike(settings, date) : date;
+  // The API prefers a date that isn't in the future by the real clock.
+  if (documentDate > "2025") return undefined;
+  const scope = shownScope(settings, given.scope);
+  const number = {
+    full_number: numberFormat(prefix, settings, date, scope)(first),
+    count,
+    document_ref: documentRef,
+    ...(!isDateAssumed && { document_date: date }),
+  };
+  const command = { ...given, scope, documentDate, isDateAssumed, expectedVersion: version };
+  return { command, url: `/import/${prefix}`, fields: { reason, numbers: [number] } };
+}
+
+function scopeFields({ site, partition, documentType }: ScopeValues) {
+  return { site, partition, document_type: documentType };
+}
+
+function restName(setting: string): string {
+  return SETTING_NAMES[setting] ?? setting.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+}
+
+/** A command that the app proposed, and its result. */
+export type Proposal = Pick<Call, "command" | "result" | "numbers" | "id">;
+
+/** One app serves all lives, because building it takes longer than playing one. */
+export class RestDriver {
+  #world: World | undefined;
+  #proposals: Proposal[] = [];
+  #app: Promise<RestApp> | undefined;
+
+  /** @returns what the caller got, after any commands that the app sent by itself */
+  async send(world: World, { command, url, fields, method, headers }: Request): Promise<readonly Proposal[]> {
+    const given = Object.entries(fields).filter(([, value]) => value !== "" && value !== undefined);
+    const { principal, isAdministrator } = command.provenance;
+    const { statusCode, body } = await this.#call(world, {
+      method: method ?? "POST",
+      url: `/api/v1${url}`,
+      headers: { ...headers, "x-api-key": `${principal}${isAdministrator ? " administrator" : ""}` },
+      ...(method === "DELETE"
+        ? { query: Object.fromEntries(given.map(([name, value]) => [name, String(value)])) }
+        : { payload: Object.fromEntries(given) }),
+    });
+    const own = this.#proposals.at(-1)?.command.kind === command.kind ? this.#proposals.pop() : undefined;
+    if (statusCode >= 400) {
+      same(`status of ${body.code} (${body.detail})`, statusCode, STATUSES[body.code]);
+      insist((own?.result.kind ?? "refused") === "refused", `answered ${body.code}, but the command was accepted`);
+      const result: CommandResult = { kind: "refused", code: body.code, detail: body.detail, field: "" };
+      return [...this.#proposals, { command, result, numbers: [], id: own?.id ?? "rest" }];
+    }
+    insist(own !== undefined && own.result.kind !== "refused", `answered ${statusCode} without an accepted command`);
+    const texts: string[] | undefined = body.full_numbers ?? body.numbers?.map((one: typeof body) => one.full_number);
+    const shown = texts ?? (own.numbers.length === 1 && body.full_number ? [body.full_number] : undefined);
+    if (shown !== undefined) same("numbers in the response", shown.length, own.numbers.length);
+    const numbers = own.numbers.map(({ counter, text }, index) => ({ counter, text: shown?.[index] ?? text }));
+    return [...this.#proposals, { ...own, command, numbers }];
+  }
+
+  async summary(world: World, prefix: string): Promise<readonly SummaryLine[]> {
+    const { statusCode, body } = await this.#call(world, { url: `/api/v1/summary/${prefix}` });
+    insist(statusCode === 200, `the summary failed: ${body.detail}`);
+    return body.months;
+  }
+
+  async #call(world: World, options: InjectOptions) {
+    this.#world = world;
+    this.#proposals = [];
+    this.#app ??= this.#build();
+    const response = await (await this.#app).inject(options);
+    return { statusCode: response.statusCode, body: response.json() };
+  }
+
+  #build(): Promise<RestApp> {
+    const world = () => this.#world as World;
+    const cluster = new ScriptedBackend().cluster();
+    const backend: Backend = {
+      propose: async (command) => {
+        const result = world().apply(command);
+        this.#proposals.push({ command, result, numbers: numbersIn(result), id: `${world().index}-0` });
+        return result;
+      },
+      query: async (query) => {
+        const answer = await world().query(query);
+        return { answer, servedBy: 1, leaderId: 1, appliedIndex: world().index, lag: 0, clusterHealthy: true };
+      },
+      cluster: () => ({ ...cluster, level: world().level }),
+    };
+    return buildRestApp({
+      backend,
+      administration: new ScriptedAdministration(),
+      signer: ownSigner(),
+      // A key spells out its caller, so that every caller of the model may use every route.
+      access: {
+        tokens: undefined,
+        rateLimitDelay: () => undefined,
+        authorise: (key = "reader") => {
+          const [principal = "", role] = key.split(" ");
+          return { ok: true, principal, ...(role !== undefined && { isAdministrator: true }) };
+        },
+      },
+      limiter: undefined,
+      logger: pino({ level: "silent" }),
+      metrics: new Registry(),
+      version: "model",
+      requestDeadlineMs: 60_000,
+      keepAliveTimeoutMs: 620_000,
+      // The caller gets a 500, which fails the life.
+      crash: () => undefined,
+    });
+  }
+}
