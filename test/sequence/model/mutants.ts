@@ -118,7 +118,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "last: periodEndDays(first, rule) }",
     "last: Math.max(daysFromCivil(first), periodEndDays(first, rule) - 1) }",
   ),
-  mutant("wrong-code", "a refusal has the wrong code", "draws/allocate", '"EXHAUSTED"', '"CONFLICT"'),
+  mutant("wrong-code", "a refusal has the wrong code", "draws/allocate", '"EXHAUSTED", "count"', '"CONFLICT", "count"'),
   mutant(
     "profile-refuses",
     "a sequence with a profile refuses every draw",
