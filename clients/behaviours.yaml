@@ -9,7 +9,8 @@
 # until the behaviour ends. `firewalls: forget` silences the connections that exist; `firewalls: { refuse_ms }` cuts them and
 # refuses new ones for that long. `http_proxy: nobody` sets that variable in the client's process.
 #
-# `not_in` names a language that leaves it to other means.
+# `not_in` names the clients that leave it to other means, and `only_in` the only one that it concerns. `fetch` is the TypeScript
+# client for REST: its `nodes` are the REST ports, and it has no streams.
 #
 # ${prefix} is a prefix that nothing else uses; ${key} the idempotency key that the last error named;
 # ${reservation} the id of the last reservation.
@@ -17,7 +18,7 @@
 # A client can be made `at` a written address, or at:
 #   nodes           every node of the cluster
 #   firewalls       every node, each behind a firewall
-#   rest            a node's REST port
+#   rest, grpc      a node's REST or gRPC port
 #   nobody          an address where nothing listens
 #   loses-first     a node whose first answer is lost with its connection, after it did what it was asked
 #   loses-all       the same, with every answer
@@ -295,6 +296,7 @@
       fails: { code: VALIDATION_ERROR, field: x-request-id }
 
 - name: a client that could never reach a node, or have time for it, is not made
+  not_in: fetch
   steps:
     - client: { at: ["http://127.0.0.1:8080"] }
       fails: { code: VALIDATION_ERROR, field: addresses, message: /gRPC/ }
@@ -303,7 +305,7 @@
 
 - name: a certificate is what its file holds
   # There a program reads its certificates itself, into a tls.Config.
-  not_in: Go
+  not_in: Go fetch
   steps:
     - client: { at: [tls], tls: { ca: path } }
       fails: { code: VALIDATION_ERROR, field: tls, message: /^tls.ca .*PEM/ }
@@ -334,6 +336,7 @@
       fails: { code: NOT_EXECUTED }
 
 - name: calls that are under way when their client is closed end, and their keys are named
+  not_in: fetch
   steps:
     - client: { at: [hangs], deadline_ms: 2000 }
     - next: { prefix: "${prefix}" }
@@ -345,6 +348,7 @@
 # Many draws at once: more than eight at a node share a stream
 
 - name: many draws at once go to a node together, and each has its own answer
+  not_in: fetch
   steps:
     - client: { at: [gathers] }
     - next: { prefix: "${prefix}", document_date: "2026-02-30" }
@@ -361,6 +365,7 @@
       asked: 10
 
 - name: many draws whose answers are lost together are repeated, each under its own key
+  not_in: fetch
   steps:
     - client: { at: [loses-streams] }
     - next: { prefix: "${prefix}" }
@@ -370,6 +375,7 @@
       gives: { total_generated: 40 }
 
 - name: where a node knows no streams each draw is a call
+  not_in: fetch
   steps:
     - client: { at: [knows-no-streams] }
     - next: { prefix: "${prefix}" }
@@ -511,6 +517,7 @@
       fails: { code: NOT_EXECUTED, message: /To start one/ }
 
 - name: the error names the cause when the port is the wrong one, or only one side uses TLS
+  not_in: fetch
   steps:
     - client: { at: [rest], attempts_max: 2 }
     - next: { prefix: "${prefix}" }
@@ -522,9 +529,21 @@
     - next: { prefix: "${prefix}" }
       fails: { code: NOT_EXECUTED, message: /does not use TLS/ }
 
+- name: over REST, the error names a wrong port or scheme
+  only_in: fetch
+  steps:
+    - client: { at: ["http://127.0.0.1:8080/api"] }
+      fails: { code: VALIDATION_ERROR, field: addresses }
+    - client: { at: [grpc], attempts_max: 1 }
+    - next: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED, message: /this is the gRPC port/ }
+    - client: { at: [nodes], tls: { ca: ours }, attempts_max: 2 }
+    - next: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED, message: /does not use TLS/ }
+
 - name: the error names a proxy from the environment
   # Go reads its environment once, and never uses a proxy for this machine's addresses.
-  not_in: Go
+  not_in: Go fetch
   steps:
     - http_proxy: nobody
     - client: { at: [rest], attempts_max: 2 }
@@ -555,6 +574,7 @@
       fails: { code: VALIDATION_ERROR, field: from_time }
 
 - name: events go on where they were when their stream breaks off, each once
+  not_in: fetch
   steps:
     - client: {}
     - next_batch: { prefix: "${prefix}", count: 2500 }
@@ -626,6 +646,7 @@
       asked: 2
 
 - name: all records of a sequence are exported, also where a stream breaks off, and checkpoints prove them
+  not_in: fetch
   steps:
     - client: {}
     - next: { prefix: "${prefix}" }
@@ -657,6 +678,7 @@
       asked: 0
 
 - name: a client shows its certificate to nodes that ask for one
+  not_in: fetch
   steps:
     - client: { at: [mutual-tls], tls: { ca: ours, cert: ours, key: ours } }
     - next: { prefix: "${prefix}" }

@@ -88,6 +88,7 @@ export function records(language) {
       name: entry[language] ?? name,
       converter: `${camel(name)}Of`,
       message: of,
+      messageFields: messages.get(of).fields,
       comment: messages.get(of).comment,
       base: inherited && { name: entry.extends, fields: pick(of, inherited) },
       fields: own.map((field) => ({
@@ -184,7 +185,8 @@ export function requestFields(call, message = call.rpc.request) {
   return messages.get(message).fields.flatMap((field) => {
     // The version that a change is meant for is the definition's.
     const name = message === "ConfigInfo" && field.name === "version" ? "expected_version" : field.name;
-    if (call.parameters.some((parameter) => parameter.name === name)) return { ...field, name, from: "parameter" };
+    const own = call.parameters.find((parameter) => parameter.name === name);
+    if (own !== undefined) return { ...field, name, from: "parameter", isOmissible: own.isOmissible };
     const compound = call.parameters.find((parameter) => holds(parameter.compound, name));
     if (compound !== undefined) return { ...field, name, from: "compound", compound };
     if (call.options?.all.some((option) => option.name === name)) return { ...field, name, from: "options" };

@@ -5,10 +5,11 @@ import { shapes } from "./generated/shapes.js";
 // Checks of what callers pass. JavaScript has no compiler to do it, and protobuf would turn any value into text: a forgotten `await`
 // would give every invoice the document "[object Promise]", and so the same number.
 
-type Type = "text" | "flag" | "number" | "signal";
-/** `!` marks a required value. An `ignored` field belongs to a result that callers pass back in, so it is no misspelling. */
-export type Kind = Type | `${Type}!` | "ignored";
-export type Shape = Readonly<Record<string, Kind>>;
+/**
+ * The kind of each field: a key of TYPES, with `!` if it is required. An `ignored` field belongs to a result that callers pass
+ * back in, so it is no misspelling.
+ */
+export type Shape = Readonly<Record<string, string>>;
 
 const TYPES: Readonly<Record<string, readonly [expected: string, accepts: (value: unknown) => boolean]>> = {
   // Integer primary keys are common document ids, and their text is unambiguous.
@@ -22,7 +23,7 @@ const TYPES: Readonly<Record<string, readonly [expected: string, accepts: (value
  * @returns the value, an integer as text where text is expected, or undefined for an absent value
  * @throws FolioError VALIDATION_ERROR
  */
-export function checkValue<Value>(value: Value, kind: Kind, name: string): Value {
+export function checkValue<Value>(value: Value, kind: string, name: string): Value {
   if (kind === "text" && typeof value === "string") return value;
   // An absent number is a default, such as "the whole reservation". A null is too easily a lookup that failed.
   const isAbsent = value === undefined || (value === null && kind !== "number");
@@ -39,7 +40,7 @@ export function checkValue<Value>(value: Value, kind: Kind, name: string): Value
  * @returns a copy with checked values
  * @throws FolioError VALIDATION_ERROR for a misspelt field or a wrong type
  */
-export function checkObject<Fields>(fields: Fields, shape: Shape, name: string, path = ""): Fields {
+export function checkObject<Fields>(fields: Fields, shape: Shape, name = "options", path = ""): Fields {
   if (tagOf(fields) !== "Object" || typeof Object(fields).then === "function")
     throw wrongType(name, "an object", fields);
   const values = fields as Readonly<Record<string, unknown>>;
@@ -48,10 +49,14 @@ export function checkObject<Fields>(fields: Fields, shape: Shape, name: string, 
   }
   const checked: Record<string, unknown> = {};
   for (const field in shape) {
-    const value = checkValue(values[field], shape[field] as Kind, path + field);
+    const value = checkValue(values[field], shape[field] as string, path + field);
     if (value !== undefined) checked[field] = value;
   }
   return checked as Fields;
+}
+
+export function checkPrefix(prefix: string): string {
+  return checkValue(prefix, "text!", "prefix");
 }
 
 export function checkList<Item>(items: readonly Item[], shape: Shape, name: string): readonly Item[] {
@@ -59,16 +64,43 @@ export function checkList<Item>(items: readonly Item[], shape: Shape, name: stri
   return Array.from(items, (item, index) => checkObject(item, shape, `${name}/${index}`, `${name}/${index}/`));
 }
 
-/** Catches the same mistake inside a template, such as `invoice-${promise}`. */
+/**
+ * Warns of a client's unknown options, and rejects one that asks for encryption in vain.
+ * @param names the options besides those that every client has
+ * @param advice how to turn TLS on
+ */
+export function checkClientOptions(options: object, names: readonly string[], usesTls: boolean, advice: string): void {
+  const known = [...names, "apiKey", "deadlineMs", "retry"];
+  for (const [name, value] of Object.entries(options)) {
+    if (known.includes(name) || value === undefined) continue;
+    if (/^(ssl|tls)$/i.test(name) && value && !usesTls) {
+      const message = `${name} is not a known option, so calls would not be encrypted: ${advice}`;
+      throw new FolioError("VALIDATION_ERROR", message, { field: name });
+    }
+    const meant = findMeant(name, known);
+    warnOnce(`${name} is not a known option, and is ignored.${meant === undefined ? "" : ` Did you mean ${meant}?`}`);
+  }
+}
+
+/** Catches the same mistake inside a template, such as `invoice-${promise}`, and warns of `invoice-${unsaved.id}`. */
 export function checkIdentifier(text: string | undefined, name: string): void {
+  // Only a warning, because order-17-null can be a real id.
+  const [missing] = /(undefined|null|None)$/.exec(text ?? "") ?? [];
+  if (missing !== undefined) {
+    warnOnce(`${name} ends in "${missing}". If a row has no id yet, all such rows get the same number.`);
+  }
   const [placeholder] = /\[object (Promise|Object)\]/.exec(text ?? "") ?? [];
   if (placeholder === undefined) return;
   throw invalid(name, `contains "${placeholder}", so it would be the same for every document. Is an await missing?`);
 }
 
 export function invalid(name: string, problem: string): FolioError {
-  const field = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+  const field = snakeCase(name);
   return new FolioError("VALIDATION_ERROR", `${field} ${problem}`, { field });
+}
+
+export function snakeCase(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
 function wrongType(name: string, expected: string, value: unknown): FolioError {

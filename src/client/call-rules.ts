@@ -1,10 +1,10 @@
 import { checkIdentifier, invalid } from "./arguments.js";
 import { FolioError } from "./error.js";
 import type { ConfirmOptions, DrawOptions, NumberName } from "./generated/options.js";
-import type { Call } from "./transport.js";
+import type { Call, CallOptions } from "./transport.js";
 
 /** The target of a confirm, release or void: numbers of a reservation, or a single number. */
-export type NamedNumber = Partial<NumberName> & { readonly reservationId?: string };
+type NamedNumber = Partial<NumberName> & { readonly reservationId?: string };
 
 /**
  * @param number a reservation's id, or a single number
@@ -23,6 +23,14 @@ export function namedNumber(
   // The node would read an empty id as "no reservation", and could settle a different number.
   if (number === "") throw invalid("reservationId", "must not be empty");
   return { reservationId: number, fullNumber, ...(counter === undefined ? {} : { counter }) };
+}
+
+export function readCall(options: CallOptions): Call {
+  return { repeatability: "read", options };
+}
+
+export function onceCall(options: CallOptions): Call {
+  return { repeatability: "once", options };
 }
 
 /** A retried confirm, release or void gets the original response, so it is safe unless it could affect another caller's number. */

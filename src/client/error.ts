@@ -72,6 +72,18 @@ export class FolioError extends Error {
     this.isUnreached = details.isUnreached ?? false;
     this.isUnanswered = details.isUnanswered ?? false;
   }
+
+  // A program may load several copies of this class, through `import` and `require` or through several entry points.
+  static {
+    const brand = Symbol.for("folio-numbers.FolioError");
+    Object.defineProperty(FolioError.prototype, brand, { value: true });
+    Object.defineProperty(FolioError, Symbol.hasInstance, {
+      value(this: typeof FolioError, value: unknown) {
+        const isSubclass = this !== FolioError;
+        return isSubclass ? Object.prototype.isPrototypeOf.call(this.prototype, Object(value)) : brand in Object(value);
+      },
+    });
+  }
 }
 
 /** The cluster refused a numbered key as too old: this attempt drew nothing, and no retry will. */

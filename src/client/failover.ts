@@ -1,4 +1,3 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { checkValue, invalid } from "./arguments.js";
 import type { LoadBalancer, Turn } from "./balancer.js";
 import { FolioError, isLateTurn } from "./error.js";
@@ -52,6 +51,13 @@ const ATTEMPT_MIN_MS = 1000;
  */
 const LAST_ATTEMPT_MIN_MS = 1000;
 
+/** Taken at load time, so that a test's fake timers don't stop retries. */
+const { setTimeout: startTimer } = globalThis;
+
+export function pause(delayMs: number): Promise<void> {
+  return new Promise((resolve) => void startTimer(resolve, delayMs));
+}
+
 /** @throws FolioError VALIDATION_ERROR */
 export function retryLimits(options: {
   readonly deadlineMs?: number;
@@ -67,6 +73,13 @@ function requireDeadline(deadlineMs: number): void {
   if (!(deadlineMs > 0)) throw invalid("deadlineMs", `must be more than 0, not ${deadlineMs}`);
 }
 
+interface RetryRules {
+  readonly repeatability: Repeatability;
+  /** Present for a draw, which prefers the leader. */
+  readonly draw?: unknown;
+  readonly attemptsInDeadline?: number;
+}
+
 /**
  * Runs `attempt` against one node after the other until it succeeds, fails for good, or the limits are reached.
  * The error is always a FolioError.
@@ -74,13 +87,13 @@ function requireDeadline(deadlineMs: number): void {
 export async function withFailover<Node, Result>(
   balancer: LoadBalancer<Node>,
   limits: RetryLimits,
-  { repeatability, draw }: { readonly repeatability: Repeatability; readonly draw?: unknown },
+  { repeatability, draw, attemptsInDeadline = REPEATABLE_ATTEMPTS_IN_DEADLINE }: RetryRules,
   attempt: (node: Node, timeoutMs: number) => Promise<Result>,
 ): Promise<Result> {
   requireDeadline(limits.deadlineMs);
   const endsAt = performance.now() + limits.deadlineMs;
   const lastBeginsAt = endsAt - Math.min(LAST_ATTEMPT_MIN_MS, limits.deadlineMs / 4);
-  const share = repeatability === "once" ? 1 : REPEATABLE_ATTEMPTS_IN_DEADLINE;
+  const share = repeatability === "once" ? 1 : attemptsInDeadline;
   const attemptMs = Math.max(Math.min(ATTEMPT_MIN_MS, limits.deadlineMs / 2), limits.deadlineMs / share);
   let unknown: FolioError | undefined;
   let unreached = 0;

@@ -1,4 +1,4 @@
-import { invalid } from "./arguments.js";
+import { invalid, snakeCase } from "./arguments.js";
 import { FolioError } from "./error.js";
 
 /**
@@ -6,14 +6,23 @@ import { FolioError } from "./error.js";
  * direction.
  */
 
-export function counterOf(value: bigint, field: string): number {
-  const counter = Number(value);
-  if (Number.isSafeInteger(counter)) return counter;
-  throw new FolioError("INTERNAL_ERROR", `the answer's ${field} is not a safe integer: ${value}`, { field });
-}
+type WithNumbers<Message> = {
+  [Name in keyof Message]-?: bigint extends Message[Name] ? Exclude<Message[Name], bigint> | number : Message[Name];
+};
 
-export function optionalCounterOf(value: bigint | undefined, field: string): number | undefined {
-  return value === undefined ? undefined : counterOf(value, field);
+/** Copies a message, with its own int64 fields as numbers. */
+export function toNumbers<Message extends object>(message: Message): WithNumbers<Message> {
+  const copy: Record<string, unknown> = {};
+  for (const name in message) {
+    const value = message[name];
+    const isInt64 = typeof value === "bigint";
+    if (isInt64 && !Number.isSafeInteger(Number(value))) {
+      const field = snakeCase(name);
+      throw new FolioError("INTERNAL_ERROR", `the answer's ${field} is not a safe integer: ${value}`, { field });
+    }
+    copy[name] = isInt64 ? Number(value) : value;
+  }
+  return copy as WithNumbers<Message>;
 }
 
 export function optionalInt64(value: number | undefined, field: string): bigint | undefined {

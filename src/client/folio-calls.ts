@@ -23,11 +23,7 @@ export class FolioCalls extends PlainCalls {
    * them. A long list is sent in several calls. After a failure, send the whole list again: nothing is imported twice.
    */
   async importNumbers(prefix: string, numbers: readonly OldNumber[], options: ImportOptions): Promise<ImportedNumbers> {
-    const checked = checkObject(options, shapes.ImportOptions, "options");
-    const list = checkList(numbers, shapes.OldNumber, "numbers");
-    return importInCalls(checkValue(prefix, "text!", "prefix"), list, checked, (request) =>
-      this.caller.run("importNumbers", request, { repeatability: checked.dryRun ? "read" : "keyed", options: checked }),
-    );
+    return importInCalls(this.caller, prefix, numbers, options);
   }
 
   /**
@@ -60,12 +56,18 @@ export class FolioCalls extends PlainCalls {
 const NUMBERS_PER_CALL = 1000;
 
 /** Sends a list of any length in consecutive calls. */
-async function importInCalls(
-  prefix: string,
-  numbers: readonly OldNumber[],
-  { reason, dryRun = false, clientId = "", correlationId = "", generatedBy = "" }: ImportOptions,
-  send: (request: wire.ImportNumbersRequest) => Promise<wire.ImportNumbersResponse>,
+export async function importInCalls(
+  transport: Pick<Transport, "run">,
+  sequence: string,
+  list: readonly OldNumber[],
+  given: ImportOptions,
 ): Promise<ImportedNumbers> {
+  const options = checkObject(given, shapes.ImportOptions, "options");
+  const numbers = checkList(list, shapes.OldNumber, "numbers");
+  const prefix = checkValue(sequence, "text!", "prefix");
+  const { reason, dryRun = false, clientId = "", correlationId = "", generatedBy = "" } = options;
+  const send = (request: wire.ImportNumbersRequest) =>
+    transport.run("importNumbers", request, { repeatability: dryRun ? "read" : "keyed", options });
   const series = new Map<string, ImportedSeries>();
   const counts = { takenOver: 0, repeated: 0 };
   let from = 0;

@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { FolioError, isLateTurn, withDocument, withKey } from "./error.js";
 import type { DrawGuard } from "./transport.js";
 
@@ -21,7 +20,8 @@ type Send<Request, Response> = (request: Request, deadlineMs: number) => Promise
  */
 export class Lanes {
   readonly #now: () => number;
-  #client = clientName();
+  /** Chosen at the first draw: some edge runtimes offer no randomness while modules load. */
+  #client: string | undefined;
   #opened = 0;
   /** A stack, so that as few lanes as possible stay in use. */
   #free: Lane[] = [];
@@ -53,8 +53,7 @@ export class Lanes {
   ): Promise<Response> {
     const endsAt = performance.now() + deadlineMs;
     const lane = this.#take();
-    // Not randomUUID(): it caches its entropy, so two copies of a process would send the same key and get the same number.
-    const idempotencyKey = `~${lane.name}~${lane.turn}~${randomBytes(6).toString("hex")}`;
+    const idempotencyKey = `~${lane.name}~${lane.turn}~${randomHex(6)}`;
     try {
       const response = await send({ ...request, idempotencyKey }, deadlineMs);
       lane.turn += 1;
@@ -65,7 +64,7 @@ export class Lanes {
       if (!(error instanceof FolioError)) throw error;
       if (isLateTurn(error) && !isRenewed) {
         // Nothing was drawn. The lane has expired, or a copy of this client uses it.
-        this.#client = clientName();
+        this.#client = undefined;
         this.#free = [];
         return this.#draw(request, Math.max(1, endsAt - performance.now()), send, true);
       }
@@ -81,11 +80,19 @@ export class Lanes {
     for (let lane = this.#free.pop(); lane !== undefined; lane = this.#free.pop()) {
       if (lane.answeredAt > oldest) return lane;
     }
+    this.#client ??= randomHex(8);
     this.#opened += 1;
     return { name: `${this.#client}.${this.#opened}`, turn: 1, answeredAt: Number.NEGATIVE_INFINITY };
   }
 }
 
-function clientName(): string {
-  return randomBytes(12).toString("base64url");
+/** Not from crypto.randomUUID(): it caches its entropy, so two copies of a process would send the same key and get the same number. */
+export function randomHex(bytes: number): string {
+  let hex = "";
+  for (const byte of crypto.getRandomValues(new Uint8Array(bytes))) hex += byte.toString(16).padStart(2, "0");
+  return hex;
+}
+
+export function randomUuid(): string {
+  return randomHex(16).replace(/(.{8})(.{4}).(.{3}).(.{3})/, "$1-$2-4$3-8$4-");
 }

@@ -1,6 +1,6 @@
-import { setTimeout as pause } from "node:timers/promises";
 import type * as wire from "../generated/sequentialid/sequential_id.js";
 import { FolioError } from "./error.js";
+import { pause } from "./failover.js";
 import type { EventsOptions as EventFilter } from "./generated/options.js";
 import { eventOf, type FolioEvent } from "./generated/records.js";
 import type { Responses } from "./transport.js";

@@ -33,7 +33,8 @@ export interface Responses<Response> {
 
 /** Carries RPCs to Folio, over gRPC or in process. Rejects only with FolioError. */
 export interface Transport {
-  run<Name extends RpcName>(rpc: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>>;
+  /** The request may lack its empty text fields, and may have others, which are ignored. */
+  run<Name extends RpcName>(rpc: Name, request: Partial<RequestOf<Name>>, call: Call): Promise<ResponseOf<Name>>;
   /** Resolves when the first response is there. */
   open<Name extends RpcName>(
     rpc: Name,

@@ -19,7 +19,7 @@ t.test("importing the package loads the client and its protocol, nothing of the 
   // What it shares with the package's other parts are files of their own.
   t.strictSame(
     own.filter((path) => !path.startsWith("package/chunk-")),
-    ["package/bundle-check.js", "package/client/index.js"],
+    ["package/lend-require.js", "package/load-grpc.js", "package/client/index.js"],
   );
 });
 

@@ -14,7 +14,7 @@ import { drawsInLanes } from "./lanes.js";
 import { type Driver, folderFor, outputOf, type Workbench } from "./language.js";
 import { python } from "./python.js";
 import { type Behaviour, CLIENT_KEY, Run } from "./run.js";
-import { typescriptDriver } from "./typescript.js";
+import { overRest, typescriptDriver } from "./typescript.js";
 
 /** An environment that was made ready for all languages must not leave one out quietly. */
 const mustHaveAll = process.env["FOLIO_TEST_ALL"] === "1";
@@ -30,7 +30,8 @@ for (const commit of ["bbc889a5", "65fb1376"].filter(hasCommit)) {
   for (const released of parse(readAt(commit, "clients/behaviours.yaml")) as Behaviour[]) {
     const isCovered = behaviours.some(({ steps }) => isDeepStrictEqual(steps, released.steps));
     if (isCovered || OUTDATED.includes(released.name)) continue;
-    behaviours.push({ ...released, name: `${released.name} (as of ${commit})` });
+    const not_in = behaviours.find(({ name }) => name === released.name)?.not_in ?? released.not_in ?? "";
+    behaviours.push({ ...released, not_in, name: `${released.name} (as of ${commit})` });
   }
 }
 
@@ -52,16 +53,19 @@ t.test("every client does the same", async (t) => {
 
   const behaves = async (t: Test, language: string, driver: Driver): Promise<void> => {
     clients += 1;
-    await drawsInLanes(t, driver);
-    for (const [number, { name, steps, not_in }] of behaviours.entries()) {
-      await t.test(name, { skip: not_in === language }, async (t) => {
-        const run = new Run(t, { driver, cluster, certificate, prefix: `C${clients}B${number}-` });
+    const usesRest = language === "fetch";
+    if (!usesRest) await drawsInLanes(t, driver);
+    for (const [number, { name, steps, not_in = "", only_in = language }] of behaviours.entries()) {
+      if (not_in.split(" ").includes(language) || only_in !== language) continue;
+      await t.test(name, async (t) => {
+        const run = new Run(t, { driver, cluster, certificate, usesRest, prefix: `C${clients}B${number}-` });
         for (const step of steps) await run.step(step);
       });
     }
   };
 
   await t.test("TypeScript", (t) => behaves(t, "TypeScript", typescriptDriver(t)));
+  await t.test("fetch", (t) => behaves(t, "fetch", typescriptDriver(t, overRest)));
   for (const language of [python, go]) {
     const missing = language.missing();
     const skip = missing === undefined || mustHaveAll ? false : `left out: ${missing}`;

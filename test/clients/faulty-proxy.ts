@@ -1,5 +1,7 @@
 import { EventEmitter, once } from "node:events";
+import * as http from "node:http";
 import * as http2 from "node:http2";
+import * as https from "node:https";
 import type { AddressInfo } from "node:net";
 import { PassThrough, type Readable } from "node:stream";
 import { SequentialIDServiceService } from "../../src/generated/sequentialid/sequential_id.js";
@@ -20,7 +22,7 @@ export interface Certificate {
   readonly key: string;
 }
 
-/** An HTTP/2 proxy between a client and a node's gRPC port. */
+/** A proxy between a client and a node. */
 export interface FaultyProxy {
   readonly address: string;
   /** How many calls have come. */
@@ -86,6 +88,39 @@ export async function faultyProxyTo(node: string, options: ProxyOptions = {}): P
     close: async () => {
       onward.destroy();
       for (const session of sessions) session.destroy();
+      await new Promise((resolve) => server.close(resolve));
+    },
+  };
+}
+
+/** The same in front of a REST port, without the faults of streams. */
+export async function faultyRestProxyTo(
+  node: string,
+  { faults = [], always, tls }: ProxyOptions,
+): Promise<FaultyProxy> {
+  const server = tls === undefined ? http.createServer() : https.createServer(tls);
+  const arrivals = new Arrivals();
+  let asked = 0;
+  server.on("request", (request: http.IncomingMessage, response: http.ServerResponse) => {
+    const fault = always ?? faults[asked];
+    asked += 1;
+    arrivals.add(1);
+    if (fault === "hang") return;
+    if (fault === "refuse") return void response.writeHead(503).end('{"code":"NOT_EXECUTED"}');
+    const { method, headers, url } = request;
+    const onward = http.request(`http://${node}${url}`, { method, headers, agent: false }, (answer) => {
+      if (fault === "lose") return void answer.resume().on("end", () => response.destroy());
+      answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));
+    });
+    request.pipe(onward).on("error", () => response.destroy());
+  });
+  await once(server.listen(0, HOST), "listening");
+  return {
+    address: `${HOST}:${(server.address() as AddressInfo).port}`,
+    asked: () => asked,
+    reached: (count) => arrivals.reached(count),
+    close: async () => {
+      server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));
     },
   };

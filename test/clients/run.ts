@@ -3,7 +3,13 @@ import type { Test } from "tap";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { deadAddress } from "../client/scripted-node.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
-import { type Certificate, type FaultyProxy, faultyProxyTo, type ProxyOptions } from "./faulty-proxy.js";
+import {
+  type Certificate,
+  type FaultyProxy,
+  faultyProxyTo,
+  faultyRestProxyTo,
+  type ProxyOptions,
+} from "./faulty-proxy.js";
 import { type Firewall, firewallTo } from "./firewall.js";
 import type { Driver, Fields, Outcome } from "./language.js";
 
@@ -12,6 +18,7 @@ export interface Behaviour {
   readonly name: string;
   readonly steps: readonly Fields[];
   readonly not_in?: string;
+  readonly only_in?: string;
 }
 
 const DRAWS_GATHERED = 40;
@@ -36,6 +43,7 @@ export interface Setting {
   readonly cluster: LocalCluster;
   readonly certificate: Certificate;
   readonly prefix: string;
+  readonly usesRest: boolean;
 }
 
 /** Runs the steps of one behaviour with one client. */
@@ -152,11 +160,13 @@ export class Run {
   }
 
   async #addressesOf(place: string): Promise<readonly string[]> {
-    const { cluster, certificate } = this.#setting;
-    if (place === "nodes") return cluster.ids.map((id) => cluster.grpc(id));
+    const { cluster, certificate, usesRest } = this.#setting;
+    const nodes = cluster.ids.map((id) => (usesRest ? new URL(cluster.rest(id)).host : cluster.grpc(id)));
+    if (place === "nodes") return nodes;
+    if (place === "grpc") return [cluster.grpc(cluster.ids[0] ?? 1)];
     if (place === "rest") return [new URL(cluster.rest(cluster.ids[0] ?? 1)).host];
     if (place === "firewalls") {
-      const firewalls = await Promise.all(cluster.ids.map((id) => firewallTo(cluster.grpc(id))));
+      const firewalls = await Promise.all(nodes.map(firewallTo));
       this.#firewalls.push(...firewalls);
       return firewalls.map(({ address }) => address);
     }
@@ -164,7 +174,7 @@ export class Run {
     if (place === "nobody") return [await deadAddress()];
     const options = proxyOptions(certificate)[place];
     if (options === undefined) throw new Error(`a client can not be made at ${place}`);
-    const proxy = await faultyProxyTo(cluster.grpc(cluster.ids[0] ?? 1), options);
+    const proxy = await (usesRest ? faultyRestProxyTo : faultyProxyTo)(nodes[0] ?? "", options);
     this.#proxies.push(proxy);
     return [proxy.address];
   }

@@ -1,8 +1,10 @@
 import type { Test } from "tap";
 import { FolioError } from "../../src/client/error.js";
+import { FolioClient as FetchClient } from "../../src/client/fetch.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import type { FolioClientOptions } from "../../src/client/grpc/transport.js";
 import type { AuditOptions, CheckpointOptions, EventsOptions, ExportOptions } from "../../src/client/index.js";
+import { trustedFetch } from "../../src/client/rest/fetch.js";
 import type { Driver, Fields } from "./language.js";
 
 function renamed(value: unknown, rename: (name: string) => string): unknown {
@@ -14,9 +16,16 @@ function renamed(value: unknown, rename: (name: string) => string): unknown {
 const camelCase = (name: string): string => name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
 const snakeCase = (name: string): string => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 
-function opened({ attemptsMax, ...options }: Fields): FolioClient {
-  const retry = attemptsMax === undefined ? {} : { retry: { attemptsMax: Number(attemptsMax) } };
-  return new FolioClient({ ...(options as unknown as FolioClientOptions), ...retry });
+function overGrpc(options: Fields): FolioClient {
+  return new FolioClient(options as unknown as FolioClientOptions);
+}
+
+/** The fetch client has every call that the behaviours make of it. */
+export function overRest({ tls, addresses, ...options }: Fields): FolioClient {
+  const scheme = tls === undefined ? "" : "https://";
+  const urls = (addresses as string[]).map((address) => scheme + address);
+  const secure = tls === undefined ? {} : { fetch: trustedFetch(Object(tls).ca) as typeof fetch };
+  return new FetchClient({ addresses: urls, ...secure, ...options }) as unknown as FolioClient;
 }
 
 async function taken<Item>(
@@ -46,7 +55,7 @@ async function settle(client: FolioClient | undefined, call: string, fields: Fie
   return renamed(await Reflect.apply(Reflect.get(client ?? {}, call), client, [named, options]), snakeCase);
 }
 
-export function typescriptDriver(t: Test): Driver {
+export function typescriptDriver(t: Test, open = overGrpc): Driver {
   let client: FolioClient | undefined;
   t.teardown(() => client?.close());
   const environment = { ...process.env };
@@ -60,7 +69,8 @@ export function typescriptDriver(t: Test): Driver {
     const period = call === "close_period" ? others["period"] : undefined;
     const options = renamed(period === undefined ? others : { ...others, period: undefined }, camelCase) as Fields;
     if (call === "client") {
-      client = opened(options);
+      const { attemptsMax, ...settings } = options;
+      client = open(attemptsMax === undefined ? settings : { ...settings, retry: { attemptsMax } });
       return null;
     }
     if (call === "events") {

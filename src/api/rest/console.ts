@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import type { FastifyPluginAsync } from "fastify";
 import type { Backend } from "../backend.js";
@@ -24,8 +24,10 @@ export const consolePages: FastifyPluginAsync<{ readonly backend: Backend; reado
     app.get(path, hidden, (_request, reply) => reply.redirect("console/"));
   }
   for (const { path, file, type } of FILES) {
-    const content = readFileSync(fileURLToPath(import.meta.resolve(`#console/${file}`)));
+    // Read on first use: a bundler that copies an embedded node leaves these files behind.
+    let content: Buffer | undefined;
     app.get(`/console/${path}`, hidden, async (_request, reply) => {
+      content ??= await readFile(fileURLToPath(import.meta.resolve(`#console/${file}`)));
       reply.headers({
         "content-type": type,
         "cache-control": "no-cache",

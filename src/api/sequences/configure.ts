@@ -19,7 +19,7 @@ import {
   versionTag,
 } from "../rest/etag.js";
 import { definitionExample, settingsExample } from "../schema/examples.js";
-import { flagField, prefixField, settingFields, versionField } from "../schema/fields.js";
+import { consistencyField, flagField, prefixField, settingFields, versionField } from "../schema/fields.js";
 import { invalidField, Problem, snakeCase } from "../schema/problem.js";
 import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties } from "../schema/requests.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
@@ -29,17 +29,19 @@ import { ZoneCache } from "./zone-transitions.js";
 
 /** Reading, creating and changing a sequence's definition. Over REST, its version is its ETag. */
 
+const readRequest = { prefix: prefixField, consistency: Type.Optional(consistencyField) };
+
 const read = {
   access: "reader",
   tag: "sequences",
   summary: "The definition of a sequence",
-  request: { prefix: prefixField },
+  request: readRequest,
   headers: readingHeaders,
   response: definitionResponse,
   otherResponses: { 304: Type.Null({ description: "The version is the one in If-None-Match" }) },
   example: { response: definitionExample },
-  handler: async ({ prefix }: { readonly prefix: string }, { backend, reply }: RestContext) => {
-    const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable");
+  handler: async ({ prefix, consistency }: Fields<typeof readRequest>, { backend, reply }: RestContext) => {
+    const { answer } = await backend.query({ kind: "definition", prefix }, consistency ?? "linearizable");
     const { definition } = expectAnswer(answer, "definition", prefix);
     const { headers } = reply.request;
     requireIfMatch(definition.version, headers);

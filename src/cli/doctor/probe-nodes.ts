@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import type { Cluster } from "../../admin/responses.js";
-import { originOf } from "../../client/rest/client.js";
+import { originOf } from "../../client/rest/core.js";
 import { trustedFetch } from "../../client/rest/fetch.js";
 import { plainText } from "../../node/config/parsers.js";
 import { type ConnectionOptions, resolveServers } from "../base/connection.js";
@@ -43,7 +43,7 @@ export async function probeNodes(
   { isBrief = false, timeoutMs = TIMEOUT_MS }: ProbeDepth = {},
 ): Promise<readonly NodeReport[]> {
   const { servers, ca } = resolveServers(options);
-  const origins = servers.map(originOf);
+  const origins = servers.map((server) => originOf(server));
   const fetch = trustedFetch(ca);
   const ask = async (origin: URL, path: string): Promise<Reply> => {
     if (isBrief && MONITORED.has(path)) return { status: 204, text: "" };

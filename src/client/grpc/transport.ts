@@ -11,7 +11,7 @@ import {
   type GetNextResponse,
   SequentialIDServiceService as rpcs,
 } from "../../generated/sequentialid/sequential_id.js";
-import { checkValue, invalid } from "../arguments.js";
+import { checkClientOptions, checkValue, invalid } from "../arguments.js";
 import { LoadBalancer } from "../balancer.js";
 import { FolioError } from "../error.js";
 import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
@@ -43,6 +43,9 @@ type Attempt<Request, Response> = (
   at: { readonly timeoutMs: number; readonly requestId: string },
 ) => Promise<Response>;
 
+/** Decodes as a message with the defaults of all its fields. */
+const NO_BYTES = Buffer.alloc(0);
+
 /** Sends calls over gRPC, with failover and the retries that are safe for each. */
 export class GrpcTransport implements Transport {
   readonly #balancer: LoadBalancer<NodeConnection>;
@@ -57,6 +60,7 @@ export class GrpcTransport implements Transport {
     for (const address of options.addresses) requireAddress(address);
     this.#apiKey = checkValue(options.apiKey, "text", "apiKey");
     const credentials = options.channelCredentials ?? credentialsOf(options.tls ?? false);
+    checkClientOptions(options, ["addresses", "tls", "channelCredentials"], credentials._isSecure(), "set tls");
     const metadata = () => this.#metadata();
     // A firewall that forgot one connection has usually forgotten all, and a deadline is too short to find out one by one.
     const onSilence = (since: number) => {
@@ -73,8 +77,9 @@ export class GrpcTransport implements Transport {
     for (const node of this.#nodes) node.close();
   }
 
-  run<Name extends RpcName>(name: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>> {
+  run<Name extends RpcName>(name: Name, fields: Partial<RequestOf<Name>>, call: Call): Promise<ResponseOf<Name>> {
     const rpc = rpcNamed(name);
+    const request = Object.assign(rpcs[name].requestDeserialize(NO_BYTES), fields) as RequestOf<Name>;
     // Single draws can share a stream.
     const attempt = name === "getNext" ? (drawAt as unknown as Attempt<RequestOf<Name>, ResponseOf<Name>>) : invoke;
     requireUnicode(request);
@@ -122,7 +127,10 @@ export class GrpcTransport implements Transport {
 /** A REST URL would otherwise fail with a confusing name resolution error. */
 function requireAddress(address: string): void {
   if (!/^(https?:|$)/i.test(address)) return;
-  throw invalid("addresses", `must be gRPC addresses, as host:port, not "${address}"`);
+  throw invalid(
+    "addresses",
+    `must be gRPC addresses, as host:port, not "${address}"; for REST, import folio-numbers/fetch`,
+  );
 }
 
 /** gRPC metadata accepts only printable ASCII, and its own error doesn't name the header. */

@@ -1,12 +1,23 @@
-import { randomUUID } from "node:crypto";
-import { checkIdentifier, checkValue } from "../arguments.js";
+import { checkClientOptions, checkIdentifier, checkValue } from "../arguments.js";
 import { LoadBalancer } from "../balancer.js";
 import { namesDocument } from "../call-rules.js";
-import { FolioError, startHint, withDocument, withKey } from "../error.js";
+import { FolioError, withDocument, withKey } from "../error.js";
 import { type Repeatability, type RetryLimits, retryLimits, withFailover } from "../failover.js";
-import { type Download, download } from "./download.js";
-import { folioErrorOfAnswer, folioErrorOfFetch, parseBody } from "./errors.js";
-import { type Fetch, trustedFetch } from "./fetch.js";
+import { randomUuid } from "../idempotency-lanes.js";
+import {
+  explainUnreached,
+  type Fetch,
+  networkError,
+  originOf,
+  type QueryValue,
+  type RestAnswer,
+  send,
+  sendJson,
+  withReplayed,
+} from "./core.js";
+import { trustedFetch } from "./fetch.js";
+
+export type { QueryValue };
 
 export interface FolioRestClientOptions {
   /** Origins of the nodes' REST ports; "http://" may be left out. */
@@ -18,8 +29,6 @@ export interface FolioRestClientOptions {
   readonly deadlineMs?: number;
   readonly retry?: Partial<Omit<RetryLimits, "deadlineMs">>;
 }
-
-export type QueryValue = string | number | boolean | undefined;
 
 export interface RestCall {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
@@ -34,11 +43,16 @@ export interface RestCall {
   readonly idempotencyKey?: string | undefined;
 }
 
-export interface RestAnswer {
-  /** The parsed JSON. */
-  readonly body: unknown;
-  readonly headers: Headers;
+/** A response that may be far larger than memory. */
+export interface Download {
+  /** host:port of the node that sends it. */
+  readonly server: string;
+  /** The body as it arrives. Iterate it once. Throws FolioError NOT_EXECUTED if the response is cut off. */
+  readonly chunks: AsyncIterable<Uint8Array>;
 }
+
+/** A server that sends nothing for this long is gone or frozen. */
+const SILENCE_MS = 30_000;
 
 /**
  * Folio over REST, for the command line and for calls that gRPC lacks. It retries as FolioClient does, and rejects only
@@ -52,8 +66,10 @@ export class FolioRestClient {
 
   /** @throws FolioError VALIDATION_ERROR for a server that is no URL */
   constructor(options: FolioRestClientOptions) {
-    const origins = options.servers.map(originOf);
-    this.#balancer = new LoadBalancer(origins, () => startHint(origins.map(({ host }) => host)));
+    const origins = options.servers.map((server) => originOf(server));
+    const isSecure = origins.every(({ protocol }) => protocol === "https:");
+    checkClientOptions(options, ["servers", "ca"], isSecure, "write the servers with https://");
+    this.#balancer = new LoadBalancer(origins, (message) => explainUnreached(origins, message));
     this.#apiKey = options.apiKey;
     this.#fetch = trustedFetch(options.ca);
     this.#limits = retryLimits(options);
@@ -61,66 +77,38 @@ export class FolioRestClient {
 
   /** @returns the parsed body of a successful response, with `replayed` if it repeats an earlier one */
   async call(call: RestCall): Promise<unknown> {
-    const { body, headers } = await this.answer(call);
-    return headers.get("idempotency-replayed") === "true" ? { ...Object(body), replayed: true } : body;
+    return withReplayed(await this.answer(call));
   }
 
   /** Returns the unchanged body together with the headers. */
   async answer(call: RestCall): Promise<RestAnswer> {
-    const requestId = randomUUID();
     const ownKey = checkValue(call.idempotencyKey, "text", "key");
     checkIdentifier(ownKey, "key");
     const byDocument = ownKey === undefined && drawsForDocument(call);
-    const key = call.repeatability === "keyed" && !byDocument ? (ownKey ?? generateKey()) : undefined;
-    const headers = this.#headers(call, requestId, key);
-    const answered = withFailover(this.#balancer, this.#limits, call, (origin, timeoutMs) =>
-      attempt(origin, call, headers, { requestId, timeoutMs, fetch: this.#fetch }),
-    );
-    if (byDocument) return answered.catch((error: unknown) => Promise.reject(withDocument(error)));
-    return key === undefined ? answered : answered.catch((error: unknown) => Promise.reject(withKey(error, key)));
+    const key = call.repeatability === "keyed" && !byDocument ? (ownKey ?? randomUuid()) : undefined;
+    const headers = { ...this.#headers(), "idempotency-key": key, ...call.headers };
+    return withFailover(this.#balancer, this.#limits, call, (origin, timeoutMs) =>
+      sendJson(new URL(`/api/v1${call.path}`, origin), { ...call, headers, timeoutMs, fetch: this.#fetch }),
+    ).catch((error: unknown) => Promise.reject(byDocument ? withDocument(error) : withKey(error, key ?? "")));
   }
 
   /** Streams a response of any size that isn't JSON. @param path relative to /api/v1, with a leading slash */
   download(path: string, query: Readonly<Record<string, QueryValue>> = {}): Promise<Download> {
-    const requestId = randomUUID();
-    const call: RestCall = { method: "GET", path, query, repeatability: "read" };
-    const headers = this.#headers(call, requestId, undefined);
-    headers.set("accept", "application/octet-stream, application/problem+json");
-    return withFailover(this.#balancer, this.#limits, call, (origin, timeoutMs) =>
-      download(urlOf(origin, call), headers, { requestId, timeoutMs, fetch: this.#fetch }),
-    );
-  }
-
-  #headers(call: RestCall, requestId: string, key: string | undefined): Headers {
-    const headers = new Headers({ accept: "application/json", "x-request-id": requestId });
-    try {
-      for (const [name, value] of Object.entries(call.headers ?? {})) headers.set(name, value);
-      if (call.body !== undefined) headers.set("content-type", "application/json");
-      if (key !== undefined) headers.set("idempotency-key", key);
-      if (this.#apiKey !== undefined) headers.set("x-api-key", this.#apiKey);
-    } catch (error) {
-      if (!(error instanceof TypeError)) throw error;
-      throw new FolioError("VALIDATION_ERROR", `a key or header cannot be sent: ${error.message}`, { cause: error });
-    }
-    return headers;
-  }
-}
-
-/** @throws FolioError VALIDATION_ERROR for a server that is no URL */
-export function originOf(server: string): URL {
-  const text = /^https?:\/\//.test(server) ? server : `http://${server}`;
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url === undefined || url.pathname !== "/" || url.search !== "" || url.username !== "") {
-    throw new FolioError("VALIDATION_ERROR", `"${server}" is not a server: write http://host:port`, {
-      field: "server",
+    const headers = { ...this.#headers(), accept: "application/octet-stream, application/problem+json" };
+    return withFailover(this.#balancer, this.#limits, { repeatability: "read" }, (origin, timeoutMs) => {
+      const controller = new AbortController();
+      const request = { query, headers, timeoutMs, signal: controller.signal, fetch: this.#fetch };
+      const started = send(new URL(`/api/v1${path}`, origin), request, (response) => ({
+        server: origin.host,
+        chunks: readChunks(response, controller, { server: origin.host, requestId: headers["x-request-id"] }),
+      }));
+      return abortUnless(started, timeoutMs, controller);
     });
   }
-  return url;
-}
 
-/** Cached entropy would give two copies of a process the same key. */
-function generateKey(): string {
-  return randomUUID({ disableEntropyCache: true });
+  #headers() {
+    return { "x-request-id": randomUuid(), "x-api-key": this.#apiKey };
+  }
 }
 
 /** A draw for a document is safe to retry without a key. */
@@ -128,57 +116,28 @@ function drawsForDocument({ path, body }: RestCall): boolean {
   return (path === "/next" || path === "/batch") && namesDocument(String(body?.["document_ref"] ?? ""));
 }
 
-function urlOf(origin: URL, call: RestCall): URL {
-  const url = new URL(`/api/v1${call.path}`, origin);
-  for (const [name, value] of Object.entries(call.query ?? {})) {
-    if (value !== undefined) url.searchParams.set(name, String(value));
-  }
-  return url;
+/** Aborts the request unless the step ends in time. */
+function abortUnless<Result>(step: Promise<Result>, timeoutMs: number, controller: AbortController): Promise<Result> {
+  const timer = setTimeout(() => controller.abort(new DOMException("silence", "TimeoutError")), timeoutMs);
+  return step.finally(() => clearTimeout(timer));
 }
 
-interface Attempt {
-  readonly requestId: string;
-  readonly timeoutMs: number;
-  readonly fetch: Fetch;
-}
-
-async function attempt(origin: URL, call: RestCall, headers: Headers, options: Attempt): Promise<RestAnswer> {
-  const { requestId } = options;
-  const answer = await exchange(origin, call, headers, options);
-  const body = parseBody(answer.text);
-  if (!answer.response.ok) throw folioErrorOfAnswer(answer.response, body, origin.host, requestId);
-  if (body === undefined) {
-    throw new FolioError("OUTCOME_UNKNOWN", `${origin.host} answered something that is not JSON`, { requestId });
-  }
-  return { body, headers: answer.response.headers };
-}
-
-async function exchange(
-  origin: URL,
-  call: RestCall,
-  headers: Headers,
-  { requestId, timeoutMs, fetch }: Attempt,
-): Promise<{ readonly response: Response; readonly text: string }> {
+async function* readChunks(
+  response: Response,
+  controller: AbortController,
+  { server, requestId }: { readonly server: string; readonly requestId: string },
+): AsyncIterable<Uint8Array> {
+  const reader = response.body?.getReader();
   try {
-    headers.set("prefer", `wait=${(waitMs(timeoutMs) / 1000).toFixed(3)}`);
-    const response = await fetch(urlOf(origin, call), {
-      method: call.method,
-      headers,
-      body: call.body === undefined ? null : JSON.stringify(call.body),
-      // A redirected POST would arrive as a GET.
-      redirect: "manual",
-      signal: AbortSignal.timeout(Math.ceil(timeoutMs)),
-    });
-    return { response, text: await response.text() };
+    while (reader !== undefined) {
+      const { done, value } = await abortUnless(reader.read(), SILENCE_MS, controller);
+      if (done) return;
+      yield value;
+    }
   } catch (error) {
-    throw folioErrorOfFetch(error, origin.host, requestId);
+    const { message } = networkError(error, server, requestId);
+    throw new FolioError("NOT_EXECUTED", `the answer broke off: ${message}`, { requestId, cause: error });
+  } finally {
+    await reader?.cancel().catch(() => undefined);
   }
-}
-
-/**
- * How long the node may wait, so that it reports the outcome before the client times out. Nodes check their deadlines
- * ten times a second, and the response takes a moment to travel.
- */
-function waitMs(timeoutMs: number): number {
-  return timeoutMs - Math.min(Math.max(500, 100 + timeoutMs / 8), timeoutMs / 2, 1000);
 }

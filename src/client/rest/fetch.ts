@@ -1,16 +1,6 @@
 import { request } from "node:https";
 import { Readable } from "node:stream";
-
-/** The options of `fetch` that this package uses. */
-export interface Request {
-  readonly method?: string;
-  readonly headers?: Headers | Readonly<Record<string, string>>;
-  readonly body?: string | null;
-  readonly redirect?: "manual";
-  readonly signal: AbortSignal;
-}
-
-export type Fetch = (url: string | URL, request: Request) => Promise<Response>;
+import type { Fetch, FetchInit } from "./core.js";
 
 /** `Response` throws if one of these statuses has a body. */
 const BODILESS: ReadonlySet<number> = new Set([204, 205, 304]);
@@ -25,7 +15,7 @@ export function trustedFetch(ca: string | undefined): Fetch {
   return (url, options) => (String(url).startsWith("https:") ? overTls(url, options, ca) : fetch(url, options));
 }
 
-function overTls(url: string | URL, options: Request, ca: string): Promise<Response> {
+function overTls(url: string | URL, options: FetchInit, ca: string): Promise<Response> {
   const { method = "GET", body, signal } = options;
   return new Promise((resolve, reject) => {
     const headers = Object.fromEntries(new Headers(options.headers));

@@ -1,4 +1,6 @@
 import type { Cluster } from "../../admin/responses.js";
+import { FolioError } from "../../client/error.js";
+import { type Fetch, RestError, type RestRequest, send, sendJson, withReplayed } from "../../client/rest/core.js";
 import { isLoopback, isSameServer } from "../../lib/net/loopback.js";
 
 /** How long to wait for one node before trying the next. */
@@ -8,33 +10,20 @@ const FILE_TIMEOUT_MS = 300_000;
 /** How long an unresponsive node stays at the end of the list. */
 const COOLDOWN_MS = 5000;
 
-/** Error codes that call for a key. The user and order endpoints use UNAUTHORIZED. */
-const LOCKED: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "UNAUTHORIZED", "FORBIDDEN"]);
-
-/** An error's body. A proxy's may have none of these fields. */
-interface ProblemBody {
-  readonly detail?: string;
-  readonly title?: string;
-  readonly code?: string;
-  readonly errors?: readonly { readonly field: string; readonly message: string }[];
-}
-
+/** A failed call. The status is 0 if there was no response. */
 export class CallFailure extends Error {
   readonly code: string;
   readonly status: number;
-  /** The API's validation messages, by field. */
-  readonly fields: ReadonlyMap<string, string>;
 
-  constructor(status: number, problem: ProblemBody) {
-    super(problem.detail ?? problem.title ?? `the node answered ${status}`);
-    this.status = status;
-    this.code = problem.code ?? "";
-    this.fields = new Map((problem.errors ?? []).map(({ field, message }) => [field, message]));
+  constructor(cause: FolioError, message = cause.message) {
+    super(message, { cause });
+    this.code = cause.code;
+    this.status = cause instanceof RestError ? cause.status : 0;
   }
 
   /** Whether the call needs a key, or one with more permissions. */
   get needsKey(): boolean {
-    return LOCKED.has(this.code);
+    return this.code === "UNAUTHENTICATED" || this.code === "FORBIDDEN";
   }
 }
 
@@ -91,24 +80,24 @@ export class Connection {
   }
 
   async get<Body>(path: string, options: CallOptions = {}): Promise<Body> {
-    return (await this.#call("GET", path, options, options.timeoutMs ?? READ_TIMEOUT_MS)).json() as Promise<Body>;
+    return (await this.#call("GET", path, options, sendJson)).body as Body;
   }
 
   /** Also returns the version, for a later If-Match. */
   async versioned<Body>(path: string, options: CallOptions = {}): Promise<Body & { readonly etag: string }> {
-    const response = await this.#call("GET", path, options, READ_TIMEOUT_MS);
-    return { ...((await response.json()) as Body), etag: response.headers.get("etag") ?? "*" };
+    const { body, headers } = await this.#call("GET", path, options, sendJson);
+    return { ...(body as Body), etag: headers.get("etag") ?? "*" };
   }
 
   /** Sends a GET to one specific node, and returns the response whatever its status. */
   fetchFrom(base: string, path: string): Promise<Response> {
-    return this.#send(base, "GET", path, {}, READ_TIMEOUT_MS);
+    const headers = this.hasKey ? { "x-api-key": this.#apiKey } : {};
+    const init = { headers, cache: "no-store", signal: AbortSignal.timeout(READ_TIMEOUT_MS) } as const;
+    return pageFetch(undefined)(new URL(path, base).href, init);
   }
 
-  async fetchTextFrom(base: string, path: string): Promise<string> {
-    const response = await this.fetchFrom(base, path);
-    if (!response.ok) throw new CallFailure(response.status, await readProblem(response));
-    return response.text();
+  fetchTextFrom(base: string, path: string): Promise<string> {
+    return send(new URL(path, base), this.#request("GET", {}), (response) => response.text());
   }
 
   /** Adds `replayed` to the result if the response repeats an earlier one. */
@@ -116,24 +105,23 @@ export class Connection {
     path: string,
     options: CallOptions = {},
   ): Promise<Body & { readonly replayed?: boolean }> {
-    const response = await this.#call("POST", path, options, options.timeoutMs ?? CHANGE_TIMEOUT_MS);
-    const body = (await response.json()) as Body;
-    return response.headers.get("idempotency-replayed") === "true" ? { ...body, replayed: true } : body;
+    return withReplayed(await this.#call("POST", path, options, sendJson)) as Body;
   }
 
   /** @param etag makes the write conditional on this version */
   async put<Body>(path: string, body: unknown, etag?: string): Promise<Body> {
     const options = { body, headers: etag === undefined ? {} : { "if-match": etag } };
-    return (await this.#call("PUT", path, options, CHANGE_TIMEOUT_MS)).json() as Promise<Body>;
+    return (await this.#call("PUT", path, options, sendJson)).body as Body;
   }
 
   /** Downloads a file of any size. */
-  async file(path: string, query: Readonly<Record<string, string>>, accept = "*/*"): Promise<Blob> {
-    return (await this.#call("GET", path, { query, headers: { accept } }, FILE_TIMEOUT_MS)).blob();
+  file(path: string, query: Readonly<Record<string, string>>, accept = "*/*"): Promise<Blob> {
+    const options = { query, headers: { accept }, timeoutMs: FILE_TIMEOUT_MS };
+    return this.#call("GET", path, options, (url, request) => send(url, request, (response) => response.blob()));
   }
 
   async delete<Body>(path: string): Promise<Body> {
-    return (await this.#call("DELETE", path, {}, CHANGE_TIMEOUT_MS)).json() as Promise<Body>;
+    return (await this.#call("DELETE", path, {}, sendJson)).body as Body;
   }
 
   /** The base URLs of all nodes: the page's own first, unresponsive ones last. */
@@ -143,72 +131,67 @@ export class Connection {
     return [...this.#bases.filter((base) => !isCooling(base)), ...this.#bases.filter(isCooling)];
   }
 
-  async #call(method: string, path: string, options: CallOptions, timeoutMs: number): Promise<Response> {
+  /** Tries each node once, since pages poll and people can click again. */
+  async #call<Result>(
+    method: string,
+    path: string,
+    options: CallOptions,
+    attempt: (url: URL, request: RestRequest) => Promise<Result>,
+  ): Promise<Result> {
     const mayRepeat = method === "GET" || options.key !== undefined;
-    let failure: unknown;
+    const errors: FolioError[] = [];
     for (const base of this.bases) {
       try {
-        const response = await this.#send(base, method, path, options, timeoutMs);
-        if (response.ok) return response;
-        const problem = new CallFailure(response.status, await readProblem(response));
-        // A 503 guarantees that nothing was executed, so another node can be tried.
-        if (response.status !== 503 && !(response.status === 504 && mayRepeat)) throw problem;
-        failure = problem;
+        return await attempt(new URL(path, base), this.#request(method, options));
       } catch (error) {
-        if (error instanceof CallFailure || options.signal?.aborted === true) throw error;
-        this.#coolingUntil.set(base, Date.now() + COOLDOWN_MS);
-        failure = error;
-        if (!mayRepeat) {
-          throw new CallFailure(0, {
-            detail: "The connection was lost. Check whether the change went through before you try again.",
-          });
-        }
+        if (!(error instanceof FolioError) || options.signal?.aborted === true) throw error;
+        errors.unshift(error);
+        if (isSilence(error)) this.#coolingUntil.set(base, Date.now() + COOLDOWN_MS);
+        if (error.code !== "NOT_EXECUTED" && !(error.code === "OUTCOME_UNKNOWN" && mayRepeat)) break;
       }
     }
-    if (failure instanceof CallFailure) throw failure;
-    throw new CallFailure(0, { detail: "No node answers. The page reconnects as soon as one does." });
+    throw finalFailure(method, errors);
   }
 
-  #send(base: string, method: string, path: string, options: CallOptions, timeoutMs: number): Promise<Response> {
-    const url = new URL(path, base);
-    for (const [name, value] of Object.entries(options.query ?? {})) {
-      if (value !== undefined && value !== "") url.searchParams.set(name, String(value));
-    }
-    const timeout = AbortSignal.timeout(timeoutMs);
-    return fetch(url, {
+  #request(method: string, { query = {}, body, key, headers, signal, timeoutMs }: CallOptions): RestRequest {
+    return {
       method,
-      headers: {
-        ...(this.#apiKey === "" ? {} : { "x-api-key": this.#apiKey }),
-        ...(options.key === undefined ? {} : { "idempotency-key": options.key }),
-        ...(options.body === undefined ? {} : { "content-type": "application/json" }),
-        ...options.headers,
-      },
-      ...(options.body === undefined ? {} : { body: JSON.stringify(options.body) }),
-      signal: options.signal === undefined ? timeout : anySignal(options.signal, timeout),
-      cache: "no-store",
-      credentials: "omit",
-    });
+      query: Object.fromEntries(Object.entries(query).filter(([, value]) => value !== "")),
+      body,
+      headers: { "x-api-key": this.#apiKey || undefined, "idempotency-key": key, ...headers },
+      timeoutMs: timeoutMs ?? (method === "GET" ? READ_TIMEOUT_MS : CHANGE_TIMEOUT_MS),
+      fetch: pageFetch(signal),
+    };
   }
 }
 
-/** Replaces AbortSignal.any, which some supported browsers lack. */
-function anySignal(...signals: readonly AbortSignal[]): AbortSignal {
-  const controller = new AbortController();
-  for (const signal of signals) {
-    if (signal.aborted) controller.abort(signal.reason);
-    else signal.addEventListener("abort", () => controller.abort(signal.reason), { once: true });
-  }
-  return controller.signal;
+function isSilence(error: FolioError): boolean {
+  return error.code === "OUTCOME_UNKNOWN" && !(error instanceof RestError);
 }
 
-async function readProblem(response: Response): Promise<ProblemBody> {
-  try {
-    const body = (await response.json()) as ProblemBody & { readonly error?: { code: string; message: string } };
-    // The user and order endpoints have their own error format.
-    return body.error === undefined ? body : { code: body.error.code, detail: body.error.message };
-  } catch {
-    return {};
+/** A later rejection doesn't settle a change with an unknown outcome. @param errors newest first */
+function finalFailure(method: string, errors: readonly FolioError[]): CallFailure {
+  const unknown = errors.find(({ code }) => code === "OUTCOME_UNKNOWN" && method !== "GET");
+  if (unknown !== undefined) {
+    return new CallFailure(unknown, `${unknown.message}. Check whether the change went through before you try again.`);
   }
+  const last = errors[0] as FolioError;
+  return new CallFailure(
+    last,
+    isSilence(last) ? "No node answers. The page reconnects as soon as one does." : last.message,
+  );
+}
+
+/** A `fetch` that sends no cookies, and also ends with the given signal. Some supported browsers lack AbortSignal.any. */
+export function pageFetch(other: AbortSignal | undefined): Fetch {
+  return (url, init) => {
+    const controller = new AbortController();
+    for (const signal of [init.signal, other]) {
+      if (signal?.aborted === true) controller.abort(signal.reason);
+      signal?.addEventListener("abort", () => controller.abort(signal.reason), { once: true });
+    }
+    return fetch(url, { ...init, signal: controller.signal, credentials: "omit" });
+  };
 }
 
 /** Whether the page was served from this machine, as by a local cluster. */

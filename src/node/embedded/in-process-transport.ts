@@ -36,7 +36,7 @@ export class InProcessTransport implements Transport {
     this.#balancer = new LoadBalancer([channel]);
   }
 
-  async run<Name extends RpcName>(rpc: Name, request: RequestOf<Name>, call: Call): Promise<ResponseOf<Name>> {
+  async run<Name extends RpcName>(rpc: Name, request: Partial<RequestOf<Name>>, call: Call): Promise<ResponseOf<Name>> {
     requireUnicode(request);
     const { requestId = randomUUID(), deadlineMs = defaultRetryLimits.deadlineMs } = call.options;
     const answered = this.#idempotencyLanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>

@@ -13,9 +13,16 @@ import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { workbookOf } from "../../lib/xlsx-writer.js";
 import { changeOf, type ProductResponse } from "../domain/inventory/product-fields.js";
 import { LIST_FIELDS, type ListedProduct, readProductList } from "../lists/product-list.js";
-import { callStock, type StockConnection, withInventoryPort } from "./stock-calls.js";
 import { stockChangeCommands } from "./stock-change-commands.js";
-import { callList, connectToStock, eachListed, withStockServer } from "./stock-connection.js";
+import {
+  callList,
+  callStock,
+  connectToStock,
+  eachListed,
+  type StockConnection,
+  withInventoryPort,
+  withStockServer,
+} from "./stock-connection.js";
 
 /** Pieces, version and price of SKU-001 to SKU-100, which the old system began with. */
 const SAMPLES = `
@@ -143,7 +150,12 @@ async function allot(
   }>(connection, "admin/allotments/set", { allotments: [{ storeId, productId, quantity, force }] }, "PUT");
   for (const { errorType, errorMessage = "nothing was done" } of results) {
     if (errorType === undefined) continue;
-    throw new CommandFailure(errorType === "not_found" ? exitCode.notFound : exitCode.conflict, errorMessage);
+    const codes = {
+      not_found: exitCode.notFound,
+      timeout: exitCode.outcomeUnknown,
+      internal_error: exitCode.notExecuted,
+    };
+    throw new CommandFailure(Reflect.get(codes, errorType) ?? exitCode.conflict, errorMessage);
   }
   writeLine(`${quantity} of ${productId} are set aside for ${storeId}`);
 }

@@ -1,14 +1,18 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
-import { exitCode } from "../../admin/exit-code.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../../cli/base/connection.js";
+import { exitCode, exitCodeHelp, exitCodeOf } from "../../admin/exit-code.js";
+import { addKeyOption, addServerOptions, type ConnectionOptions, connect } from "../../cli/base/connection.js";
 import { FolioError } from "../../client/error.js";
 import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
-import { INVENTORY_PORT_HINT } from "./stock-calls.js";
+import { RestError, sendJson } from "../../client/rest/core.js";
 
 const SERVER = "FOLIO_STOCK_SERVER";
 /** The key that the inventory port accepts while no keys are configured. */
 const PRESET_KEY = "demo";
+const DEFAULT_SERVER = "http://127.0.0.1:8081";
+const TIMEOUT_MS = 30_000;
+const INVENTORY_PORT_HINT =
+  "name it with --server. A node has one where INVENTORY_PORT is set, such as 8090 after: INVENTORY_PORT=8090 npm start";
 
 /** Adds the connection options. Both the REST port and the inventory port serve stock. */
 export function withStockServer(command: Command, examples: readonly string[]): Command {
@@ -49,5 +53,47 @@ export async function* eachListed<Item extends object>(client: FolioRestClient, 
     yield* data;
     cursor = meta.next_cursor;
     if (cursor === undefined) return;
+  }
+}
+
+export interface StockConnection {
+  /** Base address of a node's port for stock. */
+  readonly server?: string;
+  readonly apiKey: string;
+}
+
+/** Adds the options that connect a command to the inventory port. */
+export function withInventoryPort(command: Command, examples: readonly string[]): Command {
+  return addKeyOption(command, "")
+    .addOption(
+      new Option(
+        "--server <address>",
+        `a node's port for stock (INVENTORY_PORT); default: FOLIO_SERVER, or ${DEFAULT_SERVER}`,
+      ).env(SERVER),
+    )
+    .addHelpText("after", `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}\n${exitCodeHelp}`);
+}
+
+/** @param method of a call with a body @returns the answer's JSON @throws CommandFailure */
+export async function callStock<Answer>(
+  { server = process.env["FOLIO_SERVER"]?.split(",")[0] || DEFAULT_SERVER, apiKey }: StockConnection,
+  path: string,
+  body?: object,
+  method: "POST" | "PUT" = "POST",
+): Promise<Answer> {
+  const url = `${server.replace(/\/+$/, "")}/v1/${path}`;
+  if (!URL.canParse(url)) throw new CommandFailure(exitCode.usage, `--server is ${server}; expected http://host:port`);
+  const request = { method: body === undefined ? "GET" : method, body, headers: { "x-api-key": apiKey } };
+  try {
+    return (await sendJson(new URL(url), { ...request, timeoutMs: TIMEOUT_MS })).body as Answer;
+  } catch (error) {
+    if (!(error instanceof FolioError)) throw error;
+    if (error instanceof RestError && error.isProblem) {
+      const message = `${server} is a node's REST port, and stock has a port of its own: ${INVENTORY_PORT_HINT}`;
+      throw new CommandFailure(exitCode.usage, message);
+    }
+    if (error.code !== "OUTCOME_UNKNOWN") throw new CommandFailure(exitCodeOf(error.code), error.message);
+    if (body === undefined) throw new CommandFailure(exitCode.notExecuted, error.message);
+    throw new CommandFailure(exitCode.outcomeUnknown, `${error.message}; the change may have been made`);
   }
 }

@@ -1,3 +1,6 @@
+import { RestError, sendJson } from "../../../client/rest/core.js";
+import { pageFetch } from "../../../console/api/connection.js";
+
 /** The responses of src/shop/api/store/routes.ts. */
 
 export interface Product {
@@ -63,17 +66,17 @@ export class StoreCalls {
     return this.#call("inventory/updates", sale);
   }
 
-  /** Returns the body of a response, also of a refusal. @throws KeyNeeded, or Error if there is no response */
+  /** Returns the body of a response, also of a refused sale. @throws KeyNeeded, or Error if there is no response */
   async #call<Answer>(path: string, body?: object): Promise<Answer> {
-    const response = await fetch(new URL(path, this.#base), {
-      method: body === undefined ? "GET" : "POST",
-      headers: { "x-api-key": this.#key, ...(body === undefined ? {} : { "content-type": "application/json" }) },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-      cache: "no-store",
-      credentials: "omit",
-    });
-    if (response.status === 401) throw new KeyNeeded("This store asks for another key.");
-    return (await response.json()) as Answer;
+    const method = body === undefined ? "GET" : "POST";
+    const request = { method, body, headers: { "x-api-key": this.#key }, timeoutMs: TIMEOUT_MS };
+    try {
+      return (await sendJson(new URL(path, this.#base), { ...request, fetch: pageFetch(undefined) })).body as Answer;
+    } catch (error) {
+      if (!(error instanceof RestError)) throw error;
+      if (error.status === 401) throw new KeyNeeded("This store asks for another key.");
+      if (body === undefined || error.body === undefined) throw error;
+      return error.body as Answer;
+    }
   }
 }

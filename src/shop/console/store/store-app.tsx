@@ -1,4 +1,5 @@
 import { useCallback, useEffect, useState } from "preact/hooks";
+import { randomHex } from "../../../client/idempotency-lanes.js";
 import {
   KeyNeeded,
   type Product,
@@ -257,7 +258,7 @@ async function buy(
   quantity: number,
   report: (purchase: Purchase) => void,
 ): Promise<void> {
-  let sale = { productId, delta: -quantity, version, idempotencyKey: newKey() };
+  let sale = { productId, delta: -quantity, version, idempotencyKey: randomHex(16) };
   for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
     const answer = await calls.sell(sale).catch((error: unknown): SaleResponse => {
       if (error instanceof KeyNeeded) throw error;
@@ -271,16 +272,11 @@ async function buy(
       });
     if (errorType === "version_conflict" && newVersion !== undefined) {
       report({ state: "under way", text: `Another buyer was faster: ${newQuantity} left. Trying again (${attempt}).` });
-      sale = { ...sale, version: newVersion, idempotencyKey: newKey() };
+      sale = { ...sale, version: newVersion, idempotencyKey: randomHex(16) };
     } else if (errorType === "timeout" || errorType === "internal_error" || errorType === undefined) {
       report({ state: "under way", text: `No answer yet. Asking again (${attempt}).` });
     } else return report({ state: "refused", text: errorMessage ?? errorType });
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS * attempt));
   }
   report({ state: "refused", text: "It did not work out. Look at what is left, and try again." });
-}
-
-/** crypto.randomUUID only exists on secure pages, and a store's page may be plain HTTP. */
-function newKey(): string {
-  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

@@ -1,0 +1,220 @@
+import { FolioError, type FolioErrorCode, type FolioErrorDetails, isFolioErrorCode, startHint } from "../error.js";
+
+// One HTTP request to a node, and what its failure means. Every REST caller is built on this, so it uses only web standards.
+
+/** The part of `fetch` that Folio uses. */
+export type Fetch = (url: string | URL, init: FetchInit) => Promise<Response>;
+
+export interface FetchInit {
+  readonly method?: string;
+  readonly headers?: Headers | Readonly<Record<string, string>>;
+  readonly body?: string | null;
+  readonly redirect?: "manual";
+  readonly cache?: "no-store";
+  readonly signal: AbortSignal;
+}
+
+export type QueryValue = string | number | boolean | undefined;
+
+/** Undefined values of the query and the headers are left out. */
+export interface RestRequest {
+  readonly method?: string;
+  readonly query?: Readonly<Record<string, QueryValue>>;
+  readonly body?: unknown;
+  readonly headers?: Readonly<Record<string, string | undefined>>;
+  readonly timeoutMs: number;
+  /** Replaces the timeout. */
+  readonly signal?: AbortSignal;
+  readonly fetch?: Fetch | undefined;
+}
+
+export interface RestAnswer {
+  /** The parsed JSON. */
+  readonly body: unknown;
+  readonly headers: Headers;
+}
+
+/** A response with an error status. */
+export class RestError extends FolioError {
+  constructor(
+    code: FolioErrorCode,
+    message: string,
+    details: FolioErrorDetails,
+    readonly status: number,
+    /** The parsed JSON, if there was any. */
+    readonly body: unknown,
+    /** Whether the body is one of Folio's own problems, and not the shop's or a proxy's. */
+    readonly isProblem: boolean,
+  ) {
+    super(code, message, details);
+  }
+}
+
+/** Timers overflow beyond 2^31 ms, and nodes accept a wait of at most six digits. */
+const TIMEOUT_MAX_MS = 86_400_000;
+
+/**
+ * Sends a request once.
+ * @param read consumes a successful response
+ * @throws FolioError only
+ */
+export async function send<Result>(
+  target: URL,
+  request: RestRequest,
+  read: (response: Response) => Promise<Result> | Result,
+): Promise<Result> {
+  const { method = "GET", body } = request;
+  const fetch: Fetch = request.fetch ?? globalThis.fetch;
+  const requestId = request.headers?.["x-request-id"] ?? "";
+  const timeoutMs = Math.min(request.timeoutMs, TIMEOUT_MAX_MS);
+  const url = new URL(target);
+  for (const [name, value] of Object.entries(request.query ?? {})) {
+    if (value !== undefined) url.searchParams.set(name, String(value));
+  }
+  const headers = new Headers({ accept: "application/json" });
+  if (request.signal === undefined) headers.set("prefer", `wait=${(waitMs(timeoutMs) / 1000).toFixed(3)}`);
+  if (body !== undefined) headers.set("content-type", "application/json");
+  for (const [name, value] of Object.entries(request.headers ?? {})) {
+    if (value !== undefined) setHeader(headers, name, value);
+  }
+  const json = body === undefined ? null : JSON.stringify(body);
+  try {
+    const signal = request.signal ?? AbortSignal.timeout(Math.ceil(timeoutMs));
+    // A redirected POST would arrive as a GET, and some frameworks cache responses unless told not to.
+    const response = await fetch(url.href, {
+      method,
+      headers,
+      body: json,
+      signal,
+      redirect: "manual",
+      cache: "no-store",
+    });
+    if (response.ok) return await read(response);
+    throw decodeError(response, parseJson(await response.text()), url.host, requestId);
+  } catch (error) {
+    throw error instanceof FolioError ? error : networkError(error, url.host, requestId);
+  }
+}
+
+/** Sends a request once, and parses the response. @throws FolioError only */
+export function sendJson(url: URL, request: RestRequest): Promise<RestAnswer> {
+  return send(url, request, async (response) => {
+    const body = parseJson(await response.text());
+    if (body !== undefined) return { body, headers: response.headers };
+    const requestId = request.headers?.["x-request-id"] ?? "";
+    throw new FolioError("OUTCOME_UNKNOWN", `${url.host} answered something that is not JSON`, { requestId });
+  });
+}
+
+/** The body, with `replayed` if it repeats an earlier response. */
+export function withReplayed({ body, headers }: RestAnswer): unknown {
+  return headers.get("idempotency-replayed") === "true" ? { ...Object(body), replayed: true } : body;
+}
+
+/** @throws FolioError VALIDATION_ERROR for a server that is no URL */
+export function originOf(server: string, field = "server"): URL {
+  try {
+    const url = new URL(/^https?:\/\//.test(server) ? server : `http://${server}`);
+    if (url.pathname === "/" && url.search === "" && url.username === "") return url;
+  } catch {
+    // Older browsers have no URL.canParse.
+  }
+  throw new FolioError("VALIDATION_ERROR", `"${server}" is not a server: write http://host:port`, { field });
+}
+
+function setHeader(headers: Headers, name: string, value: string): void {
+  try {
+    headers.set(name, value);
+  } catch {
+    // The cause would quote the value, which may be a key.
+    throw new FolioError("VALIDATION_ERROR", `${name} must be printable ASCII characters`, { field: name });
+  }
+}
+
+/**
+ * How long the node may wait, so that it reports the outcome before the client times out. Nodes check their deadlines
+ * ten times a second, and the response takes a moment to travel.
+ */
+function waitMs(timeoutMs: number): number {
+  return timeoutMs - Math.min(Math.max(500, 100 + timeoutMs / 8), timeoutMs / 2, 1000);
+}
+
+/** Causes after which the node certainly didn't get the request. fetch blocks some ports by itself. */
+const NEVER_SENT = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|bad port)$/;
+const UNTRUSTED = /^(UNABLE_TO_|CERT_|DEPTH_ZERO_|SELF_SIGNED_|ERR_TLS_CERT_)/;
+const GRPC_PORT = "this is the gRPC port, not the REST port (8080 by default)";
+const PLAIN_PORT = "this port does not use TLS: write http://";
+
+/** Translates a rejected fetch. Browsers and edge runtimes hide the cause, so there the outcome is always unknown. */
+export function networkError(error: unknown, server: string, requestId: string): FolioError {
+  const details = { requestId, cause: error };
+  if (Object(error).name === "TimeoutError") {
+    return new FolioError("OUTCOME_UNKNOWN", `${server} did not answer in time`, { ...details, isUnanswered: true });
+  }
+  const { code, message, data } = rootCause(error);
+  let reason = typeof code === "string" ? code : String(message);
+  if (UNTRUSTED.test(reason)) {
+    return new FolioError("NOT_EXECUTED", `the certificate of ${server} is not trusted: ${message} (${reason})`, {
+      ...details,
+      isUnreached: true,
+    });
+  }
+  // An HTTP/2 server starts with a short frame, and can't read this request.
+  if (/Expected HTTP\//.test(String(message)) && String(data).startsWith("\0\0")) reason = GRPC_PORT;
+  if (/wrong version number/.test(String(message))) reason = PLAIN_PORT;
+  const isUnreached = NEVER_SENT.test(reason) || reason === GRPC_PORT || reason === PLAIN_PORT;
+  const sentence = `${server} did not answer: ${reason}`;
+  return new FolioError(isUnreached ? "NOT_EXECUTED" : "OUTCOME_UNKNOWN", sentence, { ...details, isUnreached });
+}
+
+/** undici wraps what went wrong, and wraps several attempts to connect into one. Under Jest, these are no `instanceof Error`. */
+function rootCause(error: unknown): { readonly code?: unknown; readonly message?: unknown; readonly data?: unknown } {
+  const inner: unknown = Object(error).errors?.[0] ?? Object(error).cause;
+  return typeof inner === "object" && inner !== null ? rootCause(inner) : Object(error);
+}
+
+/** Says what to do when no node could be reached, unless the message already names the cause. */
+export function explainUnreached(origins: readonly URL[], message: string): string {
+  const hosts = origins.map(({ host }) => host);
+  if (message.startsWith("the certificate")) return "A certificate was rejected.";
+  const isWrongPort = message.endsWith(GRPC_PORT) || message.endsWith(PLAIN_PORT);
+  return isWrongPort ? `No Folio node answers at ${hosts.join(", ")}.` : startHint(hosts);
+}
+
+/** The codes of statuses without a problem body. The shop and proxies send 503 also for a call that may have been executed. */
+const STATUS_CODES: Readonly<Record<number, FolioErrorCode>> = {
+  400: "VALIDATION_ERROR",
+  401: "UNAUTHENTICATED",
+  403: "FORBIDDEN",
+  404: "NOT_FOUND",
+  409: "CONFLICT",
+  412: "PRECONDITION_FAILED",
+  413: "PAYLOAD_TOO_LARGE",
+  422: "VALIDATION_ERROR",
+  429: "RATE_LIMIT_EXCEEDED",
+};
+
+/** Reads Folio's problems (RFC 9457), the format of users and orders, and that of the inventory port. */
+function decodeError(response: Response, body: unknown, server: string, sentId: string): RestError {
+  const { status, statusText, headers } = response;
+  const seconds = headers.get("retry-after") ?? "";
+  const retryAfterMs = /^\d{1,9}$/.test(seconds) ? Number(seconds) * 1000 : undefined;
+  const { code, detail, title, errors, request_id: requestId = sentId, error, message, details } = Object(body);
+  if (isFolioErrorCode(code)) {
+    const about = { field: errors?.[0]?.field, requestId, retryAfterMs };
+    return new RestError(code, String(detail ?? title ?? code), about, status, body, true);
+  }
+  const issues = Array.isArray(details) ? details.map((item) => `; ${item?.field} ${item?.issue}`).join("") : "";
+  const sentence = `${error?.message ?? message ?? `${server} answered ${status} ${statusText}`.trimEnd()}${issues}`;
+  const about = { requestId: sentId, retryAfterMs };
+  return new RestError(STATUS_CODES[status] ?? "OUTCOME_UNKNOWN", sentence, about, status, body, false);
+}
+
+/** @returns undefined for a body that is not JSON */
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

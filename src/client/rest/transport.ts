@@ -1,0 +1,280 @@
+import { checkClientOptions, checkValue, invalid, snakeCase } from "../arguments.js";
+import { LoadBalancer } from "../balancer.js";
+import { FolioError } from "../error.js";
+import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
+import { requireUnicode } from "../fields.js";
+import { Lanes, randomUuid } from "../idempotency-lanes.js";
+import type { Call, RequestOf, ResponseOf, RpcName } from "../transport.js";
+import { explainUnreached, type Fetch, originOf, RestError, sendJson, withReplayed } from "./core.js";
+
+export interface FolioClientOptions {
+  /** The nodes' REST addresses, such as https://folio-1:8080. Calls go to each in turn, and fail over. */
+  readonly addresses: readonly string[];
+  readonly apiKey?: string | undefined;
+  /** How long a call may take with all its attempts; default 15 000. */
+  readonly deadlineMs?: number;
+  readonly retry?: Partial<Omit<RetryLimits, "deadlineMs">>;
+  /** Replaces the global `fetch`, for example to trust a private certificate authority. */
+  readonly fetch?: typeof fetch;
+}
+
+/**
+ * The cluster keeps a key for each lane, and serverless code often creates a client for each request. So clients with the same
+ * addresses and API key share their lanes.
+ */
+const sharedLanes = new Map<string, Lanes>();
+const SHARED_LANES_MAX = 1000;
+
+/** Sends the gRPC client's requests over REST, with the same failover and retries. */
+export class RestTransport {
+  readonly #balancer: LoadBalancer<URL>;
+  readonly #lanes: Lanes;
+  readonly #limits: RetryLimits;
+  readonly #apiKey: string | undefined;
+  readonly #fetch: Fetch | undefined;
+
+  constructor(options: FolioClientOptions) {
+    this.#limits = retryLimits(options);
+    if (!Array.isArray(options.addresses)) throw invalid("addresses", 'must be an array of "http://host:port"');
+    const origins = options.addresses.map((address) => originOf(address, "addresses"));
+    const isSecure = origins.every(({ protocol }) => protocol === "https:");
+    checkClientOptions(options, ["addresses", "fetch"], isSecure, "write the addresses with https://");
+    this.#apiKey = checkValue(options.apiKey, "text", "apiKey");
+    this.#fetch = options.fetch as Fetch | undefined;
+    this.#balancer = new LoadBalancer(origins, (message) => explainUnreached(origins, message));
+    const caller = `${origins} ${this.#apiKey}`;
+    this.#lanes = sharedLanes.get(caller) ?? new Lanes();
+    if (sharedLanes.size < SHARED_LANES_MAX) sharedLanes.set(caller, this.#lanes);
+  }
+
+  close(): void {
+    this.#balancer.close();
+  }
+
+  async run<Name extends RpcName>(
+    name: Name,
+    request: Partial<RequestOf<Name>>,
+    call: Call,
+  ): Promise<ResponseOf<Name>> {
+    if (this.#balancer.closed) throw new FolioError("NOT_EXECUTED", "this client was closed");
+    requireUnicode(request);
+    const { requestId = randomUuid(), deadlineMs = this.#limits.deadlineMs } = call.options;
+    // fetch can't drop connections that a firewall has forgotten, so there must be time to lose one for each node.
+    const rules = { ...call, attemptsInDeadline: this.#balancer.size + 2 };
+    const response = await this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
+      withFailover(this.#balancer, { ...this.#limits, deadlineMs: leftMs }, rules, (origin, timeoutMs) => {
+        const ask = this.#asker(origin, requestId, performance.now() + timeoutMs);
+        return (CALLS[name] as RestCall)(toJson(keyed), ask);
+      }),
+    );
+    return response as ResponseOf<Name>;
+  }
+
+  #asker(origin: URL, requestId: string, endsAt: number): Ask {
+    return async (route, given, extraHeaders) => {
+      const { idempotency_key: key, deadline_ms: _deadline, request_id: _id, ...fields } = given;
+      const [method = "", template = ""] = route.split(" ");
+      const path = template.replace(/:(\w+)/, (_, field: string) => takeSegment(fields, field));
+      const headers = { "x-api-key": this.#apiKey, "x-request-id": requestId, "idempotency-key": key, ...extraHeaders };
+      const answer = await sendJson(new URL(path.startsWith("/") ? path : `/api/v1/${path}`, origin), {
+        method,
+        headers,
+        [method === "POST" ? "body" : "query"]: fields,
+        timeoutMs: Math.max(1, endsAt - performance.now()),
+        fetch: this.#fetch,
+      }).catch((error: unknown) => Promise.reject(renameField(error, (field) => FIELDS[field] ?? field)));
+      return withReplayed(answer) as Json;
+    };
+  }
+}
+
+// biome-ignore lint/suspicious/noExplicitAny: JSON on its way between two typed forms, which test/client/fetch.test.ts compares
+type Json = Record<string, any>;
+
+/** Makes one request. A route's path is relative to /api/v1, unless it starts with a slash. */
+type Ask = (route: string, fields: Json, headers?: Json) => Promise<Json>;
+
+/** Takes a request's fields in snake_case, and returns the RPC's response message. */
+type RestCall = (request: Json, ask: Ask) => Promise<Json>;
+
+/** gRPC's names of the fields that REST's errors name differently. */
+const FIELDS: Json = { "idempotency-key": "idempotency_key", from: "from_time", to: "to_time", id: "reservation_id" };
+
+/** REST's names of the settings that gRPC names differently. */
+const SETTINGS: Json = {
+  format: "format_template",
+  padding: "padding_length",
+  initial_value: "start",
+  max_value: "maximum",
+};
+
+/** The most that a node spells out in a batch. */
+const FULL_NUMBERS_MAX = 10_000;
+
+/** A call with the same fields over REST. @param defaults the response's fields that REST may leave out */
+function same(route: string, defaults?: Json): RestCall {
+  return async (request, ask) => ({ ...defaults, ...toMessage(await ask(route, request)) });
+}
+
+function page(route: string): RestCall {
+  return async (request, ask) => toMessage(omit(await ask(route, request), /^prefix$/));
+}
+
+function settle(action: string): RestCall {
+  return (request, ask) =>
+    same("reservation_id" in request ? `POST reservations/:reservation_id/${action}` : `POST ${action}`)(request, ask);
+}
+
+const DRAWN = { replayed: false, created: false };
+
+/** Every unary RPC that the client calls. */
+const CALLS: Partial<Record<RpcName, RestCall>> = {
+  getNext: same("POST next", DRAWN),
+  getNextBatch: async (request, ask) =>
+    toBatch(await ask("POST batch", { contiguous: true, expand: request["count"] <= FULL_NUMBERS_MAX, ...request })),
+  reserve: same("POST reservations"),
+  confirm: settle("confirm"),
+  release: settle("release"),
+  void: ({ reservation_id: _, ...request }, ask) => same("POST void")(request, ask),
+  listGaps: page("GET gaps/:prefix"),
+  listUnconfirmed: page("GET unconfirmed/:prefix"),
+  validate: same("GET validate"),
+  deleteSequence: same("DELETE sequences/:prefix"),
+  closePeriod: same("POST periods/:prefix/close"),
+  listClosings: same("GET periods/:prefix"),
+  explain: same("POST audit/:prefix"),
+  correctDate: same("POST dates/:prefix"),
+  listCheckpoints: same("GET checkpoints", { earlier: [] }),
+  importNumbers: ({ numbers, ...request }, ask) =>
+    same("POST import/:prefix")({ ...request, numbers: numbers.map(toJson) }, ask),
+  resetCounter: ({ scope, ...request }, ask) =>
+    ask("POST reset", { ...request, ...toJson(scope) }).then(
+      (done) => toMessage(omit(done, /^reset_id$/)),
+      (error: unknown) =>
+        Promise.reject(renameField(error, (field) => (camelCase(field) in scope ? `scope.${field}` : field))),
+    ),
+  findDocument: (request, ask) =>
+    ask("GET numbers", request).then(
+      (batch) => ({ found: true, numbers: toBatch({ ...batch, replayed: true }) }),
+      notFound,
+    ),
+  // Under /sequences, the prefixes "activity" and "plan" are other routes.
+  getConfig: (request, ask) =>
+    ask("GET config/:prefix", request).then((config) => ({ found: true, config: toConfig(config) }), notFound),
+  getStatus: async (request, ask) => {
+    const { prefix, consistency } = request;
+    const status = toMessage(
+      omit(await ask("GET status/:prefix", request), /^(version|last_audit|redis|queue|database)/),
+    );
+    const config = await ask("GET config/:prefix", consistency === "local" ? { prefix, consistency } : { prefix });
+    return { ...status, config: toConfig(config) };
+  },
+  updateConfig,
+  audit: async ({ limit, newest_first, from_time: from, to_time: to, ...filter }, ask) => {
+    const query = { ...filter, from, to, limit: limit || undefined, order: newest_first ? "desc" : undefined };
+    const { records, next } = await ask("GET audit", query);
+    return { records: records.map(toEvent), next };
+  },
+  health: async (_request, ask) => {
+    const health = await ask("GET /health", {}).catch((error: unknown) => {
+      // A node that isn't ready says why in a 503.
+      if (error instanceof RestError && Object(error.body).ready === false) return error.body as Json;
+      throw error;
+    });
+    const names = "version node_id leader_id term commit_index applied_index cluster_id cluster_healthy".split(" ");
+    const details = Object.fromEntries(names.map((name) => [name, String(health[name] ?? "")]));
+    return health["ready"]
+      ? { status: 0, message: "serving", details }
+      : { status: 1, message: health["reason"], details };
+  },
+};
+
+async function updateConfig({ config, expected_version: _version, ...request }: Json, ask: Ask): Promise<Json> {
+  const { version, template: _, ...settings } = config;
+  for (const [name, value] of Object.entries(settings)) {
+    // An empty string clears a setting, so it has to be sent.
+    request[SETTINGS[snakeCase(name)] ?? snakeCase(name)] = typeof value === "bigint" ? Number(value) : value;
+  }
+  const headers = { "if-match": version === undefined ? undefined : `"${version}"` };
+  const inConfig = (field: string) => {
+    if (field === "If-Match") return "config.version";
+    const name = Object.keys(SETTINGS).find((setting) => SETTINGS[setting] === field) ?? field;
+    return camelCase(name) in config ? `config.${name}` : field;
+  };
+  const definition = await ask("POST config/:prefix", request, headers).catch((error: unknown) =>
+    Promise.reject(renameField(error, inConfig)),
+  );
+  return { config: toConfig(definition) };
+}
+
+/** Removes a field that belongs in the path, and encodes it. */
+function takeSegment(fields: Json, field: string): string {
+  const text = fields[field] ?? "";
+  delete fields[field];
+  // URLs drop such segments, so the request would go to another route.
+  if (/^\.{0,2}$/.test(text)) throw invalid(field, `must not be "${text}"`);
+  return encodeURIComponent(text);
+}
+
+function renameField(error: unknown, rename: (field: string) => string): unknown {
+  return error instanceof FolioError ? Object.assign(error, { field: rename(error.field) }) : error;
+}
+
+/** A proxy's 404 says nothing about the document or the sequence. */
+function notFound(error: unknown): Json {
+  if (error instanceof RestError && error.isProblem && error.code === "NOT_FOUND") return { found: false };
+  throw error;
+}
+
+/** Converts a message's own fields. Protobuf's empty strings stand for absent ones. */
+function toJson(message: object): Json {
+  const json: Json = {};
+  for (const [name, value] of Object.entries(message)) {
+    if (value !== undefined && value !== "") json[snakeCase(name)] = typeof value === "bigint" ? Number(value) : value;
+  }
+  return json;
+}
+
+/** Integers stay numbers, which the generated readers accept as well as bigints. */
+function toMessage(json: Json): Json {
+  if (Array.isArray(json)) return json.map(toMessage);
+  if (typeof json !== "object") return json;
+  return Object.fromEntries(
+    Object.entries(json).map(([name, value]) => [camelCase(name), toMessage(value ?? undefined)]),
+  );
+}
+
+/** Drops the fields that only REST has. */
+function omit(json: Json, names: RegExp): Json {
+  return Object.fromEntries(Object.entries(json).filter(([name]) => !names.test(name)));
+}
+
+function camelCase(name: string): string {
+  return name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+function toBatch({ first_counter: startCounter, last_counter: endCounter, contiguous: _, ...batch }: Json): Json {
+  return { ...DRAWN, fullNumbers: [], startCounter, endCounter, ...toMessage(batch) };
+}
+
+function toConfig(definition: Json): Json {
+  const renamed = Object.entries(SETTINGS).map(([name, restName]) => [name, definition[restName]]);
+  const same = omit(definition, /^(format_template|padding_length|explicit|warning|message)$|_at$/);
+  return toMessage({ ...same, ...Object.fromEntries(renamed) });
+}
+
+const EVENT_TEXTS =
+  `message_id kind prefix time principal client_id generated_by correlation_id request_id period scope_key site
+partition document_type first_full_number last_full_number document_ref document_date cursor`.split(/\s/);
+
+/** The fields of a record that the message lacks go into its details, as text. */
+function toEvent(record: Json): Json {
+  const event: Json = { epoch: 0, count: 0, ranges: [], numbers: [] };
+  const details: Json = {};
+  for (const name of EVENT_TEXTS) event[name] = "";
+  for (const [name, value] of Object.entries(record)) {
+    if (name in event) event[name] = value;
+    else if (value !== "") details[name] = typeof value === "string" ? value : JSON.stringify(value);
+  }
+  return { ...toMessage(event), details };
+}

@@ -1,0 +1,160 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { fileURLToPath } from "node:url";
+import { build } from "esbuild";
+import t, { type Test } from "tap";
+import { FolioError } from "../../src/client/error.js";
+import { FolioClient } from "../../src/client/fetch.js";
+import { FolioClient as GrpcClient } from "../../src/client/folio-client.js";
+import { PlainCalls } from "../../src/client/generated/calls.js";
+import { folio as command } from "../cli/harness/command-line.js";
+import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
+
+type Client = Omit<FolioClient, never>;
+
+/** Every call, with the options and results that REST spells differently. A step gets the results of those before it. */
+function script(prefix: string): readonly ((folio: Client, results: readonly never[]) => Promise<unknown>)[] {
+  const reason = "a & b = ü";
+  const documentDate = new Date().toISOString().slice(0, 10);
+  const month = documentDate.slice(0, 7);
+  return [
+    (folio) => folio.reserve(prefix, { ttlSeconds: 600, count: 3 }),
+    (folio, [reservation]) => folio.confirm(Object(reservation).reservationId, { counter: 1, documentRef: "a/b?c" }),
+    (folio, [reservation]) => folio.release(Object(reservation).reservationId),
+    (folio) => folio.reserve(prefix, { ttlSeconds: 600, binding: "late" }),
+    (folio) => folio.updateConfig(prefix, { description: "x", padding: 7, maximum: 50_000 }, { expectedVersion: 1 }),
+    (folio) => folio.updateConfig(prefix, { description: "" }, { expectedVersion: 1 }),
+    (folio) => folio.updateConfig(prefix, { description: "", daysAhead: 0, chronological: false }),
+    (folio) => folio.updateConfig(prefix, { padding: 999 }),
+    (folio) => folio.updateConfig(prefix, { timeZone: "Mars/Olympus" }),
+    (folio) => folio.next(prefix, { documentRef: "d", documentDate, site: "B1", clientId: "erp", requestId: "r" }),
+    (folio) => folio.next(prefix, { documentRef: "d", documentDate, site: "B1" }),
+    (folio) => folio.next(prefix, { idempotencyKey: "clé" }),
+    (folio) => folio.next(prefix, { idempotencyKey: "a\nb" }),
+    (folio) => folio.nextBatch(prefix, 2, { documentRef: "batch", contiguous: false }),
+    (folio) => folio.nextBatch(prefix, 10_001, { idempotencyKey: "large" }),
+    (folio) => folio.void({ prefix, counter: 5 }, { reason }),
+    (folio) => folio.release({ prefix, counter: 6 }, { reason }),
+    (folio) => folio.confirm("nonsense"),
+    (folio) => folio.find(prefix, "a/b?c"),
+    (folio) => folio.find(prefix, "none"),
+    (folio) => folio.correctDate(prefix, documentDate, { documentRef: "d", reason }),
+    (folio) => folio.explain(prefix, { reason }),
+    (folio) => folio.reset(prefix, 20_000, { reason }),
+    (folio) => folio.reset(prefix, 1, { reason, period: "never" }),
+    (folio) => folio.gaps(prefix, { limit: 2 }),
+    (folio) => folio.gaps(prefix, { state: "skipped" }),
+    (folio) => folio.unconfirmed(prefix, { drawnBefore: "2999-01-01T00:00:00+01:00" }),
+    (folio) => folio.validate(prefix, { issuedTwice: true }),
+    (folio) => folio.status(prefix),
+    (folio) => folio.status(prefix, { consistency: "local" }),
+    (folio) => folio.status(""),
+    (folio) => folio.getConfig(prefix),
+    (folio) => folio.getConfig("NONE"),
+    (folio) => folio.closePeriod(prefix, month, { mode: "soft", reason }),
+    (folio) => folio.closings(prefix),
+    (folio) => folio.audit({ prefix, fromTime: "2020-01-01T00:00:00Z" }),
+    (folio) => folio.audit({ newestFirst: true, limit: 1 }),
+    (folio) => folio.checkpoints({ prefix }),
+    (folio) => folio.health(),
+    (folio) => folio.updateConfig("plan", {}),
+    (folio) => folio.importNumbers("plan", [{ fullNumber: "plan000004", count: 2, documentRef: "" }], { reason }),
+    (folio) => folio.deleteSequence("plan", { reason, force: true, expectedVersion: 1 }),
+  ];
+}
+
+/** What differs between two clusters that did the same. */
+const VARYING =
+  /(Id|_id|At|Index|_index|^time|since|[gG]enerated|link|signature|publicKey|cursor|^next|term|reservation)$/;
+
+function comparable(value: unknown, name = ""): unknown {
+  if (value instanceof FolioError) return { code: value.code, field: value.field };
+  if (Array.isArray(value)) return value.map((item) => comparable(item));
+  if (typeof value !== "object" || value === null) return value && VARYING.test(name) ? typeof value : value;
+  const present = Object.entries(value).filter(([, inner]) => inner !== undefined);
+  return Object.fromEntries(present.map(([field, inner]) => [field, comparable(inner, field)]));
+}
+
+t.test("every call returns the same over REST as over gRPC", async (t) => {
+  const clusters = await Promise.all([inProcessCluster(t, { nodes: 1 }), inProcessCluster(t, { nodes: 1 })]);
+  const grpc = new GrpcClient({ addresses: [clusters[0].grpc(1)], apiKey: ADMIN_KEY });
+  t.teardown(() => grpc.close());
+  const rest = new FolioClient({ addresses: [clusters[1].rest(1)], apiKey: ADMIN_KEY });
+  const steps = script("INV");
+  const calls = Object.getOwnPropertyNames(PlainCalls.prototype).filter((name) => name !== "constructor");
+  t.same(
+    calls.filter((name) => !String(steps).includes(`folio.${name}(`)),
+    [],
+    "the script makes every call",
+  );
+  const results: [never[], never[]] = [[], []];
+  for (const step of steps) {
+    for (const [index, folio] of [grpc, rest].entries()) {
+      const own = results[index] as never[];
+      own.push((await step(folio, own).catch((error: unknown) => error)) as never);
+    }
+    t.strictSame(comparable(results[1].at(-1)), comparable(results[0].at(-1)), String(step));
+  }
+});
+
+t.test("a client for each request doesn't fill the cluster with keys", async (t) => {
+  const cluster = await inProcessCluster(t, { nodes: 1, env: { IDEMPOTENCY_KEYS_MAX: "5" } });
+  const connect = () => new FolioClient({ addresses: [cluster.rest(1)] });
+  for (let count = 0; count < 20; count++) {
+    await connect().next("INV");
+    await connect().next("INV", { documentRef: `document ${count}` });
+  }
+  t.equal((await connect().status("INV")).currentCounter, 40);
+});
+
+/** A server that gives every request the same response. */
+async function serverOf(t: Test, status: number, body: object) {
+  const requests: string[] = [];
+  const server = createServer((request, response) => {
+    requests.push(String(request.url));
+    response.writeHead(status, { connection: "close" }).end(JSON.stringify(body));
+  });
+  t.teardown(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
+}
+
+t.test("a proxy's 404 doesn't mean that a document has no number", async (t) => {
+  const { url } = await serverOf(t, 404, { message: "no such route" });
+  await t.rejects(new FolioClient({ addresses: [url] }).find("INV", "a"), { code: "NOT_FOUND" });
+});
+
+t.test("a 503 that isn't Folio's own leaves the outcome unknown", async (t) => {
+  const { url, requests } = await serverOf(t, 503, { code: "unavailable", message: "the deadline passed" });
+  await t.rejects(new FolioClient({ addresses: [url] }).reset("INV", 1, { reason: "a" }), { code: "OUTCOME_UNKNOWN" });
+  t.equal(requests.length, 1);
+  t.match(await command(["stock", "allot", "s1", "A", "5", "--server", url]), {
+    code: 7,
+    stderr: /may have been made/,
+  });
+  t.match(await command(["stock", "allotments", "--server", url]), { code: 6 });
+});
+
+t.test("an option that asks for encryption in vain is rejected, and other unknown ones warn", async (t) => {
+  const warnings = t.capture(console, "warn", () => undefined);
+  for (const Client of [FolioClient, GrpcClient]) {
+    const open = (options: object) => new Client({ addresses: ["127.0.0.1:1"], ...options }).close();
+    t.throws(() => open({ ssl: true }), { code: "VALIDATION_ERROR", field: "ssl" });
+    open({ apikey: "secret" });
+  }
+  t.throws(() => new FolioClient({ addresses: ["127.0.0.1:1"], ...Object({ tls: true }) }), {
+    code: "VALIDATION_ERROR",
+    field: "tls",
+  });
+  t.same(warnings.args(), [["folio-numbers: apikey is not a known option, and is ignored. Did you mean apiKey?"]]);
+  new GrpcClient({ addresses: ["127.0.0.1:1"], tls: true, ...Object({ ssl: true }) }).close();
+});
+
+t.test("the fetch client bundles for a browser in at most 30 kB", async (t) => {
+  const entryPoints = [fileURLToPath(import.meta.resolve("folio-numbers/fetch"))];
+  const { outputFiles } = await build({ entryPoints, bundle: true, minify: true, write: false, format: "esm" });
+  const { text = "" } = outputFiles[0] ?? {};
+  t.ok(text.length <= 30_000, `${text.length} bytes`);
+  t.notOk(/\b(process|Buffer|require)\b|"node:/.test(text), "it uses nothing of Node");
+});
