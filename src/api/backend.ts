@@ -122,6 +122,10 @@ export type MembershipChange =
   /** Makes a learner that has caught up a voter. */
   | { readonly kind: "promote"; readonly id: number }
   | { readonly kind: "remove"; readonly id: number }
+  /** Removes the node if it is a member, and keeps its id from rejoining by itself. */
+  | { readonly kind: "retire"; readonly id: number }
+  /** Resumes issuing although this older cluster has called. */
+  | { readonly kind: "dismiss"; readonly clusterId: string }
   /** Transfers leadership. Without an id, it goes to the voter with the most complete log. */
   | { readonly kind: "transfer"; readonly id: number | undefined };
 

@@ -73,6 +73,8 @@ export class NodeAdministration implements Administration {
   ): Promise<MembershipOutcome> {
     const endsAt =
       performance.now() + Math.min(deadlineMs, change.kind === "add" ? ADDING_MS_MAX : this.#options.deadlineMs);
+    if (change.kind === "dismiss") return this.#ask({ ...change, by }, endsAt);
+    if (change.kind === "retire") return this.#ask({ ...requestOf(change), by }, endsAt);
     if (change.kind !== "add") {
       // Check first: after a retry inside the request, a missing member would mean success.
       const unknown = change.id === undefined ? undefined : await this.#whyAbsent(change.id, endsAt);
@@ -210,7 +212,7 @@ export class NodeAdministration implements Administration {
   }
 }
 
-function requestOf(change: Exclude<MembershipChange, { readonly kind: "add" }>): ChangeMembersRequest {
+function requestOf(change: Exclude<MembershipChange, { readonly kind: "add" | "dismiss" }>): ChangeMembersRequest {
   return { kind: change.kind, nodeId: change.id } as ChangeMembersRequest;
 }
 

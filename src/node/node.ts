@@ -114,7 +114,7 @@ async function startOn(
   // The file only matters to a new cluster, so an invalid one must not keep an existing node from starting.
   const isDefining = isFounder && config.sequencesFile !== "" && !seed.isApplied();
   const beginning = isDefining ? await readInitialSequences(config, systemClock.wall()) : NO_INITIAL_SEQUENCES;
-  const transport = buildTransport(options, security.peers);
+  const transport = buildTransport(options, security.peers, log.storeId);
   const replica = buildReplica(options, {
     stores,
     machines: [sequence, ...mounted.flatMap(({ machines }) => machines)],

@@ -51,9 +51,11 @@ export type SecuredOptions = NodeOptions & { readonly security: NodeSecurity };
 export function buildTransport(
   { config, logger, opens }: Pick<NodeOptions, "config" | "logger" | "opens">,
   security: PeerSecurity,
+  storeId: string,
 ): GrpcTransport {
   return new GrpcTransport({
     nodeId: config.nodeId,
+    storeId,
     host: config.host,
     port: opens?.peers === false ? undefined : config.peerPort,
     security,

@@ -6,13 +6,16 @@ import {
 import type { Configuration, Member } from "./core/types.js";
 
 /** A configuration as folio.log.v1.Configuration: the same in the log, in the state and between peers. */
-export function toConfigurationRecord({ clusterId, members }: Configuration): ConfigurationRecord {
-  return { clusterId, members: members.map(toMemberRecord) };
+export function toConfigurationRecord({ clusterId, members, history }: Configuration): ConfigurationRecord {
+  const record = { clusterId, members: members.map(toMemberRecord) };
+  if (history === undefined) return record;
+  const { retiredIds, olderClusters } = history;
+  return { ...record, history: { ...history, retiredIds: [...retiredIds], olderClusters: [...olderClusters] } };
 }
 
 /** @throws Error if it names a kind of member that this version does not know: it could not count votes */
-export function fromConfigurationRecord({ clusterId, members }: ConfigurationRecord): Configuration {
-  return { clusterId, members: members.map(fromMemberRecord) };
+export function fromConfigurationRecord({ clusterId, members, history }: ConfigurationRecord): Configuration {
+  return { clusterId, members: members.map(fromMemberRecord), ...(history && { history }) };
 }
 
 export function encodeConfiguration(configuration: Configuration): Uint8Array {

@@ -113,6 +113,11 @@ function checkReadiness(report: FullReport): readonly Finding[] {
     : [];
   if (report.cluster.ready) return warned;
   const problem = `does not serve: ${report.cluster.reason}`;
+  if (report.cluster.reason.startsWith("This cluster started empty")) {
+    // Every node gives the same reason, so it is reported once.
+    const remedy = 'decide which data counts: see "A node of another cluster" in docs/operations.md';
+    return [{ about: CLUSTER, problem, remedy, alert: "FolioNodeNotReady" }, ...warned];
+  }
   const remedy = 'see "A node runs and is not ready" in docs/troubleshooting.md';
   return [{ about: describeNode(report), problem, remedy, alert: "FolioNodeNotReady" }, ...warned];
 }

@@ -65,10 +65,22 @@ export const REMOVE_MEMBER = defineEndpoint({
   ...shared,
   name: "removeMember",
   route: "DELETE /cluster/members/:id",
-  summary: "Remove a node; the leader, too",
-  request: { id: nodeIdText },
+  summary: "Remove a node, even the leader; with final, it can't rejoin by itself",
+  request: { id: nodeIdText, final: Type.Optional(flagField) },
   example,
-  handler: ({ id }, context) => change({ kind: "remove", id: idOf(id) }, context),
+  handler: ({ id, final }, context) => change({ kind: final === true ? "retire" : "remove", id: idOf(id) }, context),
+});
+
+export const DISMISS_CLUSTER = defineEndpoint({
+  ...shared,
+  name: "dismissCluster",
+  route: "POST /cluster/dismiss",
+  summary: "Resume issuing numbers although an older cluster at the same addresses has called",
+  request: {
+    cluster_id: Type.String({ pattern: "^[0-9a-f]{32}$", description: "a cluster id of 32 hexadecimal digits" }),
+  },
+  example: { ...example, request: { cluster_id: "5f0c2a9e41d7483b9a6e0d1c7b38f254" } },
+  handler: ({ cluster_id: clusterId }, context) => change({ kind: "dismiss", clusterId }, context),
 });
 
 export const TRANSFER_LEADERSHIP = defineEndpoint({
@@ -115,6 +127,10 @@ function messageOf(change: MembershipChange, done: Extract<MembershipOutcome, { 
     }
     case "remove":
       return `node ${change.id} is no longer a member`;
+    case "retire":
+      return `node ${change.id} is not a member, and can't rejoin by itself`;
+    case "dismiss":
+      return `cluster ${change.clusterId} no longer stops this one`;
     case "transfer":
       return done.leaderId === undefined ? "leadership was handed over" : `node ${done.leaderId} leads`;
   }

@@ -215,5 +215,7 @@ export const OPERATION_PURPOSES: Readonly<Record<string, Readonly<Record<string,
   exportRecords: { period: "Only this period, instead of from and to" },
   takeNumbersOver: { count: "How many numbers follow each other from this one on" },
   noteBackup: { index: "Where in the log the backup ends", bytes: "Its size" },
+  removeMember: { final: "Keep the id from rejoining by itself. Also works for a node that was removed earlier" },
+  dismissCluster: { cluster_id: "The older cluster, as /ready names it" },
   transferLeadership: { id: "The new leader; by default the voter with the most complete log" },
 };

@@ -43,6 +43,7 @@ export function membersCommand(): Command {
     .addCommand(removeCommand())
     .addCommand(resizeCommand())
     .addCommand(transferCommand())
+    .addCommand(dismissCommand())
     .hook("preSubcommand", rejectUnknownCommand)
     .addHelpText("after", exitCodeHelp);
 }
@@ -112,12 +113,27 @@ function promoteCommand(): Command {
 function removeCommand(): Command {
   const command = new Command("remove")
     .description("remove a node, running or not")
-    .argument("<id>", "the node", nodeId);
+    .argument("<id>", "the node", nodeId)
+    .option("--final", "keep it from rejoining by itself, even with AUTO_REJOIN; `members add` undoes that");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members remove 4 --server 10.0.0.1:8080"]).action(
-    async (id: number, options: ConnectionOptions) => {
-      await change(options, { method: "DELETE", path: `/cluster/members/${id}` });
+    async (id: number, options: ConnectionOptions & { readonly final?: true }) => {
+      const query = options.final ? { final: true } : {};
+      await change(options, { method: "DELETE", path: `/cluster/members/${id}`, query });
     },
   );
+}
+
+function dismissCommand(): Command {
+  const command = new Command("dismiss")
+    .description(
+      "resume issuing numbers although an older cluster at the same addresses has called. " +
+        "Only if its numbers don't count: this cluster may issue them again",
+    )
+    .argument("<cluster-id>", "the older cluster, as `folio doctor` names it");
+  const example = "FOLIO_API_KEY=admin-demo folio members dismiss 5f0c2a9e41d7483b9a6e0d1c7b38f254";
+  return addServerOptions(command, [example]).action(async (clusterId: string, options: ConnectionOptions) => {
+    await change(options, { method: "POST", path: "/cluster/dismiss", body: { cluster_id: clusterId } });
+  });
 }
 
 function resizeCommand(): Command {
@@ -153,7 +169,7 @@ function transferCommand(): Command {
 
 async function change(
   options: ConnectionOptions,
-  call: Pick<RestCall, "method" | "path" | "body">,
+  call: Pick<RestCall, "method" | "path" | "query" | "body">,
   presetMs?: number,
 ): Promise<void> {
   // Not retried after an unknown outcome: the operator should check the members first.

@@ -12,6 +12,7 @@ const MEMBER_ACTIONS: Readonly<Record<string, string>> = {
   add: "was asked to join",
   promote: "was asked to become a voter",
   remove: "was asked to leave",
+  retire: "was asked to leave for good",
   transfer: "was asked to lead",
   replace: "went silent and is being replaced by a node with its id",
   expire: "went silent and is being removed",
@@ -43,6 +44,7 @@ export function describeAction(record: AuditEntry): string {
     case "keyChanged":
       return `key of ${name} ${KEY_ACTIONS[action] ?? action}`;
     case "memberChanged":
+      if (action === "dismiss") return "an older cluster was dismissed, and issuing resumed";
       return `node ${node} ${MEMBER_ACTIONS[action] ?? action}`;
     case "commandFailed":
       return `${action} failed because of a bug, and changed nothing`;

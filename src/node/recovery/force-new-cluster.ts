@@ -1,4 +1,12 @@
-import type { Configuration, LogCut, Member, NodeId, Position } from "../../raft/core/types.js";
+import {
+  type Configuration,
+  type LogCut,
+  type Member,
+  NO_HISTORY,
+  type NodeId,
+  type Position,
+} from "../../raft/core/types.js";
+import { readHeader } from "../../raft/state-machine/header.js";
 import type { Provenance } from "../../sequence/command.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
 import { type Survey, survey } from "./inspect.js";
@@ -112,9 +120,12 @@ export async function continueAlone(
 ): Promise<Omit<RecoveryReport, "before">> {
   const { nodeId, address, clusterId, now } = cluster;
   const { log, state } = stores;
+  // The data keeps its age, which decides whether it stops a cluster that started empty.
+  const createdAt = readHeader(state).configuration?.history?.createdAt;
   const configuration: Configuration = {
     clusterId,
     members: [{ id: nodeId, kind: "voter", storeId: log.storeId, address }],
+    ...(createdAt !== undefined && { history: { ...NO_HISTORY, createdAt } }),
   };
   const node = new OfflineNode(stores, { nodeId, nonce: `${by} ${clusterId}`, end });
   await node.lead(configuration, term, base);

@@ -27,7 +27,8 @@ export function changeMembers(state: CoreState, change: MemberChange): MemberCha
   if (outcome === "unchanged") return { kind: "unchanged" };
   if (typeof outcome === "string") return refused(outcome);
   invariant(votersChanged(state.log.configuration, outcome) <= 1, "a change is of one voter at most");
-  const { index, term } = appendToLog(state, { kind: "configuration", configuration: outcome });
+  const configuration = change.history === undefined ? outcome : { ...outcome, history: change.history };
+  const { index, term } = appendToLog(state, { kind: "configuration", configuration });
   return { kind: "appended", position: { index, term } };
 }
 
@@ -37,6 +38,7 @@ function refused(reason: MemberChangeRefusal): MemberChangeAnswer {
 
 function outcomeOf(state: CoreState, leader: Leader, change: MemberChange): Outcome {
   const { configuration } = state.log;
+  if (change.kind === "record") return configuration;
   if (change.kind === "addLearner") return added(configuration, change.member);
   const member = configuration.members.find(({ id }) => id === change.id);
   if (member === undefined) return "unknownMember";

@@ -35,7 +35,39 @@ export interface Configuration {
   /** Empty only in the founding configuration, before the first entry names the cluster. */
   readonly clusterId: string;
   readonly members: readonly Member[];
+  /** Absent until every member's version can store it. The core only replicates it. */
+  readonly history?: ClusterHistory;
 }
+
+/** What a cluster remembers beside its current members (replica/membership/README.md). */
+export interface ClusterHistory {
+  /** When its data began, ms since the epoch; 0 if that wasn't recorded yet. */
+  readonly createdAt: number;
+  /** It was created from empty nodes, and not restored or recovered. */
+  readonly startedEmpty: boolean;
+  /** The highest id that a former member had. */
+  readonly highestId: NodeId;
+  /** Ids that only an administrator can add again. */
+  readonly retiredIds: readonly NodeId[];
+  readonly olderClusters: readonly OlderCluster[];
+}
+
+/** An older cluster that was met at this one's addresses. */
+export interface OlderCluster {
+  readonly clusterId: string;
+  /** host:port of its voter that called. */
+  readonly address: string;
+  /** An administrator has decided to continue beside it. */
+  readonly isDismissed: boolean;
+}
+
+export const NO_HISTORY: ClusterHistory = {
+  createdAt: 0,
+  startedEmpty: false,
+  highestId: 0,
+  retiredIds: [],
+  olderClusters: [],
+};
 
 export type EntryBody =
   /** Opens a term, so that entries of earlier terms commit (§3.6.2, §6.4). */
@@ -229,14 +261,19 @@ export interface InstalledSnapshot {
 export type InstallOutcome = "overtaken" | "tailKept" | "logReplaced";
 
 /** One change of membership: at most one voter comes or goes at a time (§4.1). */
-export type MemberChange =
-  /** Receives the log, counts nowhere (§4.2.1). */
+export type MemberChange = {
+  /** Replaces the configuration's history in the same entry. */
+  readonly history?: ClusterHistory | undefined;
+} /** Receives the log, counts nowhere (§4.2.1). */ & (
   | { readonly kind: "addLearner"; readonly member: Omit<Member, "kind"> }
   /** A learner that has caught up becomes a voter. */
   | { readonly kind: "promote"; readonly id: NodeId }
   /** Any member, the leader included (§4.2.2). */
   | { readonly kind: "remove"; readonly id: NodeId }
-  | { readonly kind: "readdress"; readonly id: NodeId; readonly address: string };
+  | { readonly kind: "readdress"; readonly id: NodeId; readonly address: string }
+  /** Changes only the history. */
+  | { readonly kind: "record"; readonly history: ClusterHistory }
+);
 
 export type MemberChangeRefusal =
   | "notLeader"

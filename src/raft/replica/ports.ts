@@ -57,7 +57,7 @@ export interface BegunMemberChange {
   /** replace: a silent store is removed for a new one with its id. expire: a silent learner is removed. */
   readonly action: ChangeMembersRequest["kind"] | "replace" | "expire";
   readonly nodeId: NodeId;
-  /** The address of an added node; otherwise "". */
+  /** The address of an added node, or the id of a dismissed cluster; otherwise "". */
   readonly address: string;
   /** The caller who requested the change; undefined if a node did. */
   readonly by: Asker | undefined;

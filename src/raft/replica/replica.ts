@@ -33,6 +33,7 @@ export class Replica {
       snapshotRequested: (from, least, done) => serving.open(from, least, done),
       membersChangeRequested: (request, done) => this.changeMembers(request, done),
       describeRequested: () => membership.describe(),
+      isTwin: (peer, storeId) => membership.isTwin(peer, storeId),
     });
     membership.start();
     maintenance.start();
@@ -206,7 +207,7 @@ export class Replica {
     const nowhere = { leaderAddress: "", nodeId: 0 } as const;
     if (life.isStopping) done({ outcome: "refused", reason: STOPPING, ...nowhere });
     // A node admitted now might end up in a different cluster than the one it meant to join.
-    else if (membership.core !== undefined && membership.service !== "open") {
+    else if (membership.core !== undefined && membership.service !== "open" && request.kind !== "dismiss") {
       done({ outcome: "notLeader", reason: membership.reason, ...nowhere });
     } else changes.request(request, done);
   }

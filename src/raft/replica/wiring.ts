@@ -95,15 +95,15 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
     changes.seen(core.configuration.members);
     wake();
   };
-  const { level } = kept;
+  const { level, gate } = kept;
   const isEnding = () => !life.isServing;
-  const membership = new Membership(options, ports, { peers, appliedIndex, level, isEnding, opened, failed });
+  const membership = new Membership(options, ports, { peers, appliedIndex, level, gate, isEnding, opened, failed });
   const begun = ports.memberChangeBegun;
   const changes = new MemberChanges({ ...options, membership, peers, clock, level, begun, wake });
   const { proposals, reads, sessions, dispatch, own } = assembleRequests(options, ports, {
     ...hooks,
     level,
-    gate: kept.gate,
+    gate,
   });
   const { electionTimer, skew, housekeeping } = assembleTimers(options, ports, hooks);
   const silence = () => {

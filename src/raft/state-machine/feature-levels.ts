@@ -11,6 +11,20 @@ export const FIRST_LEVEL = 1;
  */
 export const NEWEST_LEVEL = 9;
 
+/** What came with which level, for the replicated log itself. Each state machine has its own table. */
+export const LOG_LEVELS = {
+  /** A command may have several parts (transaction.ts). */
+  transactions: 3,
+  /** A snapshot's chunks may be sent in pieces. */
+  snapshotPieces: 7,
+  /** Configurations have a history: retired ids, the highest id, and older clusters. */
+  clusterHistory: 9,
+} as const;
+
+export function logSupports(level: number, feature: keyof typeof LOG_LEVELS): boolean {
+  return level >= LOG_LEVELS[feature];
+}
+
 /** Explains that a node's version is too old. Callers add the full stop. */
 export function levelTooOldMessage(who: string, known: number, level: number): string {
   return (

@@ -87,10 +87,18 @@ const NODE_ID_KEY = "folio-node-id";
 const NODE_ID_PATTERN = /^[1-9][0-9]{0,9}$/;
 export const NODE_ID_MAX = 2 ** 31 - 1;
 
-export function identify(nodeId: NodeId): Metadata {
+const STORE_ID_KEY = "folio-store-id";
+
+export function identify(nodeId: NodeId, storeId?: string): Metadata {
   const metadata = new Metadata();
   metadata.set(NODE_ID_KEY, String(nodeId));
+  if (storeId !== undefined) metadata.set(STORE_ID_KEY, storeId);
   return metadata;
+}
+
+/** The caller's store id; undefined from earlier versions, which don't send it. */
+export function readStoreId(metadata: Metadata): string | undefined {
+  return metadata.get(STORE_ID_KEY)[0]?.toString();
 }
 
 /** The other end's node id; undefined if it is missing or invalid. */

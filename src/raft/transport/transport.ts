@@ -1,4 +1,4 @@
-import type { Configuration, LogIndex, NodeId, RaftMessage, RoleName, Term } from "../core/types.js";
+import type { Configuration, LogIndex, NodeId, OlderCluster, RaftMessage, RoleName, Term } from "../core/types.js";
 
 export interface Hello {
   readonly type: "hello";
@@ -21,6 +21,8 @@ export interface Hello {
   readonly sequencesHash?: string | undefined;
   /** The level at which the sender wants to hold the cluster, although it knows a newer one. */
   readonly heldAt?: number | undefined;
+  /** An older cluster that the sender has met, and that its configuration doesn't record yet. */
+  readonly olderCluster?: OlderCluster | undefined;
 }
 
 /** Tagged commands on their way to the leader. */
@@ -141,6 +143,10 @@ type MembershipChange =
   | { readonly kind: "promote"; readonly nodeId: NodeId }
   /** With a `storeId`, removes the node only if that store is the member, and otherwise counts as done. */
   | { readonly kind: "remove"; readonly nodeId: NodeId; readonly storeId?: string }
+  /** Removes the node if it is a member. Only an administrator can add its id again. */
+  | { readonly kind: "retire"; readonly nodeId: NodeId }
+  /** Resumes issuing although this older cluster has called. */
+  | { readonly kind: "dismiss"; readonly clusterId: string; readonly nodeId?: undefined }
   /** Hands leadership over; undefined: to the voter with the most complete log. */
   | { readonly kind: "transfer"; readonly nodeId: NodeId | undefined };
 
@@ -194,6 +200,8 @@ export interface TransportEvents {
   readonly membersChangeRequested: (request: ChangeMembersRequest, done: (reply: ChangeMembersReply) => void) => void;
   /** Any machine on the peer network may ask. */
   readonly describeRequested: () => Description;
+  /** Whether the peer's stream leads to the member with that id, and this other store only claims the id. */
+  readonly isTwin?: (peer: NodeId, storeId: string) => boolean;
 }
 
 /** A snapshot on its way to this node. */

@@ -9,7 +9,7 @@ export class ScriptedAdministration implements Administration {
     leaderId: 3,
     members: [
       { id: 1, kind: "voter", address: "10.0.0.1:7070" },
-      { id: change.id ?? 2, kind: "learner", address: "10.0.0.4:7070" },
+      { id: ("id" in change ? change.id : undefined) ?? 2, kind: "learner", address: "10.0.0.4:7070" },
     ],
   });
   chunks: () => AsyncIterable<Uint8Array> = () => listed([Buffer.from("back"), Buffer.from("up")]);

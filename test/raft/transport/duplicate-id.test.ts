@@ -1,3 +1,4 @@
+import { setTimeout as pause } from "node:timers/promises";
 import t from "tap";
 import { worldOf } from "./grpc-world.js";
 import { Witness } from "./witness.js";
@@ -23,4 +24,18 @@ t.test("a node that comes back, however often, is one process", async (t) => {
     await two.transport.stop();
   }
   t.notMatch(one.notices.join(), "two processes");
+});
+
+t.test("another store with a member's id is turned away, and the member keeps its stream", async (t) => {
+  const world = worldOf(t);
+  const isTwin = (_peer: number, storeId: string) => storeId !== "member";
+  const one = await world.start(1, Object.assign(new Witness(), { isTwin }));
+  const member = await world.start(2, new Witness(), { storeId: "member" });
+  member.transport.setPeers([{ id: 1, address: one.address }]);
+  await one.witness.untilSaw("connected 2", 1);
+  const twin = await world.start(2, new Witness(), { port: 0, storeId: "twin" });
+  twin.transport.setPeers([{ id: 1, address: one.address }]);
+  while (twin.notices.length === 0) await pause(10);
+  t.match(twin.notices[0], /the other one is the member: stop this one/);
+  t.equal(one.transport.stats.streamsOpened, 1);
 });

@@ -1,7 +1,7 @@
 import { Group, SessionCommand } from "../../../generated/folio/log/v1/log.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId, Position } from "../../core/types.js";
-import { FIRST_LEVEL, levelTooOldMessage, NEWEST_LEVEL } from "../../state-machine/feature-levels.js";
+import { FIRST_LEVEL, LOG_LEVELS, levelTooOldMessage, NEWEST_LEVEL } from "../../state-machine/feature-levels.js";
 import { SESSION_MACHINE_ID } from "../../state-machine/replicated-state.js";
 import type { ReplicaObserver } from "../ports.js";
 
@@ -86,7 +86,10 @@ export class ClusterLevel {
   /** Why a node that supports levels up to `known` can't join; undefined if it can. */
   refusal(core: RaftCore, known: number): LevelRefusal | undefined {
     if (known >= this.newest) return undefined;
-    const level = Math.max(this.inForce, this.#isUnderway(core) ? (this.#proposed?.level ?? 0) : 0);
+    const proposed = this.#isUnderway(core) ? (this.#proposed?.level ?? 0) : 0;
+    // A new cluster has a history before its level has risen.
+    const stored = core.configuration.history === undefined ? 0 : LOG_LEVELS.clusterHistory;
+    const level = Math.max(this.inForce, proposed, stored);
     if (known < level) return { reason: `${levelTooOldMessage("The newcomer", known, level)}.`, isTemporary: false };
     // An earlier leader may have raised the level, in an entry before this term's first.
     const { role } = core.state;

@@ -1,8 +1,9 @@
-import { voterIds } from "../../core/quorum.js";
+import { isVoter, voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
-import type { NodeId } from "../../core/types.js";
+import type { Configuration, NodeId, OlderCluster } from "../../core/types.js";
 import type { Hello } from "../../transport/transport.js";
 import type { ReplicaObserver } from "../ports.js";
+import { isMemberStore } from "./identities.js";
 
 /** Whether callers are served, wait because they may be served soon, or are refused. */
 export type Service = "open" | "held" | "refused";
@@ -26,6 +27,8 @@ interface ForeignClustersOptions {
   readonly clusterId: () => string;
   /** Whether the peer's stream leads to a member's store. */
   readonly counts: (peer: NodeId) => boolean;
+  /** Whether an administrator has decided to continue beside this cluster. */
+  readonly isDismissed: (clusterId: string) => boolean;
 }
 
 /**
@@ -60,6 +63,11 @@ export class ForeignClusters {
 
   noteCluster(address: string, clusterId: string): void {
     this.#clusterIds.set(address, clusterId);
+    this.reconsider();
+  }
+
+  /** Drops the cached verdict, because an input has changed. */
+  reconsider(): void {
     this.#others = { than: "", text: "" };
   }
 
@@ -69,7 +77,7 @@ export class ForeignClusters {
     if (hasCompany) this.#accompaniedAt = now;
     const { service, reason } = this.serviceState(core, now);
     if (service === "refused") this.#notice("error", reason);
-    else if (hasCompany) this.#notice("warn", this.#warning());
+    else if (hasCompany) this.#notice("warn", this.warning);
   }
 
   #notice(level: "warn" | "error", message: string): void {
@@ -78,7 +86,8 @@ export class ForeignClusters {
     if (message !== "") this.#options.observer.notice(level, message);
   }
 
-  #warning(): string {
+  /** Names the other clusters that were met; "" if there are none. */
+  get warning(): string {
     const others = this.#othersThan(this.#options.clusterId());
     if (others === "") return "";
     return (
@@ -134,9 +143,64 @@ export class ForeignClusters {
   }
 
   #describeOthers(own: string): string {
-    const others = [...this.#clusterIds].filter(([, clusterId]) => clusterId !== "" && clusterId !== own);
+    const others = [...this.#clusterIds].filter(
+      ([, clusterId]) => clusterId !== "" && clusterId !== own && !this.#options.isDismissed(clusterId),
+    );
     if (others.length === 0) return "";
     const each = others.map(([address, clusterId]) => `${address} belongs to cluster ${clusterId}`);
     return `A node that PEERS or JOIN names, or that calls this one as a member, is of another cluster: ${each.join(", ")}, but this node's data to cluster ${own}`;
   }
+}
+
+/** The most older clusters that a configuration records. A node knows no more, or it would keep recording dropped ones. */
+export const OLDER_CLUSTERS_MAX = 16;
+
+/**
+ * Finds out that a cluster which started empty has taken the place of an older one, whose numbers it would issue again.
+ * The node that meets one tells the others in its hello, and the leader records it in the configuration. From then on it
+ * outlasts restarts and the caller's silence, until an administrator dismisses it.
+ */
+export class OlderClusters {
+  /** The voters of any cluster that have called, by cluster id. One may call before this node has a cluster. */
+  readonly #callers = new Map<string, { readonly address: string; readonly theirs: Configuration }>();
+  /** What other members have met, by cluster id. */
+  readonly #reported = new Map<string, OlderCluster>();
+
+  heard(hello: Hello, own: Configuration | undefined): void {
+    const { nodeId, clusterId, address, configuration: theirs, olderCluster } = hello;
+    if (theirs === undefined || clusterId === "") return;
+    if (clusterId === own?.clusterId) {
+      if (olderCluster !== undefined) remember(this.#reported, olderCluster.clusterId, olderCluster);
+    } else if (isVoter(theirs, nodeId) && isMemberStore(theirs, hello)) {
+      remember(this.#callers, clusterId, { address, theirs });
+    }
+  }
+
+  /** The first older cluster that the configuration doesn't record yet. Its cluster id must have committed. */
+  findUnrecorded(own: Configuration): OlderCluster | undefined {
+    const { history, members } = own;
+    if (history?.startedEmpty !== true) return undefined;
+    const met = [...this.#callers]
+      .filter(([clusterId, { theirs }]) => {
+        // A call alone isn't enough: the caller may have dialled an IP address that was reassigned.
+        const sharesAddress = theirs.members.some(({ address }) => members.some((ours) => ours.address === address));
+        return clusterId !== own.clusterId && sharesAddress && (theirs.history?.createdAt ?? 0) < history.createdAt;
+      })
+      .map(([clusterId, { address }]) => ({ clusterId, address, isDismissed: false }));
+    const isNew = ({ clusterId }: OlderCluster) => history.olderClusters.every((one) => one.clusterId !== clusterId);
+    return [...met, ...this.#reported.values()].find(isNew);
+  }
+}
+
+function remember<Value>(known: Map<string, Value>, clusterId: string, value: Value): void {
+  if (known.size < OLDER_CLUSTERS_MAX / 2) known.set(clusterId, value);
+}
+
+export function olderClusterReason({ clusterId, address }: OlderCluster): string {
+  return (
+    `This cluster started empty, but ${address} belongs to cluster ${clusterId}, an older one at the same addresses. ` +
+    "It may have issued the same numbers, so this cluster issues none. To continue with the older data, stop this " +
+    "cluster's nodes and run `folio recover --new-cluster` on a survivor. If that data is obsolete, run " +
+    `\`folio members dismiss ${clusterId}\`.`
+  );
 }

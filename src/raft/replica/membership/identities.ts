@@ -1,5 +1,5 @@
-import type { Configuration, NodeId } from "../../core/types.js";
-import { levelTooOldMessage } from "../../state-machine/feature-levels.js";
+import { type Configuration, NO_HISTORY, type NodeId } from "../../core/types.js";
+import { levelTooOldMessage, logSupports } from "../../state-machine/feature-levels.js";
 import type { Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
 
 /** Whether this store is a member of the cluster, as far as this node knows. */
@@ -59,6 +59,8 @@ interface IdentitiesOptions {
   };
   /** The feature level that this node applies entries with. */
   readonly levelInForce: () => number;
+  /** ms since the epoch. */
+  readonly wall: () => number;
   readonly founders: readonly PeerAddress[];
   readonly configuration: Configuration | undefined;
   /** Nothing was ever written to this store. */
@@ -95,6 +97,8 @@ export class Identities {
   readonly #autoRejoin: boolean;
   /** This empty node has met a node of an existing cluster, so it must not create one, even if that node goes away. */
   #hasMetCluster = false;
+  /** A node in PEERS or JOIN belongs to a cluster. */
+  #clusterExists = false;
   #veto: string;
 
   constructor(options: IdentitiesOptions) {
@@ -127,6 +131,7 @@ export class Identities {
 
   /** Records that a peer belongs to a cluster. @returns whether this changes the node's hello */
   noteExistingCluster(): boolean {
+    this.#clusterExists = true;
     if (!this.#autoRejoin || !this.isEmpty || this.#hasMetCluster) return false;
     this.#hasMetCluster = true;
     return true;
@@ -162,6 +167,10 @@ export class Identities {
 
   /** Advice for the operator of a removed node. */
   get rejoinAdvice(): string {
+    const known = [this.#configuration, ...[...this.#hellos.values()].map(({ configuration }) => configuration)];
+    if (known.some((configuration) => configuration?.history?.retiredIds.includes(this.#options.self.nodeId))) {
+      return `Its removal is final: stop it, or add it again (${this.#addCommand}).`;
+    }
     return this.#autoRejoin
       ? "Stop it. It rejoins at its next start."
       : `Stop it, or add it again (${this.#addCommand}).`;
@@ -223,6 +232,11 @@ export class Identities {
       .filter((reason) => reason !== undefined);
     if ((this.#options.founders.length === 1 || this.#autoRejoin) && !this.#hasListened)
       waitingFor.push("this node still listens for the call of a cluster that knows it");
+    if (waitingFor.length > 0 && this.#clusterExists) {
+      // Peers turn a twin away, so it gets no hello that would explain more.
+      const { nodeId } = this.#options.self;
+      waitingFor.push(`a cluster already exists, so check that no other process runs as node ${nodeId}`);
+    }
     if (waitingFor.length > 0) return { kind: "founding", waitingFor };
     return { kind: "member", configuration: this.#foundingConfiguration() };
   }
@@ -277,6 +291,12 @@ export class Identities {
   maySendTo(peer: NodeId): boolean {
     const hello = this.#hellos.get(peer);
     return hello === undefined || !isDisplaced(this.#configuration, hello);
+  }
+
+  /** Whether the peer's stream leads to the member with that id, and this other store only claims the id. */
+  isTwin(peer: NodeId, storeId: string): boolean {
+    const hello = this.#hellos.get(peer);
+    return hello !== undefined && hello.storeId !== storeId && isMemberStore(this.#configuration, hello);
   }
 
   /** Whether the peer's configuration includes this store. */
@@ -408,14 +428,13 @@ export class Identities {
   }
 
   #foundingConfiguration(): Configuration {
+    const { founders, wall } = this.#options;
+    const hasHistory = founders.every(({ id }) => logSupports(this.reportedVersion(id)?.level ?? 0, "clusterHistory"));
     return {
       clusterId: "",
-      members: this.#options.founders.map(({ id, address }) => ({
-        id,
-        kind: "voter",
-        storeId: this.#storeOf(id),
-        address,
-      })),
+      members: founders.map(({ id, address }) => ({ id, kind: "voter", storeId: this.#storeOf(id), address })),
+      // Each founder has its own time here. The first leader's commits, with the cluster id.
+      ...(hasHistory && { history: { ...NO_HISTORY, createdAt: Math.floor(wall()), startedEmpty: true } }),
     };
   }
 }

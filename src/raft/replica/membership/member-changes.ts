@@ -1,20 +1,24 @@
-import { unreachable } from "../../../lib/assert.js";
+import { invariant, unreachable } from "../../../lib/assert.js";
 import { isVoter } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
-import type {
-  Member,
-  MemberChange,
-  MemberChangeAnswer,
-  MemberChangeRefusal,
-  NodeId,
-  Position,
+import {
+  type ClusterHistory,
+  type Member,
+  type MemberChange,
+  type MemberChangeAnswer,
+  type MemberChangeRefusal,
+  NO_HISTORY,
+  type NodeId,
+  type OlderCluster,
+  type Position,
 } from "../../core/types.js";
-import { FIRST_LEVEL } from "../../state-machine/feature-levels.js";
+import { FIRST_LEVEL, logSupports } from "../../state-machine/feature-levels.js";
 import type { ChangeMembersReply, ChangeMembersRequest } from "../../transport/transport.js";
 import { LIMITS, type ReplicaOptions } from "../options.js";
 import type { BegunMemberChange, Clock } from "../ports.js";
 import type { PeerStatuses } from "../status/peer-status.js";
 import type { ClusterLevel } from "./cluster-level.js";
+import { OLDER_CLUSTERS_MAX } from "./foreign-clusters.js";
 import type { Membership } from "./membership.js";
 
 /** A request that is waiting for its turn, or for its entry to commit. */
@@ -51,6 +55,8 @@ interface MemberChangesOptions
 }
 
 const DONE: Outcome = { outcome: "done" };
+/** Every hello carries the retired ids, so there is a limit. */
+const RETIRED_IDS_MAX = 1000;
 
 /**
  * Carries out membership changes on the leader. The core accepts one at a time, so later requests wait, for a limited
@@ -90,6 +96,7 @@ export class MemberChanges {
 
   /** Starts the changes that can start, and answers those that have finished. */
   advance(core: RaftCore, now: number): void {
+    this.#recordOlderCluster(core, now);
     if (this.#pending.length === 0) return;
     const settled: { readonly pending: Pending; readonly outcome: Outcome }[] = [];
     const waiting: Pending[] = [];
@@ -100,7 +107,19 @@ export class MemberChanges {
     }
     this.#pending = waiting;
     // Answer last, because a callback may submit another change at once.
-    for (const { pending, outcome } of settled) this.#answer(pending, outcome);
+    for (const { pending, outcome } of settled) {
+      // The audit record is a command, which the node only takes once the dismissal is in force.
+      if (pending.request.kind === "dismiss" && pending.appended && outcome === DONE) this.#reportBegun(pending);
+      this.#answer(pending, outcome);
+    }
+  }
+
+  /** This goes before any request: until it is recorded, a restart would let the cluster issue numbers again. */
+  #recordOlderCluster(core: RaftCore, now: number): void {
+    const { unrecordedCluster } = this.#options.membership;
+    if (unrecordedCluster === undefined || core.roleName !== "leader") return;
+    const history = withOlderCluster(core.configuration.history ?? NO_HISTORY, unrecordedCluster);
+    core.changeMembers({ kind: "record", history }, now);
   }
 
   #advance(core: RaftCore, pending: Pending, now: number): Outcome | undefined {
@@ -113,7 +132,11 @@ export class MemberChanges {
       case "remove":
         return this.#remove(core, pending, request, now);
       case "promote":
-        return this.#change(core, pending, { kind: "promote", id: request.nodeId }, now);
+        return this.#promote(core, pending, request.nodeId, now);
+      case "retire":
+        return this.#retire(core, pending, request.nodeId, now);
+      case "dismiss":
+        return this.#dismiss(core, pending, request.clusterId, now);
       case "add":
         return this.#add(core, pending, request, now);
       default:
@@ -130,12 +153,77 @@ export class MemberChanges {
     }
     const id = request.nodeId === 0 ? this.#idOf(core, storeId, leastId) : request.nodeId;
     pending.nodeId = id;
+    const known = core.configuration.history;
+    if (known?.retiredIds.includes(id) && request.by === undefined) {
+      const reason = `Node ${id} was removed for good. Stop it, give it another NODE_ID, or add it with \`folio members add\`.`;
+      return { outcome: "refused", reason };
+    }
     const holder = core.configuration.members.find((member) => member.id === id && member.storeId !== storeId);
     // A learner at another address may be an unrelated node: earlier versions assigned low ids automatically.
     if (replaces === true && (holder?.kind === "voter" || holder?.address === address)) {
       return this.#replace(core, pending, holder, now);
     }
-    return this.#change(core, pending, { kind: "addLearner", member: { id, storeId, address } }, now);
+    const history = known && { ...known, retiredIds: known.retiredIds.filter((retired) => retired !== id) };
+    return this.#change(core, pending, { kind: "addLearner", member: { id, storeId, address }, history }, now);
+  }
+
+  /** A node's own request waits while a voter is silent, or voters that come and go would pile up and take the majority. */
+  #promote(core: RaftCore, pending: Pending, id: NodeId, now: number): Outcome | undefined {
+    const silent = core.votersBehind;
+    const isLearner = core.configuration.members.some((member) => member.id === id && member.kind === "learner");
+    if (pending.request.by !== undefined || !isLearner || silent.length === 0) {
+      return this.#change(core, pending, { kind: "promote", id }, now);
+    }
+    pending.why =
+      `Node ${id} stays a learner while these voters are silent or behind: ${silent.join(", ")}. Start them, remove those ` +
+      `that are gone for good, or run \`folio members promote ${id}\`.`;
+    return this.#refuseAfterElectionTimeout(pending, now);
+  }
+
+  #retire(core: RaftCore, pending: Pending, id: NodeId, now: number): Outcome | undefined {
+    const known = this.#historyAfterRemoval(core);
+    if (known === undefined) {
+      const reason =
+        "A final removal needs a newer cluster level: upgrade all members first, or remove the node without it.";
+      return { outcome: "refused", reason };
+    }
+    if (known.retiredIds.includes(id)) return this.#doneOnceCommitted(core, pending);
+    if (known.retiredIds.length >= RETIRED_IDS_MAX) {
+      return { outcome: "refused", reason: `${RETIRED_IDS_MAX} ids were removed for good, which is the limit.` };
+    }
+    if (id === core.id && this.#handsOverFirst(core, pending, now)) return undefined;
+    const history = { ...known, retiredIds: [...known.retiredIds, id] };
+    const isMember = core.configuration.members.some((member) => member.id === id);
+    return this.#change(core, pending, isMember ? { kind: "remove", id, history } : { kind: "record", history }, now);
+  }
+
+  #dismiss(core: RaftCore, pending: Pending, clusterId: string, now: number): Outcome | undefined {
+    const known = core.configuration.history ?? NO_HISTORY;
+    const { unrecordedCluster } = this.#options.membership;
+    const met = [...known.olderClusters, ...(unrecordedCluster === undefined ? [] : [unrecordedCluster])];
+    const older = met.find((cluster) => cluster.clusterId === clusterId);
+    if (older === undefined) {
+      const waiting = met.filter(({ isDismissed }) => !isDismissed).map((cluster) => cluster.clusterId);
+      const reason = `Cluster ${clusterId} has not stopped this one. Clusters that have: ${waiting.join(", ") || "none"}.`;
+      return { outcome: "refused", reason };
+    }
+    if (older.isDismissed) return this.#doneOnceCommitted(core, pending);
+    const history = withOlderCluster(known, { ...older, isDismissed: true });
+    return this.#change(core, pending, { kind: "record", history }, now);
+  }
+
+  /** The history that keeps the ids of removed members from being assigned again; undefined below its level. */
+  #historyAfterRemoval({ configuration }: RaftCore): ClusterHistory | undefined {
+    const isSupported = logSupports(this.#options.level.inForce, "clusterHistory");
+    const history = configuration.history ?? (isSupported ? NO_HISTORY : undefined);
+    return history && { ...history, highestId: Math.max(history.highestId, this.#highestId) };
+  }
+
+  /** For a request that the newest configuration already satisfies. */
+  #doneOnceCommitted(core: RaftCore, pending: Pending): Outcome | undefined {
+    if (core.commitIndex >= core.state.log.configurationIndex) return DONE;
+    pending.why = retryLaterReason("changeUnderway");
+    return undefined;
   }
 
   /** Removes the store that holds the newcomer's id. The request stays pending, and adds the newcomer in a later turn. */
@@ -150,7 +238,7 @@ export class MemberChanges {
   }
 
   #removeSilent(core: RaftCore, { id }: Member, action: "replace" | "expire", now: number): MemberChangeAnswer {
-    const answer = core.changeMembers({ kind: "remove", id }, now);
+    const answer = core.changeMembers({ kind: "remove", id, history: this.#historyAfterRemoval(core) }, now);
     if (answer.kind === "appended") {
       this.#options.begun?.({ action, nodeId: id, address: "", by: undefined });
       this.#options.wake();
@@ -191,12 +279,10 @@ export class MemberChanges {
   #remove(core: RaftCore, pending: Pending, { nodeId: id, storeId }: Removal, now: number): Outcome | undefined {
     const holder = core.configuration.members.find((member) => member.id === id);
     if (holder === undefined || (storeId !== undefined && holder.storeId !== storeId)) {
-      if (core.commitIndex >= core.state.log.configurationIndex) return DONE;
-      pending.why = retryLaterReason("changeUnderway");
-      return undefined;
+      return this.#doneOnceCommitted(core, pending);
     }
     if (id === core.id && this.#handsOverFirst(core, pending, now)) return undefined;
-    return this.#change(core, pending, { kind: "remove", id }, now);
+    return this.#change(core, pending, { kind: "remove", id, history: this.#historyAfterRemoval(core) }, now);
   }
 
   /** A leader that is being removed hands over first if it can, so that callers don't wait for an election. */
@@ -215,7 +301,7 @@ export class MemberChanges {
         return DONE;
       case "appended":
         pending.appended = answer.position;
-        this.#reportBegun(pending);
+        if (pending.request.kind !== "dismiss") this.#reportBegun(pending);
         this.#options.wake();
         return undefined;
       case "refused":
@@ -238,21 +324,25 @@ export class MemberChanges {
       return undefined;
     }
     pending.why = refusalReason(core, change, reason);
-    if (reason === "quorumAtRisk") {
-      pending.atRiskSince ??= now;
-      if (now - pending.atRiskSince < this.#options.electionTimeoutMs) return undefined;
-    }
+    if (reason === "quorumAtRisk") return this.#refuseAfterElectionTimeout(pending, now);
+    return { outcome: "refused", reason: pending.why };
+  }
+
+  #refuseAfterElectionTimeout(pending: Pending, now: number): Outcome | undefined {
+    pending.atRiskSince ??= now;
+    if (now - pending.atRiskSince < this.#options.electionTimeoutMs) return undefined;
     return { outcome: "refused", reason: pending.why };
   }
 
   #reportBegun({ request, nodeId }: Pending): void {
     const { kind: action, by } = request;
-    this.#options.begun?.({ action, nodeId, address: request.kind === "add" ? request.address : "", by });
+    const address = request.kind === "add" ? request.address : request.kind === "dismiss" ? request.clusterId : "";
+    this.#options.begun?.({ action, nodeId, address, by });
   }
 
   /** Assigns an id. A store that retries gets the same one. */
   #idOf(core: RaftCore, storeId: string, leastId: NodeId | undefined): NodeId {
-    const { members } = core.configuration;
+    const { members, history: { highestId, retiredIds } = NO_HISTORY } = core.configuration;
     const known = members.find((member) => member.storeId === storeId)?.id;
     if (known !== undefined) return known;
     const asked = this.#pending.map(({ request, nodeId }) =>
@@ -261,7 +351,7 @@ export class MemberChanges {
     const before = asked.find((other) => other?.storeId === storeId && other.nodeId !== 0);
     if (before !== undefined) return before.nodeId;
     const taken = [...members.map(({ id }) => id), ...asked.map((other) => other?.nodeId ?? 0)];
-    return freeId(taken, this.#highestId, leastId);
+    return freeId(taken, Math.max(this.#highestId, highestId), leastId, retiredIds);
   }
 
   /** Records the ids of a new configuration. */
@@ -340,6 +430,12 @@ function commitOutcome(core: RaftCore, { index, term }: Position): Outcome | und
   return { outcome: "notLeader", reason: "Another leader took over before the change could commit." };
 }
 
+/** Adds or updates an older cluster. If there are too many, the earliest is dropped. */
+function withOlderCluster(history: ClusterHistory, older: OlderCluster): ClusterHistory {
+  const others = history.olderClusters.filter(({ clusterId }) => clusterId !== older.clusterId);
+  return { ...history, olderClusters: [...others, older].slice(-OLDER_CLUSTERS_MAX) };
+}
+
 function isTemporary(reason: MemberChangeRefusal): reason is "transferring" | "termNotOpen" | "changeUnderway" {
   return reason === "transferring" || reason === "termNotOpen" || reason === "changeUnderway";
 }
@@ -355,11 +451,17 @@ const ID_MAX = 65_535;
  * Picks an id above all ids seen so far, so that an id in old logs names one node. If none is left, picks the lowest
  * free one.
  */
-export function freeId(taken: readonly (NodeId | 0)[], highestSeen: NodeId, least: NodeId = 1): NodeId {
-  const next = Math.max(highestSeen, least - 1, ...taken) + 1;
-  if (next <= ID_MAX) return next;
-  let id = least;
-  while (taken.includes(id)) id++;
+export function freeId(
+  taken: readonly (NodeId | 0)[],
+  highestSeen: NodeId,
+  least: NodeId = 1,
+  retired: readonly NodeId[] = [],
+): NodeId {
+  let id = Math.max(highestSeen, least - 1, ...taken) + 1;
+  while (retired.includes(id)) id++;
+  if (id <= ID_MAX) return id;
+  id = least;
+  while (taken.includes(id) || retired.includes(id)) id++;
   return id;
 }
 
@@ -388,6 +490,7 @@ function refusalReason(
   change: MemberChange,
   reason: Exclude<MemberChangeRefusal, "notLeader" | "transferring" | "termNotOpen" | "changeUnderway">,
 ): string {
+  invariant(change.kind !== "record", "a change of the history alone is only ever postponed");
   const id = change.kind === "addLearner" ? change.member.id : change.id;
   switch (reason) {
     case "notCaughtUp": {

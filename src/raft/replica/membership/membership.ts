@@ -1,11 +1,18 @@
 import { RaftCore } from "../../core/raft.js";
-import type { Configuration, LogIndex, Member, NodeId } from "../../core/types.js";
+import type { Configuration, LogIndex, Member, NodeId, OlderCluster } from "../../core/types.js";
 import type { Description, Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
 import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "../options.js";
+import type { Gate } from "../requests/gate.js";
 import type { PeerStatuses } from "../status/peer-status.js";
 import { Bootstrap } from "./bootstrap.js";
 import type { ClusterLevel } from "./cluster-level.js";
-import { ForeignClusters, type Service, type ServiceState } from "./foreign-clusters.js";
+import {
+  ForeignClusters,
+  OlderClusters,
+  olderClusterReason,
+  type Service,
+  type ServiceState,
+} from "./foreign-clusters.js";
 import { Identities } from "./identities.js";
 
 /** This node's membership: whether it is a member, its core once it is, and the peers it connects to. */
@@ -20,6 +27,11 @@ export class Membership {
   readonly #bootstrap: Bootstrap;
   readonly #addresses: PeerAddresses;
   readonly #others: ForeignClusters;
+  readonly #older = new OlderClusters();
+  readonly #gate: Gate;
+  /** An older cluster that was met, until the configuration records it. */
+  #unrecorded: OlderCluster | undefined;
+  #stopReason = "";
   readonly #listenMs: number;
   #dialled: readonly PeerAddress[] = [];
   #applied: Configuration | undefined;
@@ -34,6 +46,7 @@ export class Membership {
       readonly peers: PeerStatuses;
       readonly appliedIndex: () => LogIndex;
       readonly level: Pick<ClusterLevel, "newest" | "heldAt" | "inForce">;
+      readonly gate: Gate;
       /** The node is stopping. */
       readonly isEnding: () => boolean;
       /** Called once the node is a member and its core is open. */
@@ -44,6 +57,7 @@ export class Membership {
     this.#options = options;
     this.#ports = ports;
     this.#peers = parts.peers;
+    this.#gate = parts.gate;
     this.#appliedIndex = parts.appliedIndex;
     this.#opened = parts.opened;
     const { log, observer } = ports;
@@ -60,17 +74,23 @@ export class Membership {
       observer,
       clusterId: () => this.clusterId,
       counts: (peer) => this.counts(peer),
+      isDismissed: (id) => this.#recorded.some(({ clusterId, isDismissed }) => clusterId === id && isDismissed),
     });
     this.#dialled = [...founders, ...contacts].filter(({ id }) => id !== nodeId);
     this.#identities = new Identities({
       self: {
-        ...{ nodeId, storeId, address, version, sequencesHash },
+        nodeId,
+        storeId,
+        address,
+        version,
+        sequencesHash,
         level: level.newest,
         get heldAt() {
           return level.heldAt;
         },
       },
       levelInForce: () => level.inForce,
+      wall: () => ports.clock.wall(),
       founders,
       configuration: recovery.configurations.at(-1)?.configuration ?? recovery.baseConfiguration,
       empty: recovery.empty,
@@ -90,7 +110,7 @@ export class Membership {
   /** Why the node isn't a member or rejects calls, in a sentence; "" while it serves. */
   get reason(): string {
     const { reason } = this.#bootstrap;
-    return reason === "" ? this.#serviceState().reason : reason;
+    return reason || this.#stopReason || this.#serviceState().reason;
   }
 
   /** Whether this node's membership lets it serve calls, hold them or refuse them. */
@@ -101,6 +121,33 @@ export class Membership {
   #serviceState(): ServiceState {
     if (this.#core !== undefined) return this.#others.serviceState(this.#core, this.#ports.clock.monotonic());
     return { service: this.#bootstrap.isOutside ? "refused" : "held", reason: this.#bootstrap.reason };
+  }
+
+  /** Names other clusters that were met, while this node serves all the same; otherwise "". */
+  get warning(): string {
+    return this.reason === "" ? this.#others.warning : "";
+  }
+
+  /** An older cluster that the leader has yet to record. */
+  get unrecordedCluster(): OlderCluster | undefined {
+    return this.#unrecorded;
+  }
+
+  get #recorded(): readonly OlderCluster[] {
+    return this.#core?.configuration.history?.olderClusters ?? [];
+  }
+
+  /** Closes the gate while an older cluster awaits an administrator's decision. */
+  #checkOlderClusters(): void {
+    const before = this.#unrecorded;
+    const own = this.clusterId === "" ? undefined : this.#core?.configuration;
+    this.#unrecorded = own && this.#older.findUnrecorded(own);
+    const older = this.#recorded.find(({ isDismissed }) => !isDismissed) ?? this.#unrecorded;
+    const reason = older === undefined ? "" : olderClusterReason(older);
+    if (reason !== "" && reason !== this.#stopReason) this.#ports.observer.notice("error", reason);
+    this.#stopReason = reason;
+    this.#gate.set("older cluster", reason === "" ? undefined : { scope: "writes", reason });
+    if (this.#unrecorded !== undefined && this.#unrecorded.clusterId !== before?.clusterId) this.#sendHelloToAll();
   }
 
   get peersWithoutThisStore(): readonly NodeId[] {
@@ -129,7 +176,7 @@ export class Membership {
   }
 
   hello(): Hello {
-    return this.#identities.hello();
+    return { ...this.#identities.hello(), ...(this.#unrecorded && { olderCluster: this.#unrecorded }) };
   }
 
   describe(): Description {
@@ -157,6 +204,10 @@ export class Membership {
     return this.#identities.maySendTo(peer);
   }
 
+  isTwin(peer: NodeId, storeId: string): boolean {
+    return this.#identities.isTwin(peer, storeId);
+  }
+
   isCountedBy(peer: NodeId): boolean {
     return this.#identities.isCountedBy(peer);
   }
@@ -181,9 +232,10 @@ export class Membership {
   /** Records the cluster id reported at an address from PEERS or JOIN; "": none. */
   noteCluster(address: string, clusterId: string): void {
     this.#others.noteCluster(address, clusterId);
-    if (clusterId === "" || !this.#identities.noteExistingCluster()) return;
+    if (clusterId === "") return;
+    const isNews = this.#identities.noteExistingCluster();
     this.#bootstrap.settle();
-    this.#sendHelloToAll();
+    if (isNews) this.#sendHelloToAll();
   }
 
   isHeard(address: string): boolean {
@@ -191,7 +243,11 @@ export class Membership {
   }
 
   received(from: NodeId, hello: Hello): void {
-    if (hello.nodeId === from) this.#others.called(hello);
+    if (hello.nodeId === from) {
+      this.#others.called(hello);
+      this.#older.heard(hello, this.#core?.configuration);
+      this.#checkOlderClusters();
+    }
     this.silence.heard(hello.storeId);
     if (this.#bootstrap.received(from, hello)) this.#sendHelloToAll();
   }
@@ -205,6 +261,8 @@ export class Membership {
     if (!this.#bootstrap.adopt(configuration)) this.#core = undefined;
     this.#addresses.adopt(configuration, this.#ports.clock.monotonic());
     this.#setPeers();
+    this.#others.reconsider();
+    this.#checkOlderClusters();
     // The hello includes the configuration.
     this.#sendHelloToAll();
   }
@@ -213,8 +271,9 @@ export class Membership {
   applied(configuration: Configuration | undefined): void {
     if (configuration === this.#applied) return;
     this.#applied = configuration;
-    if (configuration !== undefined && configuration.clusterId !== "" && this.#identities.named())
-      this.#sendHelloToAll();
+    if (configuration === undefined || configuration.clusterId === "" || !this.#identities.named()) return;
+    this.#checkOlderClusters();
+    this.#sendHelloToAll();
   }
 
   /**

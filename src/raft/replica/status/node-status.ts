@@ -44,7 +44,8 @@ export class NodeStatus {
   }
 
   view(): ReplicaView {
-    const { aheadMs: timeAheadMs, warning } = this.#parts.time;
+    const timeAheadMs = this.#parts.time.aheadMs;
+    const warning = this.#parts.time.warning || this.#parts.membership.warning;
     const self = { ...this.selfReport(), level: this.#parts.level.inForce, timeAheadMs, warning };
     const { core } = this.#parts.membership;
     if (core === undefined) return nonMemberView(self);

@@ -36,6 +36,10 @@ function changeToWire(request: ChangeMembersRequest): NonNullable<WireRequest["c
       return { $case: "promote", value: { nodeId: request.nodeId } };
     case "remove":
       return { $case: "remove", value: { nodeId: request.nodeId, storeId: request.storeId ?? "" } };
+    case "retire":
+      return { $case: "retire", value: { nodeId: request.nodeId } };
+    case "dismiss":
+      return { $case: "dismiss", value: { clusterId: request.clusterId } };
     case "transfer":
       return { $case: "transfer", value: { nodeId: request.nodeId ?? 0 } };
   }
@@ -62,8 +66,12 @@ function changeFromWire(change: WireRequest["change"]): ChangeMembersRequest {
       return { kind: "add", nodeId, storeId, address, ...wishes, ...(replaces ? { replaces } : {}) };
     }
     case "promote":
+    case "retire":
       checkNodeId(change.value.nodeId);
-      return { kind: "promote", nodeId: change.value.nodeId };
+      return { kind: change.$case, nodeId: change.value.nodeId };
+    case "dismiss":
+      checkText("cluster_id", change.value.clusterId);
+      return { kind: "dismiss", clusterId: change.value.clusterId };
     case "remove": {
       const { nodeId, storeId } = change.value;
       checkNodeId(nodeId);

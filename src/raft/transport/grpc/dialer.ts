@@ -20,6 +20,7 @@ export interface OutboundCall {
 
 export interface PeerDiallerOptions {
   readonly self: NodeId;
+  readonly storeId: string | undefined;
   readonly peer: NodeId;
   /** host:port; a name may begin to resolve later. */
   readonly address: string;
@@ -75,10 +76,10 @@ export class PeerDialler {
 
   #attempt(): void {
     this.#state = "dialling";
-    const { self, peer, address, security } = this.#options;
+    const { self, storeId, peer, address, security } = this.#options;
     const client = security.open(address, DIALLER_OPTIONS, peer);
     const { path, requestSerialize, responseDeserialize } = PEER_SERVICE.exchange;
-    const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, identify(self));
+    const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, identify(self, storeId));
     const hangUp = (): void => {
       call.cancel();
       client.close();

@@ -30,6 +30,7 @@ export type Notice = (level: "info" | "warn", message: string, details: Readonly
 
 export interface PeerLinkOptions {
   readonly self: NodeId;
+  readonly storeId?: string | undefined;
   readonly peer: NodeId;
   readonly security: PeerSecurity;
   readonly wall: () => number;
@@ -76,10 +77,11 @@ export class PeerLink {
 
   /** Whether this node opened the current stream, and the peer isn't silent on it. */
   get holdsOwnStream(): boolean {
-    return this.#isOutbound && this.#isHealthy;
+    return this.#isOutbound && this.isHealthy;
   }
 
-  get #isHealthy(): boolean {
+  /** Whether there is a stream, and the peer isn't silent on it. */
+  get isHealthy(): boolean {
     return this.#stream !== undefined && this.#stream.silentTicks < SILENT_TICKS_MAX;
   }
 
@@ -95,9 +97,10 @@ export class PeerLink {
       this.#dialler.stop();
       if (this.#isOutbound) this.#closeStream({ code: status.CANCELLED, details: "the peer's address changed" });
     }
-    const { self, peer, security } = this.#options;
+    const { self, storeId, peer, security } = this.#options;
     this.#dialler = new PeerDialler({
       self,
+      storeId,
       peer,
       security,
       address,
@@ -115,7 +118,7 @@ export class PeerLink {
 
   /** Accepts a stream that the peer opened. It replaces any older one, which the peer must have abandoned. */
   accept(call: FrameCall, endCall: (end: StreamEnd) => void): void {
-    const isTaken = this.#isHealthy && !this.#isOutbound;
+    const isTaken = this.isHealthy && !this.#isOutbound;
     if (isTaken && this.#taken.taken(performance.now() - this.#openedAtMs)) this.#reportDuplicate(this.peer, "here");
     this.#isOutbound = false;
     this.#open(call, endCall);
@@ -123,7 +126,7 @@ export class PeerLink {
 
   #dialled({ call, hangUp }: OutboundCall): void {
     // Both sides dialled at once. Both keep the stream of the node with the higher id.
-    if (this.#yields && this.#isHealthy && !this.#isOutbound) {
+    if (this.#yields && this.isHealthy && !this.#isOutbound) {
       hangUp();
       return;
     }
@@ -183,7 +186,7 @@ export class PeerLink {
 
   get #wanting(): boolean {
     if (this.#stream === undefined) return !this.#yields || this.#ticksWithoutStream >= this.#patienceTicks;
-    return !this.#isHealthy && (!this.#yields || this.#isOutbound);
+    return !this.isHealthy && (!this.#yields || this.#isOutbound);
   }
 
   #closeStream(end: StreamEnd): void {

@@ -4,7 +4,7 @@ import { listenFailure } from "../../../lib/errors.js";
 import { belongsToNode } from "../../../lib/tls/node-names.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import { decodeFetch } from "../codec/frames.js";
-import { identify, identityOf, LISTENER_OPTIONS, PEER_SERVICE } from "../protocol.js";
+import { identify, identityOf, LISTENER_OPTIONS, PEER_SERVICE, readStoreId } from "../protocol.js";
 import type { AdminHandlers } from "./admin-handlers.js";
 import type { StreamEnd } from "./stream.js";
 import type { PeerSecurity } from "./tls.js";
@@ -14,7 +14,7 @@ export type SnapshotCall = ServerWritableStream<Buffer, Buffer>;
 
 export interface PeerListenerEvents {
   /** Checks an identified node's request for a stream. @returns the status to refuse it with, if any */
-  readonly refuse: (from: NodeId) => StreamEnd | undefined;
+  readonly refuse: (from: NodeId, storeId: string | undefined) => StreamEnd | undefined;
   readonly accepted: (from: NodeId, call: InboundCall) => void;
   /** An identified node requests a snapshot that includes the entry at `least`. */
   readonly snapshotWanted: (from: NodeId, least: LogIndex, call: SnapshotCall) => void;
@@ -42,7 +42,7 @@ export class PeerListener {
       exchange: (call: InboundCall) => {
         const from = authenticate(self, call);
         if (typeof from !== "number") return endInbound(call, from);
-        const refusal = events.refuse(from);
+        const refusal = events.refuse(from, readStoreId(call.metadata));
         if (refusal !== undefined) return endInbound(call, refusal);
         // Sending this node's id tells the caller that the stream is up.
         call.sendMetadata(identify(self));

@@ -27,6 +27,8 @@ const STRANGERS_MAX = 16;
 
 export interface GrpcTransportOptions {
   readonly nodeId: NodeId;
+  /** Sent with each new stream, so that peers can tell this node from another process with its id. */
+  readonly storeId?: string;
   /** What to bind to; an IPv6 address without brackets. */
   readonly host: string;
   /** 0: any free port; undefined: none, since the node is alone. */
@@ -66,7 +68,7 @@ export class GrpcTransport implements Transport {
     this.#port = options.port ?? 0;
     this.#served = new ServedSnapshots(options.snapshotStallMs ?? SNAPSHOT_STALL_MS);
     const events = {
-      refuse: (from: NodeId) => this.#refuse(from),
+      refuse: (from: NodeId, storeId: string | undefined) => this.#refuse(from, storeId),
       accepted: (from: NodeId, call: InboundCall) => this.#link(from).accept(call, (end) => endInbound(call, end)),
       snapshotWanted: (from: NodeId, least: LogIndex, call: SnapshotCall) => this.#serve(from, least, call),
     };
@@ -183,9 +185,10 @@ export class GrpcTransport implements Transport {
   #link(peer: NodeId): PeerLink {
     const existing = this.#links.get(peer);
     if (existing !== undefined) return existing;
-    const { nodeId, wall, random, notice } = this.#options;
+    const { nodeId, storeId, wall, random, notice } = this.#options;
     const link = new PeerLink({
       self: nodeId,
+      storeId,
       peer,
       security: this.#security,
       wall,
@@ -201,9 +204,13 @@ export class GrpcTransport implements Transport {
     return link;
   }
 
-  #refuse(from: NodeId): StreamEnd | undefined {
+  #refuse(from: NodeId, storeId: string | undefined): StreamEnd | undefined {
     if (this.#state === "stopped") return { code: status.UNAVAILABLE, details: "this node is stopping" };
     const link = this.#links.get(from);
+    if (storeId !== undefined && link?.isHealthy === true && this.#events?.isTwin?.(from, storeId) === true) {
+      const details = `two processes call themselves node ${from}, and the other one is the member: stop this one, or give it its own NODE_ID`;
+      return { code: status.FAILED_PRECONDITION, details };
+    }
     // Both sides dialled at once, and this node's stream wins.
     if (from < this.#options.nodeId && link?.holdsOwnStream === true) {
       return { code: status.ALREADY_EXISTS, details: "a stream between the two is up" };

@@ -37,6 +37,7 @@ class Founder {
     const identities = new Identities({
       self: { nodeId: id, storeId, address: `node-${id}:7070`, version: "test", level: 1 },
       levelInForce: () => 1,
+      wall: () => 0,
       founders: FOUNDERS,
       configuration: recovery.baseConfiguration,
       empty: recovery.empty,

@@ -1,5 +1,5 @@
 import t from "tap";
-import type { Configuration } from "../../../../src/raft/core/types.js";
+import { type Configuration, NO_HISTORY } from "../../../../src/raft/core/types.js";
 import { LIMITS } from "../../../../src/raft/replica/options.js";
 import { openMemoryLogStore } from "../../../../src/raft/storage/memory/log-store.js";
 import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
@@ -10,9 +10,14 @@ import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js"
  */
 async function goAlone(node: VirtualNode): Promise<void> {
   const log = openMemoryLogStore({ disk: node.logDisk, nodeId: node.id, randomId: () => "", defer: setImmediate });
-  const { hardState, base, terms } = log.recovery;
+  const { hardState, base, terms, baseConfiguration, configurations } = log.recovery;
+  const { createdAt } = (configurations.at(-1)?.configuration ?? baseConfiguration)?.history ?? NO_HISTORY;
   const { id, storeId, address } = node;
-  const configuration: Configuration = { clusterId: "alone", members: [{ id, kind: "voter", storeId, address }] };
+  const configuration: Configuration = {
+    clusterId: "alone",
+    members: [{ id, kind: "voter", storeId, address }],
+    history: { ...NO_HISTORY, createdAt },
+  };
   const term = hardState.term + 1;
   const index = base.index + terms.length + 1;
   const entries = [{ index, term, body: { kind: "configuration", configuration } as const }];
@@ -200,7 +205,7 @@ t.test("a lone founder whose directory was lost stands back when those call who 
   cluster.time.until(() => !lost.isReady);
   const late = lost.propose("late");
   cluster.time.until(() => late.failure === "NOT_EXECUTED", 100);
-  t.match(late.reason, `node-2:7070 belongs to cluster ${clusterId}`);
+  t.match(late.reason, new RegExp(`node-[23]:7070 belongs to cluster ${clusterId}`));
   t.match(lost.notices.join("\n"), /belongs to cluster .* serves no calls/);
   const answer = others[0]?.propose("the cluster goes on");
   cluster.time.until(() => answer?.result !== undefined);

@@ -50,7 +50,14 @@ function identitiesOf(
   { isNamed = true, storeId = "store-1", empty = false } = {},
 ): Identities {
   const self = { nodeId: 1, storeId, address: "node-1:7070", version: "test", level: 1 };
-  const identities = new Identities({ self, levelInForce: () => 1, founders: [], configuration: own, empty });
+  const identities = new Identities({
+    self,
+    levelInForce: () => 1,
+    wall: () => 0,
+    founders: [],
+    configuration: own,
+    empty,
+  });
   if (isNamed && own !== undefined) identities.named();
   return identities;
 }
@@ -195,6 +202,7 @@ t.test(
     const identities = new Identities({
       self: { nodeId: 1, storeId: "store-1", address: "node-1:7070", version: "test", level: 1 },
       levelInForce: () => 1,
+      wall: () => 0,
       founders: [],
       configuration: THREE,
       empty: false,

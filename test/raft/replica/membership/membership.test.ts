@@ -282,7 +282,7 @@ t.test("a founder that lost its state, but not its log, hears a leader that came
   const load = new Load(cluster);
   load.run(others, 150);
   const joiner = await admit(cluster, 4);
-  cluster.changed({ kind: "promote", nodeId: 4 });
+  cluster.changed({ kind: "promote", nodeId: 4, by: { principal: "admin", requestId: "" } });
   cluster.changed({ kind: "transfer", nodeId: 4 });
   load.run(others, 150);
   await behind.start();

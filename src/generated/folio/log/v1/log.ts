@@ -59,6 +59,30 @@ export interface RegisterSession {
 export interface Configuration {
   clusterId: string;
   members: Member[];
+  /** From level 9 on: earlier versions would drop it. */
+  history?: ClusterHistory | undefined;
+}
+
+/** What a cluster remembers beside its current members. */
+export interface ClusterHistory {
+  /** When its data began, ms since the epoch; 0: before level 9. */
+  createdAt: number;
+  /** It was created from empty nodes, and not restored or recovered. */
+  startedEmpty: boolean;
+  /** The highest id that a former member had. */
+  highestId: number;
+  /** Ids that only an administrator can add again. */
+  retiredIds: number[];
+  olderClusters: OlderCluster[];
+}
+
+/** An older cluster that was met at this one's addresses. */
+export interface OlderCluster {
+  clusterId: string;
+  /** Of its voter that called, host:port. */
+  address: string;
+  /** An administrator has decided to continue beside it. */
+  isDismissed: boolean;
 }
 
 export interface Member {
@@ -513,7 +537,7 @@ export const RegisterSession: MessageFns<RegisterSession> = {
 };
 
 function createBaseConfiguration(): Configuration {
-  return { clusterId: "", members: [] };
+  return { clusterId: "", members: [], history: undefined };
 }
 
 export const Configuration: MessageFns<Configuration> = {
@@ -523,6 +547,9 @@ export const Configuration: MessageFns<Configuration> = {
     }
     for (const v of message.members) {
       Member.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.history !== undefined) {
+      ClusterHistory.encode(message.history, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -554,6 +581,186 @@ export const Configuration: MessageFns<Configuration> = {
             }
 
             message.members.push(Member.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.history = ClusterHistory.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseClusterHistory(): ClusterHistory {
+  return { createdAt: 0, startedEmpty: false, highestId: 0, retiredIds: [], olderClusters: [] };
+}
+
+export const ClusterHistory: MessageFns<ClusterHistory> = {
+  encode(message: ClusterHistory, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.createdAt !== 0) {
+      writer.uint32(8).int64(message.createdAt);
+    }
+    if (message.startedEmpty !== false) {
+      writer.uint32(16).bool(message.startedEmpty);
+    }
+    if (message.highestId !== 0) {
+      writer.uint32(24).uint64(message.highestId);
+    }
+    if (message.retiredIds.length !== 0) {
+      writer.uint32(34).fork();
+      for (const v of message.retiredIds) {
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    for (const v of message.olderClusters) {
+      OlderCluster.encode(v!, writer.uint32(42).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClusterHistory {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClusterHistory();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.createdAt = longToNumber(reader.int64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.startedEmpty = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.highestId = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag === 32) {
+              message.retiredIds.push(longToNumber(reader.uint64()));
+
+              continue;
+            }
+
+            if (tag === 34) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.retiredIds.push(longToNumber(reader.uint64()));
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.olderClusters.push(OlderCluster.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseOlderCluster(): OlderCluster {
+  return { clusterId: "", address: "", isDismissed: false };
+}
+
+export const OlderCluster: MessageFns<OlderCluster> = {
+  encode(message: OlderCluster, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.clusterId !== "") {
+      writer.uint32(10).string(message.clusterId);
+    }
+    if (message.address !== "") {
+      writer.uint32(18).string(message.address);
+    }
+    if (message.isDismissed !== false) {
+      writer.uint32(24).bool(message.isDismissed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): OlderCluster {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOlderCluster();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.clusterId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.address = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isDismissed = reader.bool();
             continue;
           }
         }

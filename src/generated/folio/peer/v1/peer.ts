@@ -3,7 +3,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
-import { Configuration } from "../../log/v1/log.js";
+import { Configuration, OlderCluster } from "../../log/v1/log.js";
 
 /** What nodes say to each other, on the peer port only. */
 
@@ -23,6 +23,8 @@ export interface ChangeMembersRequest {
     | { $case: "promote"; value: PromoteMember }
     | { $case: "remove"; value: RemoveMember }
     | { $case: "transfer"; value: TransferLeadership }
+    | { $case: "retire"; value: RetireMember }
+    | { $case: "dismiss"; value: DismissCluster }
     | undefined;
   /** The caller that asked; absent if a node asked by itself. */
   by?: Asker | undefined;
@@ -56,6 +58,16 @@ export interface RemoveMember {
   nodeId: number;
   /** Only while this store is the member; empty: whichever store is. */
   storeId: string;
+}
+
+/** Removes the node, and keeps its id from rejoining by itself. */
+export interface RetireMember {
+  nodeId: number;
+}
+
+/** Resumes issuing although this older cluster has called. */
+export interface DismissCluster {
+  clusterId: string;
 }
 
 export interface TransferLeadership {
@@ -161,7 +173,11 @@ export interface Hello {
     | string
     | undefined;
   /** The level that the sender wants the cluster to stay at, though it knows a newer one; absent: none. */
-  heldAt?: number | undefined;
+  heldAt?:
+    | number
+    | undefined;
+  /** An older cluster that the sender has met, and that its configuration doesn't record yet. */
+  olderCluster?: OlderCluster | undefined;
 }
 
 export interface VoteRequest {
@@ -431,6 +447,12 @@ export const ChangeMembersRequest: MessageFns<ChangeMembersRequest> = {
       case "transfer":
         TransferLeadership.encode(message.change.value, writer.uint32(34).fork()).join();
         break;
+      case "retire":
+        RetireMember.encode(message.change.value, writer.uint32(66).fork()).join();
+        break;
+      case "dismiss":
+        DismissCluster.encode(message.change.value, writer.uint32(58).fork()).join();
+        break;
     }
     if (message.by !== undefined) {
       Asker.encode(message.by, writer.uint32(42).fork()).join();
@@ -481,6 +503,22 @@ export const ChangeMembersRequest: MessageFns<ChangeMembersRequest> = {
             }
 
             message.change = { $case: "transfer", value: TransferLeadership.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.change = { $case: "retire", value: RetireMember.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.change = { $case: "dismiss", value: DismissCluster.decode(reader, reader.uint32()) };
             continue;
           }
           case 5: {
@@ -750,6 +788,98 @@ export const RemoveMember: MessageFns<RemoveMember> = {
             }
 
             message.storeId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRetireMember(): RetireMember {
+  return { nodeId: 0 };
+}
+
+export const RetireMember: MessageFns<RetireMember> = {
+  encode(message: RetireMember, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== 0) {
+      writer.uint32(8).uint64(message.nodeId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RetireMember {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRetireMember();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.nodeId = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDismissCluster(): DismissCluster {
+  return { clusterId: "" };
+}
+
+export const DismissCluster: MessageFns<DismissCluster> = {
+  encode(message: DismissCluster, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.clusterId !== "") {
+      writer.uint32(10).string(message.clusterId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DismissCluster {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDismissCluster();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.clusterId = reader.string();
             continue;
           }
         }
@@ -1355,6 +1485,7 @@ function createBaseHello(): Hello {
     level: 0,
     sequencesHash: undefined,
     heldAt: undefined,
+    olderCluster: undefined,
   };
 }
 
@@ -1392,6 +1523,9 @@ export const Hello: MessageFns<Hello> = {
     }
     if (message.heldAt !== undefined) {
       writer.uint32(88).uint32(message.heldAt);
+    }
+    if (message.olderCluster !== undefined) {
+      OlderCluster.encode(message.olderCluster, writer.uint32(98).fork()).join();
     }
     return writer;
   },
@@ -1495,6 +1629,14 @@ export const Hello: MessageFns<Hello> = {
             }
 
             message.heldAt = reader.uint32();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.olderCluster = OlderCluster.decode(reader, reader.uint32());
             continue;
           }
         }

@@ -1,0 +1,164 @@
+import t from "tap";
+import type { ChangeMembersRequest } from "../../../../src/raft/transport/transport.js";
+import { clusterOf, SMALL, setApart } from "../harness/lagging-node.js";
+import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+
+const by = { principal: "admin", requestId: "" };
+
+function addition({ id, storeId, address }: VirtualNode) {
+  return { kind: "add", nodeId: id, storeId, address } as const;
+}
+
+function ask(cluster: VirtualCluster, request: ChangeMembersRequest) {
+  const asked = cluster.leader.change(request);
+  cluster.time.until(() => asked.reply !== undefined);
+  return asked.reply;
+}
+
+function write(cluster: VirtualCluster, node: VirtualNode): string {
+  const answer = node.propose("a line");
+  cluster.time.until(() => (answer.result ?? answer.failure) !== undefined);
+  return answer.failure ?? "done";
+}
+
+async function addNode(cluster: VirtualCluster, id: number, kind: "voter" | "learner"): Promise<VirtualNode> {
+  const node = cluster.joiner(id);
+  await node.start();
+  cluster.changed(addition(node));
+  cluster.time.until(() => node.isReady);
+  if (kind === "voter") cluster.changed({ kind: "promote", nodeId: id });
+  return node;
+}
+
+async function restart(cluster: VirtualCluster, nodes: readonly VirtualNode[]): Promise<void> {
+  for (const node of nodes) await node.crash();
+  for (const node of nodes) await node.start();
+  cluster.time.advance(5000);
+}
+
+/** Five nodes stop, and the first three come back empty and create a new cluster. Only a follower can hear node 4. */
+async function afterLostVolumes(options: { kind?: "learner"; olderLevel?: number; newerLevel?: number } = {}) {
+  const cluster = new VirtualCluster(3);
+  if (options.olderLevel !== undefined) cluster.options = { newestLevel: options.olderLevel };
+  await cluster.start();
+  cluster.untilReady();
+  const founders = [...cluster.nodes];
+  const survivor = await addNode(cluster, 4, options.kind ?? "voter");
+  await addNode(cluster, 5, "voter");
+  cluster.time.advance(2000);
+  const older = cluster.leader.replica?.view().clusterId ?? "";
+  for (const node of cluster.nodes) await node.crash("durable");
+  cluster.options = options.newerLevel === undefined ? {} : { newestLevel: options.newerLevel };
+  for (const node of founders) node.wipe();
+  for (const node of founders) await node.start();
+  cluster.untilReady();
+  cluster.options = {};
+  for (const node of [cluster.leader, ...cluster.followers.slice(1)]) cluster.network.cut(node.id, survivor.id);
+  await survivor.start();
+  cluster.time.advance(1000);
+  return { cluster, founders, survivor, older };
+}
+
+for (const olderLevel of [8, 9]) {
+  t.test(
+    `a cluster that started empty stops for an older one of level ${olderLevel}, until it is dismissed`,
+    async (t) => {
+      const { cluster, founders, survivor, older } = await afterLostVolumes({ olderLevel });
+      const writeAll = () => founders.map((node) => write(cluster, node));
+      t.same(writeAll(), ["NOT_EXECUTED", "NOT_EXECUTED", "NOT_EXECUTED"]);
+      await survivor.crash();
+      await restart(cluster, founders);
+      t.same(writeAll(), ["NOT_EXECUTED", "NOT_EXECUTED", "NOT_EXECUTED"], "after a restart, with the survivor gone");
+      t.match(cluster.leader.replica?.view(), { ready: false, reason: `folio members dismiss ${older}` });
+      t.match(ask(cluster, { kind: "dismiss", clusterId: "another", by }), { outcome: "refused", reason: older });
+
+      for (const _ of ["once", "again"])
+        t.match(ask(cluster, { kind: "dismiss", clusterId: older, by }), { outcome: "done" });
+      await survivor.start();
+      await restart(cluster, founders);
+      t.same(writeAll(), ["done", "done", "done"]);
+    },
+  );
+}
+
+t.test("a learner of an older cluster stops nothing", async (t) => {
+  const { cluster, founders } = await afterLostVolumes({ kind: "learner" });
+  for (const node of founders) t.equal(write(cluster, node), "done");
+});
+
+t.test("a cluster from before level 9 only warns, also after its upgrade", async (t) => {
+  const { cluster, founders, older } = await afterLostVolumes({ olderLevel: 8, newerLevel: 8 });
+  await restart(cluster, founders);
+  t.equal(cluster.leader.replica?.level, 9);
+  for (const node of founders) t.equal(write(cluster, node), "done");
+  t.match(founders.map(({ replica }) => replica?.view().warning).join(), `belongs to cluster ${older}`);
+});
+
+t.test("the older cluster keeps serving", async (t) => {
+  const cluster = await clusterOf(1, {});
+  const lost = cluster.node(1);
+  const survivors = [await addNode(cluster, 2, "voter"), await addNode(cluster, 3, "voter")];
+  for (const node of cluster.nodes) await node.crash("durable");
+  lost.wipe();
+  await lost.start();
+  cluster.untilReady();
+  for (const node of survivors) await node.start();
+  cluster.time.advance(5000);
+  t.same(
+    cluster.nodes.map((node) => write(cluster, node)),
+    ["NOT_EXECUTED", "done", "done"],
+  );
+});
+
+t.test("after a final removal, only an administrator can add the id again", async (t) => {
+  const cluster = await clusterOf(5, {});
+  const { leader: retired } = cluster;
+  cluster.changed({ kind: "retire", nodeId: retired.id, by });
+  cluster.time.until(() => /removal is final/.test(retired.replica?.view().reason ?? ""));
+  const earlier = cluster.followers.find((node) => node !== retired) ?? retired;
+  cluster.changed({ kind: "remove", nodeId: earlier.id, by });
+  for (const _ of ["once", "again"]) cluster.changed({ kind: "retire", nodeId: earlier.id, by });
+  await restart(cluster, cluster.nodes);
+  for (const request of [addition(retired), addition(earlier), { ...addition(retired), storeId: "wiped" }]) {
+    t.match(ask(cluster, { ...request, replaces: true }), { outcome: "refused", reason: /removed for good/ });
+  }
+  t.match(ask(cluster, { ...addition(retired), by }), { outcome: "done" });
+  cluster.changed({ kind: "remove", nodeId: retired.id, by });
+  t.match(ask(cluster, addition(retired)), { outcome: "done" }, "this removal wasn't final");
+});
+
+t.test("below level 9, a final removal is refused and configurations have no history", async (t) => {
+  const cluster = new VirtualCluster(3);
+  cluster.node(2).newestLevel = 8;
+  await cluster.start();
+  cluster.untilReady();
+  await addNode(cluster, 4, "learner");
+  t.match(ask(cluster, { kind: "retire", nodeId: 4, by }), { outcome: "refused", reason: /upgrade all members/ });
+  t.equal(cluster.changed({ kind: "remove", nodeId: 4 }).configuration?.history, undefined);
+});
+
+t.test("no node is promoted at its own request while a voter is silent", async (t) => {
+  const cluster = await clusterOf(3, {});
+  await (await addNode(cluster, 4, "voter")).crash();
+  await addNode(cluster, 5, "learner");
+  await addNode(cluster, 6, "learner");
+  cluster.time.advance(1000);
+  t.match(ask(cluster, { kind: "promote", nodeId: 5 }), { outcome: "refused", reason: /silent or behind: 4\./ });
+  t.match(ask(cluster, { kind: "promote", nodeId: 6, by }), { outcome: "done" }, "an administrator may");
+  cluster.changed({ kind: "remove", nodeId: 4 });
+  t.match(ask(cluster, { kind: "promote", nodeId: 5 }), { outcome: "done" });
+});
+
+t.test("the id of an expired learner isn't assigned again after restarts", async (t) => {
+  const cluster = await clusterOf(3, { ...SMALL, learnerExpiry: { leastId: 10_000, silenceMs: 5000 } });
+  const voters = [...cluster.nodes];
+  const first = await addNode(cluster, 10_000, "learner");
+  setApart(cluster, first, true);
+  cluster.time.until(() => cluster.leader.replica?.view().members.length === 3);
+  for (let line = 0; line < 100; line++) write(cluster, cluster.leader);
+  cluster.time.advance(2000);
+  for (const node of voters) await restart(cluster, [node]);
+  const { nodeId } = cluster.changed({ kind: "add", nodeId: 0, storeId: "next", address: "next:1", leastId: 10_000 });
+  t.equal(nodeId, 10_001);
+  t.match(ask(cluster, addition(first)), { outcome: "done", nodeId: 10_000 });
+});
