@@ -16,7 +16,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has other data than the leader"
-          description: Stop this node, keep its folder, and replace its data. Its log says what differs.
+          description: /ready shows which node is wrong. Stop it, keep its folder, and replace its data.
           runbook: docs/operations/alerts.md#foliostatediverged
 
       - alert: FolioCommandFailed

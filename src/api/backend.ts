@@ -126,6 +126,8 @@ export type MembershipChange =
   | { readonly kind: "retire"; readonly id: number }
   /** Resumes issuing although this older cluster has called. */
   | { readonly kind: "dismiss"; readonly clusterId: string }
+  /** Declares a voter's state right, where nodes differ and no majority can decide. */
+  | { readonly kind: "trust"; readonly id: number }
   /** Transfers leadership. Without an id, it goes to the voter with the most complete log. */
   | { readonly kind: "transfer"; readonly id: number | undefined };
 

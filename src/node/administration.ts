@@ -160,7 +160,8 @@ export class NodeAdministration implements Administration {
   #answerOf(request: ChangeMembersRequest, endsAt: number): Promise<LeaderAnswer> {
     const { address, members } = this.#options.node;
     const others = members().map((member) => member.address);
-    const addresses = [...new Set([address, ...others])];
+    const trusted = request.kind === "trust" ? members().find(({ id }) => id === request.nodeId) : undefined;
+    const addresses = trusted === undefined ? [...new Set([address, ...others])] : [trusted.address];
     const deadlineMs = Math.max(1, endsAt - performance.now());
     return askLeader(request, { ask: this.#askNode, addresses, deadlineMs });
   }
@@ -172,8 +173,10 @@ export class NodeAdministration implements Administration {
         return toOutcome(answer.reply);
       case "refused":
         return { kind: "refused", detail: answer.reply.reason };
-      case "unheard":
-        throw new OperatingFailure("NOT_EXECUTED", `no leader took it: ${answer.why}`, 1000);
+      case "unheard": {
+        const what = request.kind === "trust" ? `node ${request.nodeId} didn't take it` : "no leader took it";
+        throw new OperatingFailure("NOT_EXECUTED", `${what}: ${answer.why}`, 1000);
+      }
       case "unknown":
         throw new OperatingFailure("OUTCOME_UNKNOWN", `it may have happened; look before repeating: ${answer.why}`);
     }

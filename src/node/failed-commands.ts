@@ -12,7 +12,10 @@ export function reportFailedCommands(
 ): void {
   machine.onFailure = (failure, error) => {
     const fields = { err: error, message_id: messageIdOf(failure), command: failure.description };
-    logger.error(fields, `command ${fields.message_id} (${fields.command}) hit a bug in Folio, and changed nothing`);
+    logger.error(
+      fields,
+      `command ${fields.message_id} (${fields.command}) threw, and changed nothing: a bug in Folio, or damage on this node`,
+    );
   };
   const last: Gauge<"message_id" | "command"> = new Gauge({
     name: "command_failure_timestamp_seconds",

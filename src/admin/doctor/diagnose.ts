@@ -226,7 +226,7 @@ function checkMetrics(report: FullReport): readonly Finding[] {
   const findings: Finding[] = [];
   if ((maxSample(metrics, "raft_state_divergence_total") ?? 0) > 0) {
     const remedy =
-      "/ready tells which node is wrong: stop it, keep its folder, and replace its data with folio repair --rejoin";
+      "/ready tells which node is wrong: stop it, keep its folder, and replace its data with folio repair --rejoin. If no majority decides, use folio members trust";
     findings.push({ about, problem: "its data and another node's differ", remedy, alert: "FolioStateDiverged" });
   }
   const ahead = maxSample(metrics, "cluster_time_ahead_seconds") ?? 0;

@@ -83,6 +83,16 @@ export const DISMISS_CLUSTER = defineEndpoint({
   handler: ({ cluster_id: clusterId }, context) => change({ kind: "dismiss", clusterId }, context),
 });
 
+export const TRUST_MEMBER = defineEndpoint({
+  ...shared,
+  name: "trustMember",
+  route: "POST /cluster/members/:id/trust",
+  summary: "Declare a voter's data right, when nodes differ and no majority can decide",
+  request: { id: nodeIdText },
+  example,
+  handler: ({ id }, context) => change({ kind: "trust", id: idOf(id) }, context),
+});
+
 export const TRANSFER_LEADERSHIP = defineEndpoint({
   ...shared,
   name: "transferLeadership",
@@ -131,6 +141,8 @@ function messageOf(change: MembershipChange, done: Extract<MembershipOutcome, { 
       return `node ${change.id} is not a member, and can't rejoin by itself`;
     case "dismiss":
       return `cluster ${change.clusterId} no longer stops this one`;
+    case "trust":
+      return `node ${change.id} serves again; replace the data of the nodes that differ from it`;
     case "transfer":
       return done.leaderId === undefined ? "leadership was handed over" : `node ${done.leaderId} leads`;
   }

@@ -44,6 +44,7 @@ export function membersCommand(): Command {
     .addCommand(resizeCommand())
     .addCommand(transferCommand())
     .addCommand(dismissCommand())
+    .addCommand(trustCommand())
     .hook("preSubcommand", rejectUnknownCommand)
     .addHelpText("after", exitCodeHelp);
 }
@@ -163,6 +164,20 @@ function transferCommand(): Command {
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members transfer 2"]).action(
     async (id: number | undefined, options: ConnectionOptions) => {
       await change(options, { method: "POST", path: "/cluster/leader", body: id === undefined ? {} : { id } });
+    },
+  );
+}
+
+function trustCommand(): Command {
+  const command = new Command("trust")
+    .description(
+      "declare a voter's data right, when nodes differ and no majority can decide. " +
+        "The nodes that differ from it are out until their data is replaced",
+    )
+    .argument("<id>", "the node whose data is right", nodeId);
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members trust 1"]).action(
+    async (id: number, options: ConnectionOptions) => {
+      await change(options, { method: "POST", path: `/cluster/members/${id}/trust` });
     },
   );
 }

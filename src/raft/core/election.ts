@@ -53,7 +53,8 @@ export function startPreVote(state: CoreState): void {
  * until it knows that the removal has committed, without counting itself: until then it may be the
  * only one that the others can elect (§4.2.2, a removed leader of two).
  */
-function mayStand({ log, commitIndex, options }: CoreState): boolean {
+function mayStand({ log, commitIndex, options, abstains }: CoreState): boolean {
+  if (abstains) return false;
   const { configuration, configurationIndex } = log;
   if (isMember(configuration, options.id)) return isVoter(configuration, options.id);
   return configurationIndex > commitIndex && isVoter(log.configurationAt(configurationIndex - 1), options.id);

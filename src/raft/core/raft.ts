@@ -354,6 +354,11 @@ export class RaftCore {
     return answer;
   }
 
+  /** While this is set, the node starts no election, even if the leader asks it to. */
+  set abstains(abstains: boolean) {
+    this.#state.abstains = abstains;
+  }
+
   /** Begins to hand leadership over (§3.10). False: not leader, already at it, or no such voter. */
   transferLeadership(target: NodeId, now: number): boolean {
     this.#begin(now);

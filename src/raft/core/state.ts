@@ -151,6 +151,8 @@ export interface CoreState {
   preVotesOnceDurable: boolean;
   /** The newest term in which this node delayed its own election for another candidate. */
   gaveWayInTerm: Term;
+  /** The host doesn't want this node to lead. It still votes. */
+  abstains: boolean;
   /** How long the last write took; 0 before the first. */
   writeMs: number;
   /** Monotonic ms at which the leader of this term was last heard. */
@@ -185,6 +187,7 @@ export function initialState(
     electionDeadline: now,
     preVotesOnceDurable: false,
     gaveWayInTerm: 0,
+    abstains: false,
     writeMs: 0,
     leaderHeardAt: Number.NEGATIVE_INFINITY,
     random: options.seed >>> 0,

@@ -30,6 +30,8 @@ export interface ApplyObserver {
   applied(entry: AppliedEntry): boolean;
   /** The state store holds exactly the state at `index`, with no checkpoint in flight. */
   checkpointedAt(index: LogIndex): void;
+  /** A checkpoint is about to be written. */
+  checkpointing(): void;
 }
 
 type Observer = Pick<ReplicaObserver, "entryApplied" | "checkpointWritten">;
@@ -68,6 +70,8 @@ export class Applier {
   #atBoundary = false;
   /** The state is about to be replaced: nothing is applied, and no checkpoint begins. */
   #isHeld = false;
+  /** A checkpoint is due even if nothing was applied. */
+  #isWanted = false;
 
   constructor(options: ApplierOptions) {
     this.#options = options;
@@ -175,9 +179,15 @@ export class Applier {
     });
   }
 
+  /** Makes a checkpoint due, because the state's note has changed. */
+  wantCheckpoint(): void {
+    this.#isWanted = true;
+  }
+
   /** Writes a checkpoint if one is due: everything that apply depends on, in one synced batch. */
   checkpointIfDue(): void {
     const due =
+      this.#isWanted ||
       this.#options.state.overlayBytes >= LIMITS.checkpointBytes ||
       this.#options.clock.monotonic() - this.#checkpointAt >= LIMITS.checkpointIntervalMs;
     const isFree = this.#underWay === undefined && !this.#isHeld && !this.#options.state.checkpointing;
@@ -228,10 +238,12 @@ export class Applier {
 
   #begin(done: () => void): void {
     const taken = this.#whatIsApplied();
-    if (taken.position.index === this.#checkpointed.position.index) {
+    if (taken.position.index === this.#checkpointed.position.index && !this.#isWanted) {
       done();
       return;
     }
+    this.#isWanted = false;
+    this.#options.applyObserver.checkpointing();
     this.#options.replicated.flush();
     const bytes = this.#options.state.overlayBytes;
     const startedAt = this.#options.clock.monotonic();

@@ -1,4 +1,5 @@
 import type { RaftCore } from "../core/raft.js";
+import type { Consistency } from "./consistency/rows-digest.js";
 import type { ClockAhead } from "./leadership/clock-ahead.js";
 import type { DiskGuard } from "./leadership/disk-guard.js";
 import type { SkewGuard } from "./leadership/skew-guard.js";
@@ -42,8 +43,9 @@ export class Maintenance {
     skew.watch(core, { now, wall: clock.wall() });
     disk.watch(core, now);
     time.watch();
+    this.#parts.consistency.check.judge();
     statuses.sendAllIfDue(now, core, () => nodeStatus.selfReport());
-    if (this.#isIdle(core)) timer.idle();
+    if (this.#isIdle(core) && !statuses.isBusy(now)) timer.idle();
     wake();
   }
 
@@ -65,6 +67,7 @@ export interface MaintenanceParts {
   readonly membership: Membership;
   readonly proposals: Proposals;
   readonly reads: Reads;
+  readonly consistency: Consistency;
   readonly skew: SkewGuard;
   readonly disk: DiskGuard;
   readonly stall: DiskStall;

@@ -112,6 +112,8 @@ export const LIMITS = {
   /** The housekeeping interval while the node is idle. */
   idleHousekeepingMs: 1000,
   statusIntervalMs: 500,
+  /** The interval for a second after each applied entry, so that a different result is found within that time. */
+  busyStatusIntervalMs: 200,
   /** A log write that takes this long makes the node unready. */
   diskStallMs: 5_000,
   /** Entries that one write removes below a new base. */
@@ -143,10 +145,13 @@ export const LIMITS = {
   memberChangesMax: 64,
   /** A store must be silent this long before another takes its id: several times the transport's longest backoff. */
   replaceAfterSilenceMs: 10_000,
-  /** The state is digested at every multiple of this index, and `digestsKept` digests are kept. */
+  /** The digests of this many of the newest entries can be compared. */
+  recentDigestsKept: 1_024,
+  /** For older versions and for peers that lag, `digestsKept` digests at multiples of this index are kept too. */
   digestIntervalEntries: 64,
   digestsKept: 256,
-  rowsDigestsKept: 4,
+  /** How long callers wait for a majority to confirm this node's state, before they are rejected. */
+  doubtPauseMs: 1_000,
   /** The rate limit for hashing rows in the background. */
   rowsDigestBytesPerSecond: 16_777_216,
   /** After this long without a connection, a node tries the member's other address. */

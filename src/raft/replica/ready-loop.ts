@@ -4,9 +4,10 @@ import type { Configuration, NodeId, Transition } from "../core/types.js";
 import type { OwnOutcomes, ReplicatedState } from "../state-machine/replicated-state.js";
 import type { Applier } from "./applier.js";
 import type { Compaction } from "./compaction.js";
-import type { StateDigests } from "./consistency/checker.js";
+import type { Consistency } from "./consistency/rows-digest.js";
 import type { CoreIo } from "./core-io.js";
 import type { EntryCache } from "./entry-cache.js";
+import type { Abstention } from "./leadership/disk-guard.js";
 import type { ElectionTimer } from "./leadership/election-timer.js";
 import type { SkewGuard } from "./leadership/skew-guard.js";
 import type { Lifecycle } from "./lifecycle.js";
@@ -38,7 +39,10 @@ export interface ReadyLoopParts {
   readonly compaction: Compaction;
   readonly fetching: SnapshotFetcher;
   readonly changes: MemberChanges;
-  readonly digests: StateDigests;
+  readonly consistency: Consistency;
+  readonly abstention: Abstention;
+  /** Sends the status if it is due. */
+  readonly report: (core: RaftCore, now: number) => void;
   /** Receives the results of this node's own commands during apply. */
   readonly own: OwnOutcomes;
   readonly clock: Clock;
@@ -90,6 +94,7 @@ export class ReadyLoop {
     const { clock, electionTimer, dispatch, reads, io, applier, entries, own } = this.#parts;
     const { changes, fetching, compaction, membership, replicated, level, gate } = this.#parts;
     const now = clock.monotonic();
+    this.#parts.abstention.watch(core, this.#parts.consistency.check.isOut, now);
     electionTimer.tick(core, now);
     changes.advance(core, now);
     const isOpen = membership.service === "open";
@@ -113,6 +118,7 @@ export class ReadyLoop {
     if (gate.distrust === "") reads.applied(appliedIndex);
     membership.applied(replicated.configuration);
     level.applied();
+    this.#parts.report(core, now);
     entries.trim(appliedIndex);
     applier.checkpointIfDue();
     if (hasMore) this.wake();
@@ -157,16 +163,17 @@ export class ReadyLoop {
   }
 
   #membersAre(configuration: Configuration): void {
-    const { membership, changes, digests } = this.#parts;
+    const { membership, changes, consistency } = this.#parts;
     membership.changed(configuration);
     changes.seen(configuration.members);
-    digests.retain(configuration.members.map(({ id }) => id));
+    consistency.check.retain(configuration.members.map(({ id }) => id));
   }
 
   /** A snapshot has taken the place of entries that this node never applied. */
   stateReplaced(): void {
     const { dispatch, replicated, reads, membership } = this.#parts;
     membership.applied(replicated.configuration);
+    this.#parts.consistency.stateReplaced();
     dispatch.recall((session, request) => replicated.recall(session, request));
     reads.leaderKnown();
     this.wake();

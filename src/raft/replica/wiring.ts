@@ -4,12 +4,12 @@ import { ReplicatedState } from "../state-machine/replicated-state.js";
 import { Applier } from "./applier.js";
 import { ByteRateLimiter } from "./byte-rate-limiter.js";
 import { Compaction } from "./compaction.js";
-import { StateDigests } from "./consistency/checker.js";
-import { DigestSchedule, RowsDigest } from "./consistency/rows-digest.js";
+import { Consistency, RowsDigest } from "./consistency/rows-digest.js";
+import { StateCheck } from "./consistency/state-check.js";
 import { CoreIo } from "./core-io.js";
 import { EntryCache } from "./entry-cache.js";
 import { ClockAhead } from "./leadership/clock-ahead.js";
-import { DiskGuard } from "./leadership/disk-guard.js";
+import { Abstention, DiskGuard } from "./leadership/disk-guard.js";
 import { ElectionTimer } from "./leadership/election-timer.js";
 import { SkewGuard } from "./leadership/skew-guard.js";
 import { Lifecycle } from "./lifecycle.js";
@@ -68,13 +68,21 @@ interface Hooks {
   readonly stateReplaced: () => void;
   readonly leaderMoved: () => void;
   readonly maintenanceDue: () => void;
+  readonly checkChanged: () => void;
 }
 
 /** @throws StorageFailure DAMAGED when log and state contradict each other. */
 export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
   const { transport, clock, timers, observer } = ports;
+  let isAssembled = false;
   const hooks: Hooks = {
-    wake: () => turn.wake(),
+    checkChanged: () => {
+      if (!isAssembled) return;
+      statuses.announce();
+      applier.wantCheckpoint();
+      wake();
+    },
+    wake: () => (isAssembled ? turn.wake() : undefined),
     failed: (failure) => life.fail(failure),
     core: () => membership.core,
     clusterId: () => membership.clusterId,
@@ -88,7 +96,7 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
   const { wake, failed } = hooks;
   const life = new Lifecycle({ silence: () => silence(), fatal: ports.fatal });
   const kept = assembleStorage(options, ports, { ...hooks, life });
-  const { applier, serving, fetching, rows, digests } = kept;
+  const { applier, serving, fetching, rows, consistency } = kept;
   const appliedIndex = () => applier.appliedIndex;
   const peers = new PeerStatuses(hooks.maySendTo);
   const opened = (core: RaftCore) => {
@@ -99,12 +107,17 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
   const isEnding = () => !life.isServing;
   const membership = new Membership(options, ports, { peers, appliedIndex, level, gate, isEnding, opened, failed });
   const begun = ports.memberChangeBegun;
-  const changes = new MemberChanges({ ...options, membership, peers, clock, level, begun, wake });
-  const { proposals, reads, sessions, dispatch, own } = assembleRequests(options, ports, {
-    ...hooks,
+  const changes = new MemberChanges({
+    ...options,
+    membership,
+    peers,
+    clock,
     level,
-    gate,
+    begun,
+    wake,
+    trust: () => consistency.check.trust(),
   });
+  const { proposals, reads, sessions, dispatch, own } = assembleRequests(options, ports, { ...hooks, ...kept });
   const { electionTimer, skew, housekeeping } = assembleTimers(options, ports, hooks);
   const silence = () => {
     electionTimer.cancel();
@@ -115,25 +128,27 @@ export function assemble(options: ReplicaOptions, ports: ReplicaPorts): Parts {
     proposals.failAll(STOPPING);
     reads.failAll(STOPPING);
   };
-  const time = new ClockAhead({
-    skewMaxMs: options.maxClockSkewMs,
-    stampedAt: () => kept.replicated.time,
-    clock,
-    observer,
-  });
+  const stampedAt = () => kept.replicated.time;
+  const time = new ClockAhead({ skewMaxMs: options.maxClockSkewMs, stampedAt, clock, observer });
   const disk = new DiskGuard({ peers, observer, patienceMs: 2 * options.electionTimeoutMs });
   const statuses = new StatusExchange({
     peers,
     transport,
-    digests,
+    consistency,
     isMember: (peer) => membership.counts(peer),
     isCountedBy: (peer) => membership.isCountedBy(peer),
   });
   const nodeStatus = new NodeStatus(options, { ...kept, life, membership, peers, sessions, appliedIndex, time });
   const common = { ...kept, life, membership, changes, peers, dispatch, skew, clock, statuses, nodeStatus, wake };
   const peerInput = new PeerInput({ ...common, transport, leaderIsBack: (leader) => turn.leaderIs(leader) });
-  const turn = new ReadyLoop({ ...common, reads, electionTimer, own, timers, observer });
+  const abstention = new Abstention(peers, options.electionTimeoutMs);
+  const report = (core: RaftCore, now: number) => {
+    if (statuses.applied(applier.appliedIndex, now)) housekeeping.hasten();
+    statuses.sendAllIfDue(now, core, () => nodeStatus.selfReport());
+  };
+  const turn = new ReadyLoop({ ...common, abstention, report, reads, electionTimer, own, timers, observer });
   const maintenance = new Maintenance({ ...common, disk, time, proposals, reads, timer: housekeeping });
+  isAssembled = true;
   return { ...common, proposals, reads, peerInput, turn, maintenance };
 }
 
@@ -153,14 +168,15 @@ function assembleStorage(options: ReplicaOptions, ports: ReplicaPorts, hooks: Ho
     heldBy: hooks.levelHeldBy,
     observer,
   });
-  const { digests, rows, applyObserver } = assembleDigests(options, ports, { replicated, failed });
+  const gate = new Gate(wake);
+  const { consistency, rows } = assembleDigests(options, ports, { ...hooks, replicated, gate });
   const msPerTurnMax = options.applyMsPerTurnMax;
   const applier = new Applier({
     replicated,
     state,
     clock,
     observer,
-    applyObserver,
+    applyObserver: consistency,
     failed,
     resumed: wake,
     msPerTurnMax,
@@ -169,7 +185,6 @@ function assembleStorage(options: ReplicaOptions, ports: ReplicaPorts, hooks: Ho
   const entries = new EntryCache(log, { nextIndex, bytesMax: LIMITS.cacheBytesMax });
   const bytesPerSecond = options.snapshotBytesPerSecond ?? DEFAULTS.snapshotBytesPerSecond;
   const rateLimiter = new ByteRateLimiter({ bytesPerSecond, ...ports });
-  const gate = new Gate(wake);
   const shared = { gate, nodeId, version, core, life, applier, state, level, clock, observer };
   const logTailEntries = options.logTailEntries ?? DEFAULTS.logTailEntries;
   const serving = new SnapshotServer({ ...shared, logTailEntries, rateLimiter });
@@ -196,35 +211,49 @@ function assembleStorage(options: ReplicaOptions, ports: ReplicaPorts, hooks: Ho
   };
   const io = new CoreIo({ entries, log, transport, clock, observer, maySendTo, baseWritten, written: wake, life });
   const stall = new DiskStall(io, observer, gate);
-  return { gate, replicated, level, applier, entries, io, stall, compaction, serving, fetching, digests, rows };
+  return { gate, replicated, level, applier, entries, io, stall, compaction, serving, fetching, consistency, rows };
 }
 
 /** Assembles the comparison of states between nodes. */
 function assembleDigests(
   options: ReplicaOptions,
   ports: ReplicaPorts,
-  { replicated, failed }: Pick<Hooks, "failed"> & { readonly replicated: ReplicatedState },
+  {
+    replicated,
+    failed,
+    gate,
+    checkChanged: changed,
+  }: Hooks & { readonly replicated: ReplicatedState; readonly gate: Gate },
 ) {
-  const { state, machines, observer } = ports;
-  const digests = new StateDigests(observer);
+  const { state, machines, observer, clock } = ports;
+  const newCheck = () => new StateCheck({ nodeId: options.nodeId, replicated, state, gate, clock, observer, changed });
   const rateLimiter = new ByteRateLimiter({ bytesPerSecond: LIMITS.rowsDigestBytesPerSecond, ...ports });
   const rows = new RowsDigest({
     state,
     machines,
     rateLimiter,
     unreadable: failed,
-    taken: (digest) => digests.taken("rows", digest),
+    taken: (digest) => consistency.check.rowsHashed(digest),
   });
   const rowsIntervalEntries = options.rowsDigestIntervalEntries ?? DEFAULTS.rowsDigestIntervalEntries;
-  const applyObserver = new DigestSchedule({ replicated, digests, rows, rowsIntervalEntries });
-  return { digests, rows, applyObserver };
+  const consistency: Consistency = new Consistency({ replicated, newCheck, rows, rowsIntervalEntries });
+  return { consistency, rows };
 }
 
 /** Assembles the path of commands and reads to the log. */
 function assembleRequests(
   options: ReplicaOptions,
   ports: ReplicaPorts,
-  { leaderMoved, level, gate }: Pick<Hooks, "leaderMoved"> & { readonly level: ClusterLevel; readonly gate: Gate },
+  {
+    leaderMoved,
+    level,
+    gate,
+    consistency,
+  }: Pick<Hooks, "leaderMoved"> & {
+    readonly level: ClusterLevel;
+    readonly gate: Gate;
+    readonly consistency: Consistency;
+  },
 ) {
   const { nodeId, electionTimeoutMs, heartbeatMs } = options;
   const { log, transport, clock, observer, randomness } = ports;
@@ -247,6 +276,7 @@ function assembleRequests(
   const own = sessions.ownOutcomes({
     // Commands sent under a session that this batch of entries closed will never execute.
     opened: leaderMoved,
+    commandFailed: (index) => consistency.check.commandFailed(index),
     settled: (request, result) =>
       gate.distrust === "" ? proposals.settled(request, result) : proposals.withhold(request, result),
   });

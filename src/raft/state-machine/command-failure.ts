@@ -7,8 +7,10 @@ export type { CommandFailure };
 
 const LAST_FAILURE_KEY = "h/failure";
 
-/** The limits of memory and stack depend on the machine and on the version of Node. */
-const OUT_OF_RESOURCES = /allocation failed|call stack size|maximum size exceeded|Invalid (\w+ )+length/i;
+/** The limits of memory and stack depend on the machine and on the version of Node. V8's errors have no code. */
+const OUT_OF_RESOURCES = /allocat|out of memory|call stack size|maximum size exceeded|Invalid (\w+ )+length/i;
+const LOCAL_CODES = /^(ERR_MEMORY_ALLOCATION_FAILED|ERR_STRING_TOO_LONG|ERR_BUFFER_TOO_LARGE|ERR_OSSL_.*|LEVEL_.*)$/;
+const CAUSES_MAX = 8;
 
 /** A machine's rules threw on the command with this ordinal. */
 export class RulesError extends Error {
@@ -21,10 +23,18 @@ export class RulesError extends Error {
   }
 }
 
-/** Whether every node that applies the same command to the same state would get this error, too. */
-export function isDeterministic(error: unknown): error is Error {
-  if (!(error instanceof Error) || error instanceof StorageFailure || "errno" in error) return false;
-  return !(error instanceof RangeError && OUT_OF_RESOURCES.test(error.message));
+/**
+ * Whether an error or one of its causes comes from this node's storage or resources. Any other error may still be
+ * local, so a failure only counts once a majority confirms it. A single node and a restore only have this test.
+ */
+export function isLocalFault(error: Error): boolean {
+  let cause: unknown = error;
+  for (let depth = 0; cause instanceof Error && depth < CAUSES_MAX; depth++, cause = cause.cause) {
+    if (cause instanceof StorageFailure || "errno" in cause) return true;
+    if ("code" in cause && LOCAL_CODES.test(String(cause.code))) return true;
+    if (cause instanceof RangeError && OUT_OF_RESOURCES.test(cause.message)) return true;
+  }
+  return false;
 }
 
 /** The newest command whose rules threw; undefined if that has never happened in this cluster. */

@@ -19,6 +19,8 @@ export const LOG_LEVELS = {
   snapshotPieces: 7,
   /** Configurations have a history: retired ids, the highest id, and older clusters. */
   clusterHistory: 9,
+  /** The digest also covers the machines' audit links. */
+  linksDigest: 9,
 } as const;
 
 export function logSupports(level: number, feature: keyof typeof LOG_LEVELS): boolean {

@@ -20,6 +20,8 @@ export interface Header {
   configuration: Configuration | undefined;
   configurationIndex: LogIndex;
   level: number;
+  /** A hash over the machines' audit links, in hexadecimal; "" before the first. */
+  linksHead: string;
   readonly sessions: SessionTable;
   readonly journal: Journal;
 }
@@ -41,13 +43,14 @@ export function readHeader(state: StateStore): Header {
     configuration: stored?.configuration && fromConfigurationRecord(stored.configuration),
     configurationIndex: stored?.configurationIndex ?? 0,
     level: Math.max(FIRST_LEVEL, stored?.level ?? 0),
+    linksHead: stored?.linksHead ?? "",
     sessions: new SessionTable(stored?.sessions ?? []),
     journal: new Journal(state, stored?.journalHead ?? NOTHING),
   };
 }
 
 export function writeHeader(state: StateStore, header: Header): void {
-  const { applied, time, setBackMs, configuration, configurationIndex, level, sessions, journal } = header;
+  const { applied, time, setBackMs, configuration, configurationIndex, level, linksHead, sessions, journal } = header;
   // Versions without levels must not open this state: they would apply the rules of level 1.
   if (level > FIRST_LEVEL) state.requireLevels();
   const stored = {
@@ -56,6 +59,7 @@ export function writeHeader(state: StateStore, header: Header): void {
     time,
     setBackMs,
     journalHead: journal.headHash,
+    linksHead,
     configuration: configuration && toConfigurationRecord(configuration),
     configurationIndex,
     sessions: sessions.stored(),
@@ -65,15 +69,21 @@ export function writeHeader(state: StateStore, header: Header): void {
 }
 
 /**
- * Hashes about a hundred bytes. The journal's head covers every payload and record so far. Only stored fields go in, so
- * the digest is the same after a restart, and on a node that installed a snapshot.
+ * Captures the header's digest as of now, and computes it on demand. The journal's head covers every payload and record
+ * so far, and the links cover the issued texts. Only stored fields go in, so the digest is the same after a restart, and
+ * on a node that installed a snapshot. Without links it is the digest that older versions compute.
  */
-export function digestHeader(header: Header): StateDigest {
-  const { applied, time, configuration, configurationIndex, sessions, journal } = header;
-  const numbers = [applied.index, applied.term, time, configurationIndex, sessions.size, journal.headHash.length];
-  const hash = createHash("sha256")
-    .update(`${numbers.join(" ")}\n`, "latin1")
-    .update(journal.headHash)
-    .update(configuration === undefined ? NOTHING : encodeConfiguration(configuration));
-  return { index: applied.index, hash: new Uint8Array(hash.digest().subarray(0, DIGEST_BYTES)) };
+export function captureDigest(header: Header): () => Uint8Array {
+  const { applied, time, configuration, configurationIndex, linksHead } = header;
+  const { headHash } = header.journal;
+  const sessionCount = header.sessions.size;
+  return () => {
+    const numbers = [applied.index, applied.term, time, configurationIndex, sessionCount, headHash.length];
+    const hash = createHash("sha256")
+      .update(`${numbers.join(" ")}\n`, "latin1")
+      .update(headHash)
+      .update(configuration === undefined ? NOTHING : encodeConfiguration(configuration))
+      .update(linksHead, "latin1");
+    return new Uint8Array(hash.digest().subarray(0, DIGEST_BYTES));
+  };
 }

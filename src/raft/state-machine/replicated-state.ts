@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import {
   Batch,
   Group,
@@ -9,9 +10,9 @@ import {
 import { invariant } from "../../lib/assert.js";
 import type { Configuration, Entry, LogIndex, Position } from "../core/types.js";
 import type { StateStore } from "../storage/state-store.js";
-import { internalError, isDeterministic, RulesError, writeLastFailure } from "./command-failure.js";
-import { NEWEST_LEVEL } from "./feature-levels.js";
-import { digestHeader, type Header, readHeader, type StateDigest, writeHeader } from "./header.js";
+import { internalError, isLocalFault, RulesError, writeLastFailure } from "./command-failure.js";
+import { logSupports, NEWEST_LEVEL } from "./feature-levels.js";
+import { captureDigest, type Header, readHeader, type StateDigest, writeHeader } from "./header.js";
 import { type JournalEntry, readJournal } from "./journal.js";
 import { isMemberStore, type JournalPlace } from "./sessions.js";
 import { type Applied, type CommandContext, type Machine, runToEnd, type Steps } from "./state-machine.js";
@@ -36,6 +37,8 @@ export interface OwnOutcomes {
   registered(session: number): void;
   /** The request acted. The result is a TransactionResults if it had several parts, and an OperatingFailure if its rules threw. */
   settled(request: number, result: unknown): void;
+  /** The rules threw on a command of this entry, from any node. Called before any of the entry's results. */
+  commandFailed?(index: LogIndex): void;
 }
 
 const ALREADY_REPORTED: OwnOutcomes = { session: 0, nonce: "", registered: () => undefined, settled: () => undefined };
@@ -133,7 +136,12 @@ export class ReplicatedState {
 
   /** A digest of everything applied so far. It is the same on all nodes at one index. */
   get digest(): StateDigest {
-    return digestHeader(this.#header);
+    return { index: this.#header.applied.index, hash: this.captureDigest()() };
+  }
+
+  /** Like `digest`, but the hash is only computed if the function is called. */
+  captureDigest(): () => Uint8Array {
+    return captureDigest(this.#header);
   }
 
   isSessionOpen(session: number): boolean {
@@ -204,6 +212,7 @@ export class ReplicatedState {
         }
         if (suspect.ordinal === error.ordinal) {
           attempt.failed.set(error.ordinal, { description: error.description, error: error.error });
+          own.commandFailed?.(attempt.entry.index);
           suspect = undefined;
           continue;
         }
@@ -265,7 +274,13 @@ export class ReplicatedState {
       skipped.error = undefined;
       return failure;
     });
-    for (const machine of this.#machines.values()) machine.endEntry?.();
+    let links = "";
+    for (const machine of this.#machines.values()) {
+      machine.endEntry?.();
+      links += machine.lastLinks ?? "";
+    }
+    if (links !== "" && logSupports(header.level, "linksDigest"))
+      header.linksHead = hash("sha256", header.linksHead + links, "hex");
     header.journal.append({ index, time, payload, results, failures });
     return results.length;
   }
@@ -287,7 +302,7 @@ export class ReplicatedState {
     return parts.map((_part, place) => applied[place]?.record ?? NOTHING);
   }
 
-  /** Runs a command's parts on their machines. @throws RulesError if every node would throw here */
+  /** Runs a command's parts on their machines. @throws RulesError if the rules may be at fault */
   *#execute(parts: Parts, context: CommandContext): Steps<readonly (Applied | undefined)[]> {
     const [{ machine: id, payload }] = parts;
     const machine = this.#machine(id);
@@ -297,7 +312,7 @@ export class ReplicatedState {
       else if (machine.applying === undefined) applied = [machine.apply(payload, context)];
       else applied = [yield* machine.applying(payload, context)];
     } catch (error) {
-      if (!isDeterministic(error)) throw error;
+      if (!(error instanceof Error) || isLocalFault(error)) throw error;
       const descriptions = this.#mounted(parts).map((part) => part.machine.describe?.(part.payload));
       throw descriptions.includes(undefined) ? error : new RulesError(context.ordinal, descriptions.join(", "), error);
     }

@@ -95,6 +95,8 @@ export interface Machine {
   commandFailed?(failure: CommandFailure, error: Error | undefined): void;
   /** Called after an entry's last command, for work that is done once per entry. */
   endEntry?(): void;
+  /** The audit links that the last `endEntry` added; "" if none. They cover what records leave out, such as issued texts. */
+  readonly lastLinks?: string;
   /** Moves all changes that are only in caches into the state store. */
   flush(): void;
   /** Drops all caches, because a snapshot or a rollback replaced the store's content. */

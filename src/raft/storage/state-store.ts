@@ -66,6 +66,13 @@ export interface StateStore {
    * as written by a newer version.
    */
   requireLevels(): void;
+  /**
+   * The node's durable note about this state, which is in no view or scan. It is empty in a state that a builder made,
+   * and undefined if none was ever written.
+   */
+  readNote(): Uint8Array | undefined;
+  /** Replaces the note as part of the next checkpoint. */
+  writeNote(note: Uint8Array): void;
   /** Bytes of keys and values in the overlay that no checkpoint has taken yet. */
   readonly overlayBytes: number;
   readonly checkpointing: boolean;

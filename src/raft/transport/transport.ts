@@ -49,6 +49,26 @@ export interface StateDigest {
   readonly hash: Uint8Array;
 }
 
+/** How far a node's digests of one kind are known to be right. */
+export interface Confirmation {
+  /** Up to here a majority has the same digest, or an operator trusted it. */
+  readonly confirmedIndex: LogIndex;
+  /** Counts the operators' decisions, so that a later one beats an earlier one. */
+  readonly ruling: number;
+}
+
+/** What a node knows about the correctness of its own state. */
+export interface StateReport {
+  /** The digest at the newest applied entry. */
+  readonly applied: StateDigest;
+  readonly entries: Confirmation;
+  readonly rows: Confirmation;
+  /** Entries up to here came with a snapshot that no majority has confirmed; 0: none. */
+  readonly copiedIndex: LogIndex;
+  /** A majority contradicts the node. */
+  readonly out: boolean;
+}
+
 /** A node's status, sent periodically to every peer so that each node can show the whole cluster. */
 export interface PeerStatus {
   readonly type: "status";
@@ -63,10 +83,12 @@ export interface PeerStatus {
   readonly restAddress: string;
   readonly grpcAddress: string;
   readonly ready: boolean;
-  /** A rolling hash of everything applied; absent before the first entry. */
+  /** A rolling hash of everything applied, at the newest multiple of 64; absent before the first. */
   readonly stateDigest?: StateDigest;
   /** A hash of the rows at the newest index at which every node takes one; absent before the first. */
   readonly rowsDigest?: StateDigest;
+  /** Older versions omit it. */
+  readonly stateReport?: StateReport;
 }
 
 export type PeerMessage = RaftMessage | Hello | Forward | ForwardRejected | PeerStatus;
@@ -147,6 +169,8 @@ type MembershipChange =
   | { readonly kind: "retire"; readonly nodeId: NodeId }
   /** Resumes issuing although this older cluster has called. */
   | { readonly kind: "dismiss"; readonly clusterId: string; readonly nodeId?: undefined }
+  /** Declares the node's state right where no majority can decide. It goes to that node, and needs no leader. */
+  | { readonly kind: "trust"; readonly nodeId: NodeId }
   /** Hands leadership over; undefined: to the voter with the most complete log. */
   | { readonly kind: "transfer"; readonly nodeId: NodeId | undefined };
 

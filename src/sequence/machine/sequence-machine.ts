@@ -157,6 +157,10 @@ export class SequenceMachine implements Machine {
     this.chain.endEntry();
   }
 
+  get lastLinks(): string {
+    return this.chain.lastLinks;
+  }
+
   flush(): void {
     this.tables.flush();
     this.chain.flush();

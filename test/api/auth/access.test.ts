@@ -23,6 +23,7 @@ const ADMIN_CALLS: readonly InjectOptions[] = [
   { method: "POST", url: "/api/v1/reset", payload: { prefix: "SG", new_value: 1, reason: "x" } },
   { method: "POST", url: "/api/v1/cluster/members", payload: { id: 4, address: "a:1" } },
   { method: "POST", url: "/api/v1/cluster/members/4/promote" },
+  { method: "POST", url: "/api/v1/cluster/members/4/trust" },
   { method: "DELETE", url: "/api/v1/cluster/members/4" },
   { method: "POST", url: "/api/v1/cluster/leader", payload: {} },
   { method: "POST", url: "/api/v1/cluster/clock", payload: { reason: "x" } },

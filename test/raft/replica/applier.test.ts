@@ -56,7 +56,7 @@ function slowApplier(t: Pick<typeof import("tap").t, "fail">, list: readonly Ent
     state,
     clock: { monotonic: () => now, wall: () => now },
     observer: { entryApplied: ({ index }) => applied.push(index), checkpointWritten: () => undefined },
-    applyObserver: { applied: () => false, checkpointedAt: () => undefined },
+    applyObserver: { applied: () => false, checkpointedAt: () => undefined, checkpointing: () => undefined },
     failed: (failure) => t.fail(failure.message),
     resumed: () => undefined,
   });

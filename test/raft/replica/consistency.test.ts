@@ -1,135 +1,297 @@
 import t from "tap";
-import { StateDigests } from "../../../src/raft/replica/consistency/checker.js";
-import type { StateDivergence } from "../../../src/raft/replica/ports.js";
-import type { PeerStatus } from "../../../src/raft/transport/transport.js";
+import { aFollower, clusterOf, fetched, SMALL, setApart } from "./harness/lagging-node.js";
 import { Load } from "./harness/load.js";
-import { VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
+import { type Answer, VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
-// Nodes that applied the same entries have the same state, or raise an alarm.
+// A node whose state may be wrong answers nothing, and a healthy cluster notices none of it.
 
 const DAY_MS = 86_400_000;
+const OUT = /differs from the majority's/;
+const TIE = /no majority has decided/;
+const ROWS = { rowsDigestIntervalEntries: 64 };
 
-const STATUS: PeerStatus = {
-  type: "status",
-  role: "follower",
-  term: 1,
-  lastIndex: 0,
-  commitIndex: 0,
-  appliedIndex: 0,
-  matches: [],
-  restAddress: "",
-  grpcAddress: "",
-  ready: true,
-};
-
-function digest(index: number, of: number) {
-  return { index, hash: new Uint8Array(16).fill(of) };
+function reasonOf(node: VirtualNode): string {
+  return node.replica?.view().reason ?? "";
 }
 
-function digests(): { readonly found: StateDivergence[]; readonly digests: StateDigests } {
-  const found: StateDivergence[] = [];
-  const observer = {
-    transition: () => undefined,
-    entryPacked: () => undefined,
-    logWritten: () => undefined,
-    entryApplied: () => undefined,
-    checkpointWritten: () => undefined,
-    logCut: () => undefined,
-    snapshotMoved: () => undefined,
-    stateDiverged: (divergence: StateDivergence) => found.push(divergence),
-    notice: () => undefined,
-  };
-  return { found, digests: new StateDigests(observer) };
+function call(cluster: VirtualCluster, node: VirtualNode, line: string): Answer {
+  const answer = node.propose(line);
+  cluster.time.until(() => answer.result !== undefined || answer.failure !== undefined);
+  return answer;
 }
 
-t.test("a digest is compared whether the peer or this node gets there first", async (t) => {
-  const { found, digests: own } = digests();
-  own.taken("entries", digest(16, 1));
-  own.heard(2, { ...STATUS, stateDigest: digest(16, 1) });
-  own.heard(3, { ...STATUS, stateDigest: digest(32, 9) });
-  t.same(found, []);
-  t.equal(own.doubt, "");
-  own.taken("entries", digest(32, 1));
-  t.same(found, [{ peer: 3, index: 32, what: "entries" }]);
-  t.equal(own.doubt, "", "it agrees with one other, and so with a majority");
-  own.heard(2, { ...STATUS, stateDigest: digest(32, 9) });
-  t.same(found.at(-1), { peer: 2, index: 32, what: "entries" });
-  t.match(own.doubt, /\(entries\) differs from that of node 2 and node 3|node 3 and node 2/);
-});
-
-t.test("it is told once, and again after it was mended; who is no member any more has no say", async (t) => {
-  const { found, digests: own } = digests();
-  for (const index of [16, 32, 48]) {
-    own.taken("entries", digest(index, 1));
-    own.heard(2, { ...STATUS, stateDigest: digest(index, index === 48 ? 1 : 9) });
-  }
-  t.equal(found.length, 1);
-  t.equal(own.doubt, "", "the peer was mended");
-  own.taken("entries", digest(64, 1));
-  own.heard(2, { ...STATUS, stateDigest: digest(64, 9) });
-  t.equal(found.length, 2);
-  t.match(own.doubt, /node 2/);
-  own.retain([1, 3]);
-  t.equal(own.doubt, "");
-});
-
-t.test("what is too old to be remembered, and what was told long ago, is let go", async (t) => {
-  const { found, digests: own } = digests();
-  for (let index = 16; index <= 16 * 1000; index += 16) own.taken("entries", digest(index, 1));
-  own.heard(2, { ...STATUS, stateDigest: digest(16, 9) });
-  t.same(found, []);
-  for (let index = 16 * 2000; index <= 16 * 4000; index += 16)
-    own.heard(2, { ...STATUS, stateDigest: digest(index, 9) });
-  own.taken("entries", digest(16 * 2000, 1));
-  t.same(found, [], "only the newest of what a peer told is kept");
-  own.taken("entries", digest(16 * 4000, 1));
-  t.equal(found.length, 1);
-});
-
-async function clusterOf(size: number): Promise<VirtualCluster> {
-  const cluster = new VirtualCluster(size);
-  cluster.options = { rowsDigestIntervalEntries: 64 };
-  await cluster.start();
-  cluster.untilReady();
-  return cluster;
+function breakRules(nodes: readonly VirtualNode[]): void {
+  for (const { machine } of nodes) Object.assign(machine ?? {}, { brokenBy: "doomed", describe: () => "tally" });
 }
 
-function peersOf(cluster: VirtualCluster, node: VirtualNode): number[] {
-  return cluster.nodes.filter((other) => other !== node).map(({ id }) => id);
+/** Makes one entry's result differ on this node. */
+function miscount(cluster: VirtualCluster, wrong: VirtualNode): void {
+  const { machine } = wrong;
+  if (machine === undefined) throw new Error("the node is down");
+  const count = machine.lines.length;
+  machine.miscounts = true;
+  cluster.leader.propose("miscounted");
+  cluster.time.until(() => machine.lines.length > count);
+  machine.miscounts = false;
 }
 
-t.test("a machine that comes to another result is found out, by itself and by its peers", async (t) => {
-  const cluster = await clusterOf(3);
-  const load = new Load(cluster);
-  load.run(cluster.nodes, 150);
+/** Older versions only report every 64th digest, and don't know what is confirmed. */
+function makeOld(cluster: VirtualCluster, old: readonly VirtualNode[]): void {
+  const isOld = (node: number) => old.some(({ id }) => id === node);
+  cluster.filter = (from, to, messages) =>
+    messages.map((message) => {
+      if (message.type !== "status" || isOld(from) === isOld(to)) return message;
+      const { stateReport: _, ...status } = message;
+      return status;
+    });
+}
+
+/** Three voters, of which one is down and another differs from the leader. */
+async function tie(options: VirtualCluster["options"] = {}) {
+  const cluster = await clusterOf(3, options);
+  const { leader } = cluster;
+  const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
   cluster.time.advance(1000);
+  await third.crash();
+  new Load(cluster).run([leader], 100);
+  cluster.time.advance(1000);
+  miscount(cluster, wrong);
+  cluster.time.until(() => TIE.test(reasonOf(leader)) && TIE.test(reasonOf(wrong)));
+  return { cluster, leader, wrong, third };
+}
+
+function trust(cluster: VirtualCluster, node: VirtualNode) {
+  const asked = node.change({ kind: "trust", nodeId: node.id });
+  cluster.time.until(() => asked.reply !== undefined);
+  return asked.reply;
+}
+
+for (const size of [1, 2, 3]) {
+  t.test(`a command that throws on all of ${size} nodes fails, and no other caller notices`, async (t) => {
+    const cluster = await clusterOf(size, {});
+    breakRules(cluster.nodes);
+    const load = new Load(cluster);
+    const doomed = cluster.nodes.map((node) => node.propose("doomed"));
+    load.run(cluster.nodes, 60, 1);
+    load.untilAnswered();
+    t.same(new Set(doomed.map(({ failure }) => failure)), new Set(["INTERNAL_ERROR"]));
+    t.same([load.failed, load.violation(), cluster.nodes.flatMap((node) => node.divergences)], [[], undefined, []]);
+  });
+}
+
+t.test("a node whose rules threw alone gives no answer from that entry on", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const wrong = aFollower(cluster);
+  call(cluster, wrong, "before");
+  cluster.time.advance(1000);
+  breakRules([wrong]);
+  const answers = ["doomed", "same entry"].map((line) => wrong.propose(line));
+  cluster.time.until(() => wrong.replica?.isDistrusted === true);
+  answers.push(wrong.propose("later"));
+  cluster.time.until(() => answers.every(({ failure }) => failure !== undefined), 1000);
   t.same(
-    cluster.nodes.flatMap(({ divergences }) => divergences),
-    [],
+    answers.map(({ failure }) => failure),
+    ["OUTCOME_UNKNOWN", "OUTCOME_UNKNOWN", "NOT_EXECUTED"],
   );
-  const [wrong] = cluster.followers;
-  if (wrong?.machine === undefined) throw new Error("there is no follower");
-  wrong.machine.miscounts = true;
-  load.run([cluster.leader], 1);
-  cluster.time.until(() => wrong.replica?.appliedIndex === cluster.leader.replica?.appliedIndex);
-  wrong.machine.miscounts = false;
-  load.run(cluster.nodes, 150);
+  t.match(reasonOf(wrong), OUT);
+  t.match(call(cluster, cluster.leader, "next"), { result: 4 });
+});
+
+t.test("an unconfirmed failure survives a restart, and a voter that applies it later confirms it", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const [node, away] = cluster.followers as [VirtualNode, VirtualNode];
+  const { leader } = cluster;
+  breakRules(cluster.nodes);
+  setApart(cluster, away, true);
+  makeOld(cluster, [leader]);
+  t.equal(call(cluster, node, "doomed").failure, "OUTCOME_UNKNOWN");
+  await node.crash();
+  await node.start();
   cluster.time.advance(2000);
-  t.same(new Set(wrong.divergences.map(({ peer }) => peer)), new Set(peersOf(cluster, wrong)));
-  t.match(wrong.replica?.view().reason, /^This node's state \(entries\) differs from that of node \d and node \d/);
-  t.equal(wrong.isReady, false);
-  for (const node of cluster.nodes) {
-    if (node === wrong) continue;
-    t.same(
-      node.divergences.filter(({ what }) => what === "entries").map(({ peer }) => peer),
-      [wrong.id],
+  t.match(call(cluster, node, "next"), { failure: "NOT_EXECUTED", reason: /no majority has confirmed the failure/ });
+  setApart(cluster, away, false);
+  cluster.time.until(() => node.isReady);
+  t.match(call(cluster, node, "next"), { result: 1 });
+});
+
+t.test("peers of an older version confirm a failure, or contradict it, at the next 64th entry", async (t) => {
+  for (const isEverywhere of [true, false]) {
+    const cluster = await clusterOf(3, {});
+    const node = aFollower(cluster);
+    makeOld(
+      cluster,
+      cluster.nodes.filter((other) => other !== node),
     );
-    t.equal(node.isReady, true, "it agrees with the majority");
+    breakRules(isEverywhere ? cluster.nodes : [node]);
+    const doomed = node.propose("doomed");
+    cluster.time.advance(2000);
+    t.equal(doomed.failure, undefined);
+    new Load(cluster).run([cluster.leader], 70);
+    cluster.time.until(() => doomed.failure !== undefined, 1000);
+    t.match([doomed.failure, reasonOf(node)], isEverywhere ? ["INTERNAL_ERROR", /^$/] : ["OUTCOME_UNKNOWN", OUT]);
   }
 });
 
-t.test("a row that changes behind the back of everybody is found out, too", async (t) => {
-  const cluster = await clusterOf(3);
+t.test("in an idle cluster a different result is found within a second, and the log names the entry", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const wrong = aFollower(cluster);
+  cluster.time.advance(5000);
+  miscount(cluster, wrong);
+  const index = wrong.replica?.appliedIndex;
+  cluster.time.until(() => OUT.test(reasonOf(wrong)), 1000);
+  t.match(wrong.notices.join(), `Its answers for entries ${index} to ${index} may have been wrong.`);
+  cluster.time.advance(2000);
+  t.equal(wrong.divergences.length, 2);
+  for (const node of cluster.nodes.filter((other) => other !== wrong)) {
+    t.same([node.isReady, node.divergences], [true, [{ peer: wrong.id, index, what: "entries" }]]);
+  }
+});
+
+t.test("under load, too, a different result is found within a second", async (t) => {
+  const cluster = await clusterOf(5, {});
+  const wrong = aFollower(cluster);
+  const load = new Load(cluster);
+  load.run([cluster.leader], 300, 1);
+  Object.assign(wrong.machine ?? {}, { miscounts: true });
+  load.run([cluster.leader], 1000, 1);
+  load.untilAnswered();
+  t.match(reasonOf(wrong), OUT);
+  t.same(load.failed, []);
+});
+
+t.test("a leader that is out hands over, and stays out across restarts until its state is replaced", async (t) => {
+  const cluster = await clusterOf(3, SMALL);
+  const wrong = cluster.leader;
+  miscount(cluster, wrong);
+  cluster.time.until(() => cluster.nodes.some((node) => node !== wrong && node.replica?.isLeader === true), 1000);
+  cluster.time.advance(1000);
+  const transfer = cluster.leader.change({ kind: "transfer", nodeId: wrong.id });
+  cluster.time.advance(10);
+  t.match(transfer.reply, { outcome: "refused", reason: /can't lead/ });
+  t.match(trust(cluster, wrong), { outcome: "refused", reason: /A majority contradicts/ });
+  await wrong.crash();
+  await wrong.start();
+  t.match(wrong.propose("at once"), { failure: "NOT_EXECUTED", reason: OUT }, "before it has heard from a peer");
+  const since = wrong.transitions.length;
+  for (let round = 0; round < 8; round++) {
+    cluster.time.advance(1000);
+    const { leader } = cluster;
+    await leader.crash();
+    cluster.time.advance(2000);
+    t.type(call(cluster, cluster.leader, `round ${round}`).result, "number", "its vote still counts");
+    await leader.start();
+  }
+  t.notMatch(JSON.stringify(wrong.transitions.slice(since)), /andidate/);
+  await wrong.crash();
+  new Load(cluster).run([cluster.leader], 300);
+  await wrong.start();
+  cluster.untilReady();
+  t.equal(fetched(wrong), 1);
+});
+
+t.test("a node that is out passes its log on if no other node can win without it", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const { leader } = cluster;
+  const [wrong, behind] = cluster.followers as [VirtualNode, VirtualNode];
+  miscount(cluster, wrong);
+  cluster.time.until(() => OUT.test(reasonOf(wrong)));
+  await behind.crash();
+  call(cluster, leader, "only on two logs");
+  await leader.crash();
+  await behind.start();
+  cluster.time.until(() => behind.isReady && behind.replica?.isLeader === true);
+  t.match(call(cluster, behind, "next"), { result: 3 });
+});
+
+t.test("in a tie both nodes reject callers, also after a restart, until the third decides", async (t) => {
+  const { cluster, leader, wrong, third } = await tie();
+  await wrong.crash();
+  await wrong.start();
+  t.equal(wrong.replica?.isDistrusted, true, "before it has heard from a peer");
+  for (const node of [leader, wrong]) t.match(call(cluster, node, "tied"), { failure: "NOT_EXECUTED", reason: TIE });
+  await third.start();
+  cluster.time.until(() => leader.isReady && third.isReady && OUT.test(reasonOf(wrong)));
+  t.match(call(cluster, leader, "next"), { result: 102 });
+});
+
+t.test("an operator settles a tie that the third can't, because it needs a snapshot", async (t) => {
+  const { cluster, leader, wrong, third } = await tie(SMALL);
+  await third.start();
+  cluster.time.advance(10_000);
+  t.same([fetched(third), leader.isReady], [0, false]);
+  t.match(trust(cluster, leader), { outcome: "done" });
+  cluster.time.until(() => leader.isReady && third.isReady && OUT.test(reasonOf(wrong)));
+  t.match(trust(cluster, leader), { outcome: "refused", reason: /nothing to settle/ });
+});
+
+t.test("a copy of a wrong state doesn't outvote the right one", async (t) => {
+  const cluster = await clusterOf(3, SMALL);
+  const wrong = cluster.leader;
+  const [right, copy] = cluster.followers as [VirtualNode, VirtualNode];
+  await copy.crash();
+  new Load(cluster).run([wrong], 300);
+  cluster.time.advance(1000);
+  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
+  miscount(cluster, wrong);
+  await copy.start();
+  cluster.untilReady();
+  cluster.filter = (_from, _to, messages) => messages;
+  cluster.time.advance(5000);
+  t.match([fetched(copy), ...cluster.nodes.map(reasonOf)], [1, TIE, TIE, TIE]);
+  trust(cluster, right);
+  cluster.time.until(() => right.isReady && [wrong, copy].every((node) => OUT.test(reasonOf(node))));
+});
+
+t.test("a copy of a confirmed state counts like any other voter", async (t) => {
+  const cluster = await clusterOf(3, SMALL);
+  const [wrong, copy] = cluster.followers as [VirtualNode, VirtualNode];
+  await copy.crash();
+  new Load(cluster).run([cluster.leader], 300);
+  await copy.start();
+  cluster.untilReady();
+  cluster.time.advance(1000);
+  miscount(cluster, wrong);
+  cluster.time.until(() => OUT.test(reasonOf(wrong)), 1000);
+  t.equal(fetched(copy), 1);
+});
+
+t.test("if an operator trusts both sides of a tie, they tie again until the next decision", async (t) => {
+  const { cluster, leader, wrong } = await tie();
+  setApart(cluster, wrong, true);
+  for (const node of [leader, wrong]) t.match(trust(cluster, node), { outcome: "done" });
+  setApart(cluster, wrong, false);
+  cluster.time.advance(5000);
+  t.match([leader, wrong].map(reasonOf), [TIE, TIE]);
+  trust(cluster, leader);
+  cluster.time.until(() => leader.isReady && OUT.test(reasonOf(wrong)));
+});
+
+t.test("three different states are a tie, and nobody is out", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const [first, second] = cluster.followers as [VirtualNode, VirtualNode];
+  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
+  miscount(cluster, first);
+  cluster.time.advance(100);
+  miscount(cluster, second);
+  cluster.time.advance(100);
+  cluster.filter = (_from, _to, messages) => messages;
+  cluster.time.advance(5000);
+  t.match(cluster.nodes.map(reasonOf), [TIE, TIE, TIE]);
+});
+
+t.test("a learner that differs is out, and doesn't stop the only voter", async (t) => {
+  const cluster = await clusterOf(1, {});
+  const learner = cluster.joiner(2);
+  await learner.start();
+  cluster.changed({ kind: "add", nodeId: 2, storeId: learner.storeId, address: learner.address });
+  cluster.untilReady();
+  miscount(cluster, learner);
+  cluster.time.until(() => OUT.test(reasonOf(learner)), 1000);
+  t.match(call(cluster, cluster.leader, "next"), { result: 2 });
+});
+
+t.test("a damaged row that apply never reads is found by the digest of rows", async (t) => {
+  const cluster = await clusterOf(3, ROWS);
   const load = new Load(cluster);
   load.run(cluster.nodes, 200);
   cluster.time.advance(1000);
@@ -142,7 +304,9 @@ t.test("a row that changes behind the back of everybody is found out, too", asyn
   load.run(cluster.nodes, 200);
   cluster.time.until(() => cluster.nodes.every(({ divergences }) => divergences.length > 0));
   t.ok(cluster.nodes.every(({ divergences }) => divergences.every(({ what }) => what === "rows")));
-  t.match(wrong?.replica?.view().reason, /\(rows\) differs/);
+  cluster.time.advance(2000);
+  t.match(wrong?.replica?.view().reason, /\(rows\) differs from the majority's/);
+  t.equal(cluster.nodes.filter(({ isReady }) => isReady).length, 2);
 });
 
 t.test("where few entries come, rows are compared at the first one of every day", async (t) => {
@@ -157,7 +321,8 @@ t.test("where few entries come, rows are compared at the first one of every day"
   t.same(divergences(), [], "nobody looks at a row within the day");
   for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
   load.run(cluster.nodes, 1);
-  cluster.time.until(() => /\(rows\) differs from that of node \d and/.test(wrong?.replica?.view().reason ?? ""));
+  cluster.time.until(() => OUT.test(wrong?.replica?.view().reason ?? ""));
+  cluster.time.advance(1000);
   const [found] = divergences();
   t.ok(
     divergences().every(({ what, index }) => what === "rows" && index === found?.index),
@@ -181,7 +346,7 @@ t.test("a node that was away at midnight finds the day's entry in its log", asyn
     100,
   );
   await away?.start();
-  cluster.time.until(() => away?.divergences.some(({ what }) => what === "rows") === true);
+  cluster.time.until(() => away?.divergences.length === 2);
   t.same(
     away?.divergences.map(({ what }) => what),
     ["rows", "rows"],
@@ -217,7 +382,7 @@ t.test("nodes that restart, fall behind and install snapshots come to the same d
 });
 
 t.test("a row that can no longer be read ends the node, before anybody asks for it", async (t) => {
-  const cluster = await clusterOf(3);
+  const cluster = await clusterOf(3, ROWS);
   const load = new Load(cluster);
   load.run(cluster.nodes, 150);
   cluster.time.advance(1000);

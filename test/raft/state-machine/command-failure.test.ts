@@ -1,3 +1,5 @@
+import { constants } from "node:buffer";
+import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import t from "tap";
 import { Batch, Group, type TaggedCommand } from "../../../src/generated/folio/log/v1/log.js";
@@ -83,14 +85,30 @@ t.test("a fault that other nodes won't have ends the node", async (t) => {
   let times = 0;
   const faults = {
     "damaged storage": () => new StorageFailure("DAMAGED", "damaged storage"),
-    "allocation failed": () => new RangeError("Array buffer allocation failed"),
-    "call stack": () => new RangeError("Maximum call stack size exceeded"),
+    "wrapped storage": () => new Error("wrapped storage", { cause: new StorageFailure("READ_FAILED", "") }),
     "only once": () => (times++ === 0 ? new TypeError("only once") : undefined),
   };
   for (const [name, fault] of Object.entries(faults)) {
     const node = buggyNode(fault);
     const log = started(node);
     t.throws(() => node.apply(log.one(SESSION, 1, doomed(draw("A")))), new RegExp(name));
+  }
+  // Their wording and class differ between versions of Node, so the errors are real ones.
+  const recurse = (): number => recurse() + 1;
+  const exhaustions = [
+    () => new ArrayBuffer(2 ** 50),
+    () => new Uint8Array(2 ** 50),
+    // Node 20 limits a buffer to 4 GiB, which it may well get.
+    ...(constants.MAX_LENGTH > 2 ** 50 ? [() => Buffer.alloc(2 ** 50), () => Buffer.allocUnsafe(2 ** 50)] : []),
+    () => "x".repeat(2 ** 30),
+    () => Buffer.alloc(constants.MAX_STRING_LENGTH + 1).toString("latin1"),
+    () => readFileSync("/"),
+    recurse,
+  ];
+  for (const exhaust of exhaustions) {
+    const node = buggyNode(() => void exhaust());
+    const log = started(node);
+    t.throws(() => node.apply(log.one(SESSION, 1, doomed(draw("A")))), Error, String(exhaust));
   }
   const node = buggyNode();
   const log = started(node);

@@ -1,6 +1,8 @@
 import t from "tap";
 import type { Entry } from "../../../src/raft/core/types.js";
-import { entry, group, registrationOf, World } from "./world.js";
+import { draw } from "../../sequence/world.js";
+import { LogWriter, nodeFromSnapshot, SequenceNode } from "./sequence-node.js";
+import { entry, group, levelRaise, registrationOf, World } from "./world.js";
 
 const MEMBER = { id: 1, kind: "voter", storeId: "store-1", address: "node-1:7070" } as const;
 const hex = (world: World) =>
@@ -81,4 +83,31 @@ t.test("another result of the same command shows, too", async (t) => {
   diverged.tally.reload();
   diverged.apply(history()[2] as Entry);
   t.not(hex(diverged), digests(history())[2]);
+});
+
+t.test("from level 9 on, the digest covers an issued text that no record has", async (t) => {
+  for (const level of [8, 9]) {
+    const [right, wrong] = [new SequenceNode(), new SequenceNode()];
+    const { renderers } = wrong.machine.history;
+    const renderer = renderers.renderer.bind(renderers);
+    renderers.renderer =
+      (...place) =>
+      (counter) =>
+        `${renderer(...place)(counter)}?`;
+    const log = new LogWriter();
+    const entries = [
+      log.register(1),
+      log.raise(levelRaise(level)),
+      log.one(1, 1, draw("A")),
+      log.append({ kind: "noop" }),
+    ];
+    for (const each of entries) for (const node of [right, wrong]) node.apply(each);
+    t.equal(
+      Buffer.compare(right.replicated.digest.hash, wrong.replicated.digest.hash) === 0,
+      level === 8,
+      `level ${level}`,
+    );
+    right.checkpoint();
+    t.same(nodeFromSnapshot(right).replicated.digest, right.replicated.digest, "a snapshot has it");
+  }
 });

@@ -18,6 +18,14 @@ const text = fc.string({ unit: "grapheme", maxLength: 40 });
 const bytes = fc.uint8Array({ maxLength: 300 });
 const hash = fc.uint8Array({ minLength: 16, maxLength: 16 });
 const digest = fc.option(record({ index: count, hash }), { nil: undefined });
+const confirmation = record({ confirmedIndex: count, ruling: fc.nat() });
+const stateReport = record({
+  applied: record({ index: count, hash }),
+  entries: confirmation,
+  rows: confirmation,
+  copiedIndex: count,
+  out: fc.boolean(),
+});
 const term = { from: fc.constant(ENDS.from), to: fc.constant(ENDS.to), term: count };
 
 const configuration: fc.Arbitrary<Configuration> = record({
@@ -115,8 +123,10 @@ export const peerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     grpcAddress: text,
     ready: fc.boolean(),
     digests: record({ stateDigest: digest, rowsDigest: digest }),
-  }).map(({ digests: { stateDigest, rowsDigest }, ...status }) => ({
+    stateReport: fc.option(stateReport, { nil: undefined }),
+  }).map(({ digests: { stateDigest, rowsDigest }, stateReport, ...status }) => ({
     ...status,
+    ...(stateReport === undefined ? {} : { stateReport }),
     ...(stateDigest === undefined ? {} : { stateDigest }),
     ...(rowsDigest === undefined ? {} : { rowsDigest }),
   })),

@@ -182,6 +182,13 @@ export class Clients {
     replica.propose({ machine: SEQUENCE_MACHINE_ID, payload, joined }, step.deadlineMs, {
       settle: (settled) => {
         this.#end(attempt);
+        const node = this.#world.node(attempt.node);
+        if (node.integrity === "faulty") {
+          // Its answer may be wrong for a second, so no history relies on it.
+          this.#world.divergence.answered(node, replica.appliedIndex);
+          this.#answer(attempt, "OUTCOME_UNKNOWN");
+          return;
+        }
         const result = isJoint ? (settled as TransactionResults).get(SEQUENCE_MACHINE_ID) : settled;
         // Where the key repeats, or stock refuses, the draw has no result: test/simulation/checkers/models/transaction.ts judges these.
         if (result !== undefined) this.#world.effects.answered(id, result);

@@ -54,6 +54,9 @@ export function startProcess(world: World, node: ProcessOwner): Process {
   const machines = mountMachines(state);
   // No rule may throw here. Without `describe` that ends the node, which the run reports.
   for (const machine of Object.values(machines)) Object.assign(machine, { describe: undefined });
+  Object.defineProperty(machines.sequence, "describe", {
+    get: () => (node.integrity === "faulty" ? () => "a command" : undefined),
+  });
   watchMachine(world, node, machines.sequence);
   sweepLater(world, node, machines.sequence);
   watchStock(world, node, machines.inventory);
@@ -195,6 +198,9 @@ function watchMemberChange(world: World, { name, core }: ProcessOwner, { action,
 function watchMessage(world: World, node: ProcessOwner, message: PeerMessage): void {
   world.promises.check(node, message);
   world.forwards.check(node, message);
+  if (message.type === "status" && message.stateReport?.out === true && node.integrity !== "faulty") {
+    world.report("same state everywhere", `${node.name} is out, though its state is sound`);
+  }
   if (node.isResuming && message.type === "voteRequest" && message.preVote) {
     world.report("input before timers", `${node.name} stands for election before it has read its leader's heartbeats`);
   }
@@ -218,7 +224,7 @@ function observerOf(world: World, node: ProcessOwner): ReplicaObserver {
       trace?.note(name, `disk: ${entries} entries written, ${describeDurable(node.durable)}`),
     entryApplied: ({ index, commands }) => {
       trace?.note(name, `applies ${index} (${commands} commands)`);
-      world.entryApplied(index);
+      if (node.integrity !== "faulty") world.entryApplied(index);
     },
     checkpointWritten: () => trace?.note(name, `disk: checkpoint at ${node.checkpointIndex}`),
     logCut: ({ baseIndex, entries }) => trace?.note(name, `disk: log cut at ${baseIndex}, ${entries} entries gone`),
@@ -226,6 +232,7 @@ function observerOf(world: World, node: ProcessOwner): ReplicaObserver {
       trace?.note(name, `snapshot at ${index} ${direction}, n${peer}, ${bytes} bytes: ${failure ?? "done"}`);
     },
     stateDiverged: ({ peer, index, what }) => {
+      if (world.divergence.explains(node.id, peer)) return;
       world.report("same state everywhere", `${name} and n${peer} find that their ${what} differ at entry ${index}`);
     },
     notice: (level, message) => trace?.note(name, `${level}: ${message}`),

@@ -19,6 +19,8 @@ const SLOW_CHANCE = 0.15;
 /** A stop waits for writes that began on a slow disk. */
 const ENDING_MS = 10_000;
 const CALL_EVERY_MS = 60;
+const TIE_PATIENCE_MS = 1500;
+const TIE_LOOK_EVERY_MS = 100;
 
 /** Measurements from the final phases. */
 export interface RecoveryFigures {
@@ -32,6 +34,7 @@ export interface RecoveryFigures {
  */
 export async function runRecovery(simulation: Simulation): Promise<RecoveryFigures> {
   const { quorum, slowMs } = healQuorum(simulation);
+  settleTies(simulation, new Map());
   const healedAtMs = simulation.queue.nowMs;
   const timeoutMs = 2 * simulation.plan.electionTimeoutMs;
   const calls = new FinalCalls(simulation);
@@ -77,6 +80,26 @@ function healQuorum(simulation: Simulation): { readonly quorum: SimulatedNode[];
   for (const node of quorum) node.extraSyncMs = slowMs;
   if (slowMs > 0) trace?.note("world", `their disks take ${slowMs.toFixed(0)} ms more`);
   return { quorum, slowMs };
+}
+
+/** An operator trusts a sound voter that stays in doubt, but only if the voters can't decide by themselves. */
+function settleTies(simulation: Simulation, since: Map<SimulatedNode, number>): void {
+  const { queue, committed, nodes } = simulation;
+  if (!simulation.divergence.explains(...nodes.map(({ id }) => id))) return;
+  const voters = committed.configuration === undefined ? [] : votersOf(committed.configuration);
+  const sound = simulation.serving().filter((node) => isSound(node) && voters.some(({ id }) => id === node.id));
+  // A voter that needs a snapshot, or once had one, may be unable to vouch for the entry in question.
+  const baseIndex = Math.max(...nodes.map(({ durable }) => durable.base.index));
+  const witnesses = sound.filter(({ durable }) => durable.stateGeneration === 0 && durable.lastIndex >= baseIndex);
+  const canDecide = witnesses.length >= Math.max(voters.length - 1, quorumOf(voters.length));
+  for (const node of sound) {
+    if (node.replica?.isDistrusted !== true) since.delete(node);
+    else if (!since.has(node)) since.set(node, queue.nowMs);
+    if (canDecide || queue.nowMs - (since.get(node) ?? queue.nowMs) < TIE_PATIENCE_MS) continue;
+    simulation.trace?.note("op", `trusts ${node.name}`);
+    node.replica?.changeMembers({ kind: "trust", nodeId: node.id }, () => undefined);
+  }
+  simulation.later(TIE_LOOK_EVERY_MS, () => settleTies(simulation, since));
 }
 
 /** The delays that a draw may face in addition to elections. */
@@ -134,6 +157,7 @@ function partitionOutsiders(
 
 /** Everybody who may serve is well; who is no member is left to itself. */
 function healAll(simulation: Simulation): void {
+  for (const node of simulation.nodes) if (node.integrity === "faulty") node.retire();
   const able = simulation.nodes.filter(
     ({ status, integrity }) => status !== "out" && status !== "off" && integrity !== "wiped",
   );

@@ -119,6 +119,11 @@ export class SimulatedNode implements ProcessOwner {
   thrown(error: unknown): void {
     const text = error instanceof Error ? error.message : String(error);
     this.#world.trace?.note(this.name, `ENDS: ${text}`);
+    // A faulty state may break any invariant.
+    if (this.integrity === "faulty") {
+      this.retire();
+      return;
+    }
     if (error instanceof InvariantViolation) this.#world.report("product invariant", `${this.name}: ${text}`);
     else if (!(error instanceof StorageFailure)) {
       const stack = error instanceof Error ? error.stack : "";
@@ -129,6 +134,11 @@ export class SimulatedNode implements ProcessOwner {
     this.status = "out";
     this.refusal = text;
     if (this.integrity === "sound") this.#world.report("damage refused", `${this.name} refuses a sound disk: ${text}`);
+  }
+
+  retire(): void {
+    this.crash({ log: "lost", state: "lost" });
+    if (this.status !== "off") this.status = "out";
   }
 
   reaches(step: InstallStep): void {

@@ -2,6 +2,7 @@ import type { RaftCore } from "../../../src/raft/core/raft.js";
 import type { Configuration, NodeId } from "../../../src/raft/core/types.js";
 import { CommittedLog } from "../checkers/committed-log.js";
 import { Consensus } from "../checkers/consensus.js";
+import { Divergence } from "../checkers/divergence.js";
 import { Effects } from "../checkers/effects.js";
 import { Forwards } from "../checkers/forwards.js";
 import { SessionModel } from "../checkers/models/session.js";
@@ -46,6 +47,7 @@ export class Simulation implements OperatorWorld {
   readonly promises: Promises;
   readonly forwards: Forwards;
   readonly effects: Effects;
+  readonly divergence: Divergence = new Divergence(this);
   readonly joint: JointModel;
   readonly sessions: SessionModel;
   readonly stateRows: StateRows;

@@ -1,4 +1,5 @@
 import type { LinearizableRead, LocalRead } from "../../../bench/history/history.js";
+import { OperatingFailure } from "../../../src/lib/errors.js";
 import { NOWHERE } from "../operations/operation-kind.js";
 import type { OperationStep } from "./plan/plan.js";
 import type { World, WorldNode } from "./world.js";
@@ -11,6 +12,10 @@ interface Seen {
 
 /** The status of an unused series. All series that are read start at 1 with a step of 1. */
 const NOTHING: Seen = { period: "", epoch: 0, current: 0 };
+
+function microtasksDone(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}
 
 /** Status calls: linearizable ones go through the replica's reads, local ones look at once. */
 export class StatusReads {
@@ -68,14 +73,20 @@ export class StatusReads {
     if (replica === undefined || queries === undefined) return;
     const session = `${step.client} ${node.name} life ${node.time.life}`;
     let appliedIndex = 0;
+    let isFaulty = false;
     const answer = replica
       .reading(() => {
         appliedIndex = replica.appliedIndex;
+        isFaulty = node.integrity === "faulty";
         const now = Math.max(node.time.wall(), replica.appliedTime);
         return queries.run({ kind: "status", prefix: step.prefix, scope: NOWHERE }, now);
       })
       .then(
         (status) => {
+          if (isFaulty) {
+            if (node.integrity === "faulty") this.#world.divergence.answered(node, appliedIndex);
+            return;
+          }
           if (status.kind !== "status" && status.kind !== "absent") return;
           const seen =
             status.kind === "absent"
@@ -92,9 +103,12 @@ export class StatusReads {
           if (step.kind === "status") this.#note(prefix, period, { kind: "read", ...times, epoch, current });
           else this.#note(prefix, period, { kind: "localRead", ...times, session, appliedIndex, epoch, current });
         },
-        (error: unknown) => node.thrown(error),
+        (error: unknown) => {
+          if (!(error instanceof OperatingFailure)) node.thrown(error);
+        },
       );
-    this.#world.awaited(answer);
+    // A read at a node in doubt waits for later steps.
+    if (!replica.isDistrusted) this.#world.awaited(Promise.race([answer, microtasksDone()]));
   }
 
   /** A state at an applied index shows exactly what had its effect up to there. */

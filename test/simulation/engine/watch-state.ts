@@ -14,7 +14,7 @@ import type { World, WorldNode } from "./world.js";
 export function watchState(world: World, node: WorldNode, state: StateStore): void {
   const put = state.put.bind(state);
   state.put = (key, value) => {
-    if (key === HEADER_KEY) world.stateRows.header(node, value);
+    if (key === HEADER_KEY && node.integrity !== "faulty") world.stateRows.header(node, value);
     put(key, value);
   };
   const scan = state.scan.bind(state);
@@ -53,6 +53,12 @@ function watchCheckpoints(world: World, node: WorldNode, state: StateStore): voi
 }
 
 function watchSnapshot(world: World, node: WorldNode): void {
+  if (node.integrity === "faulty") {
+    world.divergence.answered(node, node.checkpointIndex);
+    // Damage that hasn't shown yet would be copied, and two wrong nodes can be a majority. The run assumes only one.
+    world.later(0, () => node.retire());
+    return;
+  }
   const rows = node.stateRows;
   // A damaged row may have been rewritten meanwhile.
   if (rows.every(([key, row]) => hasValidChecksum(key, row))) world.stateRows.checkpoint(node.id, rows);
@@ -75,6 +81,7 @@ function watchInstalls(world: World, node: WorldNode, state: StateStore): void {
       world.report("log before state", text);
     }
     adopt(builder);
+    if (node.integrity === "faulty") node.integrity = "sound";
     node.checkpointIndex = world.stateRows.installed(node.id, node.stateRows);
     node.reaches("adopted");
   };
@@ -98,6 +105,7 @@ function watchBuilder(node: WorldNode, builder: StateBuilder): void {
 
 export function watchStock(world: World, node: WorldNode, machine: InventoryMachine): void {
   const look = (payload: Uint8Array, context: CommandContext, applied: Applied): Applied => {
+    if (node.integrity === "faulty") return applied;
     world.joint.applied(node.id, decodeCommand(payload), context, applied.result as readonly Outcome[]);
     return applied;
   };
@@ -114,10 +122,22 @@ export function watchMachine(world: World, node: WorldNode, machine: SequenceMac
   const apply = machine.apply.bind(machine);
   machine.apply = (payload, context) => {
     const applied = apply(payload, context);
-    world.effects.applied(node.id, payload, context, applied.result, applied.record);
+    if (node.integrity !== "faulty") {
+      world.effects.applied(node.id, payload, context, applied.result, applied.record);
+      return applied;
+    }
+    const { divergence } = world;
+    if (divergence.doomed === "next") divergence.doomed = context;
+    const { index, ordinal } = divergence.doomed ?? {};
+    if (index === context.index && ordinal === context.ordinal) throw new TypeError("a fault of this node alone");
+    divergence.applied(context, applied.record);
     return applied;
   };
   machine.onFailure = ({ index }, error) => {
+    if (node.integrity === "faulty") {
+      world.divergence.threw(index);
+      return;
+    }
     // Older levels keep their faults, which the cluster survives.
     if (world.effects.lives.level >= MANUAL_LEVEL) world.report("rules don't throw", `entry ${index}: ${error.stack}`);
   };

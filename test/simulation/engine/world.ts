@@ -6,6 +6,7 @@ import type { MemoryStateDisks } from "../../../src/raft/storage/memory/state-st
 import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import type { CommittedLog } from "../checkers/committed-log.js";
+import type { Divergence } from "../checkers/divergence.js";
 import type { Effects } from "../checkers/effects.js";
 import type { Forwards } from "../checkers/forwards.js";
 import type { SessionModel } from "../checkers/models/session.js";
@@ -26,8 +27,8 @@ import type { Trace } from "./trace/trace.js";
 /** Running; dead, and may be started again; kept out for good, by its own refusal; or switched off by its operator. */
 export type NodeStatus = "running" | "down" | "out" | "off";
 
-/** How much of what a node once knew its disks may have lost. */
-export type Integrity = "sound" | "logTorn" | "logDamaged" | "stateDamaged" | "logRolledBack" | "wiped";
+/** How much of what a node once knew its disks may have lost. A faulty node may compute other results than the rest. */
+export type Integrity = "sound" | "faulty" | "logTorn" | "logDamaged" | "stateDamaged" | "logRolledBack" | "wiped";
 
 /** The steps of installing a snapshot, at which a node may crash. */
 export type InstallStep = "building" | "filling" | "finishing" | "built" | "switching" | "switched" | "adopted";
@@ -69,6 +70,8 @@ export interface WorldNode extends WatchedNode {
   /** Flips or cuts bytes of a stored row while the node is down. */
   damage(which: "log" | "state"): void;
   wipe(): void;
+  /** Ends the process, and keeps it from starting again. */
+  retire(): void;
   /** The process ends with this. */
   thrown(error: unknown): void;
 }
@@ -115,6 +118,7 @@ export interface World {
   readonly promises: Promises;
   readonly forwards: Forwards;
   readonly effects: Effects;
+  readonly divergence: Divergence;
   readonly joint: JointModel;
   readonly sessions: SessionModel;
   readonly stateRows: StateRows;

@@ -21,6 +21,7 @@ import { ROUGH_LINKS } from "./rough-links.js";
 import { SHRINK } from "./shrink.js";
 import { SLOW_DISK } from "./slow-disk.js";
 import { TRANSFER } from "./transfer.js";
+import { LOST_ROW, THROWING_APPLY } from "./wrong-state.js";
 
 /** Every kind of fault; a new one is a file and a line. */
 export const FAULTS: readonly FaultKind[] = [
@@ -48,6 +49,8 @@ export const FAULTS: readonly FaultKind[] = [
   LOST_VOLUME,
   DUPLICATE_ID,
   DEAD_LEARNER,
+  LOST_ROW,
+  THROWING_APPLY,
 ];
 
 export function faultNamed(name: string): FaultKind {

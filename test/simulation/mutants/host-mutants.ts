@@ -19,8 +19,8 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/replica/requests/proposals.js",
-        find: 'waiter.fail("OUTCOME_UNKNOWN", message);',
-        replace: 'waiter.fail("NOT_EXECUTED", "", 1000);',
+        find: "if (pending.uncertainAttempts === 0)\n            waiter.fail",
+        replace: "if (true)\n            waiter.fail",
       },
     ],
   },
@@ -182,6 +182,28 @@ export const HOST_MUTANTS: readonly Mutant[] = [
         file: "src/raft/replica/startup-check.js",
         find: "if (term === applied.term)\n        return;",
         replace: "return;",
+      },
+    ],
+  },
+  {
+    bug: "unconfirmed failure",
+    name: "a node whose rules threw goes on answering",
+    patches: [
+      {
+        file: "src/raft/state-machine/replicated-state.js",
+        find: "own.commandFailed?.(attempt.entry.index);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    bug: "still serving",
+    name: "a node that the majority contradicts goes on answering",
+    patches: [
+      {
+        file: "src/raft/replica/consistency/state-check.js",
+        find: 'gate.set("state", reason === "" ?',
+        replace: 'gate.set("state", reason === "" || (this.isOut && this.#note.failures === undefined) ?',
       },
     ],
   },

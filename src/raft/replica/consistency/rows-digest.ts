@@ -8,7 +8,7 @@ import type { StateDigest } from "../../transport/transport.js";
 import type { AppliedEntry, ApplyObserver } from "../applier.js";
 import type { ByteRateLimiter } from "../byte-rate-limiter.js";
 import { LIMITS } from "../options.js";
-import type { StateDigests } from "./checker.js";
+import type { StateCheck } from "./state-check.js";
 
 /** The journal is skipped: it is a hash chain, and the entries digest already covers its head. */
 const JOURNAL = { gte: "j/", lt: "j0" } as const;
@@ -56,9 +56,12 @@ export class RowsDigest {
       this.#options.state.openView({ gte: JOURNAL.lt, lt: BEHIND_LAST_KEY }),
     ];
     const hash = createHash("sha256");
+    const { generation } = this.#options.state;
     this.#read((rows) => {
       if (rows !== undefined) for (const row of rows) hash.update(this.#bytesOf(row));
-      else this.#options.taken({ index, hash: new Uint8Array(hash.digest().subarray(0, HASH_BYTES)) });
+      // The digest of a replaced state says nothing about the new one.
+      else if (generation === this.#options.state.generation)
+        this.#options.taken({ index, hash: new Uint8Array(hash.digest().subarray(0, HASH_BYTES)) });
     });
   }
 
@@ -117,28 +120,37 @@ function isNextDay(previousTime: number, time: number): boolean {
   return previousTime > 0 && Math.floor(time / DAY_MS) > Math.floor(previousTime / DAY_MS);
 }
 
-interface DigestScheduleOptions {
+interface ConsistencyOptions {
   readonly replicated: ReplicatedState;
-  readonly digests: StateDigests;
+  readonly newCheck: () => StateCheck;
   readonly rows: RowsDigest;
   readonly rowsIntervalEntries: number;
 }
 
 /** Takes digests of the state at the same entries on every node. */
-export class DigestSchedule implements ApplyObserver {
-  readonly #options: DigestScheduleOptions;
+export class Consistency implements ApplyObserver {
+  readonly #options: ConsistencyOptions;
+  check: StateCheck;
 
-  constructor(options: DigestScheduleOptions) {
+  constructor(options: ConsistencyOptions) {
     this.#options = options;
+    this.check = options.newCheck();
   }
 
-  /** A digest is skipped while the previous one is still reading rows. */
+  stateReplaced(): void {
+    this.check = this.#options.newCheck();
+  }
+
+  /** A digest of the rows is skipped while the previous one is still reading. */
   applied({ index, previousTime }: AppliedEntry): boolean {
-    if (index % LIMITS.digestIntervalEntries === 0)
-      this.#options.digests.taken("entries", this.#options.replicated.digest);
-    const isPlace =
+    this.check.applied(index);
+    const isDue =
       index % this.#options.rowsIntervalEntries === 0 || isNextDay(previousTime, this.#options.replicated.time);
-    return isPlace && !this.#options.rows.isBusy;
+    return isDue && !this.#options.rows.isBusy;
+  }
+
+  checkpointing(): void {
+    this.check.save();
   }
 
   checkpointedAt(index: LogIndex): void {

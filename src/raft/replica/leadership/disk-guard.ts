@@ -1,3 +1,4 @@
+import { majority, voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex } from "../../core/types.js";
 import type { ReplicaObserver } from "../ports.js";
@@ -45,5 +46,44 @@ export class DiskGuard {
     this.#overtaken.since = now;
     const text = "This leader's disk is behind those of a majority: it hands over.";
     this.#options.observer.notice("warn", text, { behindMs: Math.round(behindMs), successor });
+  }
+}
+
+/** How many election timeouts a reachable majority may stay without a leader before a node that is out campaigns. */
+const LAST_RESORT_TIMEOUTS = 10;
+
+/** Keeps a node that a majority contradicts from leading. */
+export class Abstention {
+  readonly #peers: PeerStatuses;
+  readonly #electionTimeoutMs: number;
+  /** Since when a majority has been reachable without a leader, in monotonic ms. */
+  #stuckSince: number | undefined;
+  #attemptAt = Number.NEGATIVE_INFINITY;
+  #attempts = 0;
+
+  constructor(peers: PeerStatuses, electionTimeoutMs: number) {
+    this.#peers = peers;
+    this.#electionTimeoutMs = electionTimeoutMs;
+  }
+
+  /** Called in every turn, before the core ticks. */
+  watch(core: RaftCore, isOut: boolean, now: number): void {
+    core.abstains = isOut && !this.#isLastResort(core, now);
+    if (!isOut || core.roleName !== "leader" || now < this.#attemptAt) return;
+    const successors = this.#peers.successors(core);
+    const successor = successors[this.#attempts % successors.length];
+    if (successor === undefined || !core.transferLeadership(successor, now)) return;
+    this.#attempts++;
+    // No entry is appended during a hand-over, so failing ones must leave time for the other nodes' commands.
+    this.#attemptAt = now + 2 * this.#electionTimeoutMs;
+  }
+
+  /** If this node's log is the longest, no other can win its vote. It then leads just long enough to pass the log on. */
+  #isLastResort(core: RaftCore, now: number): boolean {
+    const voters = voterIds(core.configuration);
+    const reachable = voters.filter((id) => id === core.id || this.#peers.isReachable(id));
+    const isStuck = !core.hasQuorum && reachable.length >= majority(voters.length);
+    this.#stuckSince = isStuck ? (this.#stuckSince ?? now) : undefined;
+    return now - (this.#stuckSince ?? now) >= LAST_RESORT_TIMEOUTS * this.#electionTimeoutMs;
   }
 }

@@ -51,6 +51,8 @@ interface MemberChangesOptions
   readonly level: ClusterLevel;
   /** Called once for each change. */
   readonly begun: ((change: BegunMemberChange) => void) | undefined;
+  /** Declares this node's state right. Returns why that is refused; undefined if it was done. */
+  readonly trust: () => string | undefined;
   readonly wake: () => void;
 }
 
@@ -124,8 +126,9 @@ export class MemberChanges {
 
   #advance(core: RaftCore, pending: Pending, now: number): Outcome | undefined {
     if (pending.appended !== undefined) return commitOutcome(core, pending.appended);
-    if (core.roleName !== "leader") return this.#without(core, pending);
     const { request } = pending;
+    if (request.kind === "trust") return this.#trust(core, pending);
+    if (core.roleName !== "leader") return this.#without(core, pending);
     switch (request.kind) {
       case "transfer":
         return this.#transfer(core, pending, request.nodeId, now);
@@ -142,6 +145,17 @@ export class MemberChanges {
       default:
         return unreachable(request);
     }
+  }
+
+  /** Needs no leader, because the nodes in a tie may be unable to commit. */
+  #trust(core: RaftCore, pending: Pending): Outcome {
+    const { nodeId } = pending;
+    if (nodeId !== core.id) return { outcome: "refused", reason: `This is node ${core.id}, not node ${nodeId}.` };
+    if (!isVoter(core.configuration, nodeId)) return { outcome: "refused", reason: `Node ${nodeId} is not a voter.` };
+    const reason = this.#options.trust();
+    if (reason !== undefined) return { outcome: "refused", reason };
+    this.#reportBegun(pending);
+    return DONE;
   }
 
   #add(core: RaftCore, pending: Pending, request: Addition, now: number): Outcome | undefined {
@@ -268,6 +282,9 @@ export class MemberChanges {
     if (!isVoter(core.configuration, target)) return { outcome: "refused", reason: `Node ${target} is not a voter.` };
     if (!this.#options.peers.isReachable(target)) {
       return { outcome: "refused", reason: `Node ${target} cannot be reached now: start it first.` };
+    }
+    if (this.#options.peers.isOut(target)) {
+      return { outcome: "refused", reason: `Node ${target}'s state differs from the majority's, so it can't lead.` };
     }
     if (core.transferLeadership(target, now)) {
       pending.successor = target;

@@ -182,9 +182,9 @@ export class Proposals {
 
   /** Keeps a result back. The command has executed, so it is never resent or retagged. */
   withhold(request: number, result: unknown): void {
-    const pending = this.#waiting.get(request);
-    if (pending !== undefined)
-      this.#withheld.push({ waiter: this.#finish(pending), deadline: pending.deadline, result });
+    const executed = this.#waiting.get(request);
+    if (executed === undefined) return;
+    this.#withheld.push({ waiter: this.#finish(executed), deadline: executed.deadline, result });
   }
 
   releaseWithheld(): void {

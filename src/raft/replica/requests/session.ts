@@ -31,7 +31,9 @@ export class SessionKeeper {
   }
 
   /** The callbacks through which apply reports this node's registration and the results of its commands. */
-  ownOutcomes(callbacks: { readonly opened: () => void; readonly settled: OwnOutcomes["settled"] }): OwnOutcomes {
+  ownOutcomes(
+    callbacks: Pick<OwnOutcomes, "settled" | "commandFailed"> & { readonly opened: () => void },
+  ): OwnOutcomes {
     const keeper = this;
     return {
       get session() {
@@ -44,6 +46,7 @@ export class SessionKeeper {
         callbacks.opened();
       },
       settled: callbacks.settled,
+      commandFailed: (index) => callbacks.commandFailed?.(index),
     };
   }
 

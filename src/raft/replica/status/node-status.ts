@@ -1,7 +1,6 @@
 import { isVoter } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex } from "../../core/types.js";
-import type { StateDigests } from "../consistency/checker.js";
 import type { ClockAhead } from "../leadership/clock-ahead.js";
 import type { Lifecycle } from "../lifecycle.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
@@ -21,7 +20,6 @@ interface NodeStatusParts {
   readonly peers: PeerStatuses;
   readonly sessions: SessionKeeper;
   readonly fetching: SnapshotFetcher;
-  readonly digests: StateDigests;
   readonly gate: Gate;
   readonly appliedIndex: () => LogIndex;
   readonly level: Pick<ClusterLevel, "inForce">;
@@ -71,8 +69,6 @@ export class NodeStatus {
     const { core, reason } = this.#parts.membership;
     if (reason !== "" || core === undefined) return reason;
     if (this.#parts.gate.rejection !== "") return this.#parts.gate.rejection;
-    const { doubt } = this.#parts.digests;
-    if (doubt !== "") return doubt;
     if (core.leader === undefined && !isHandover(core)) return this.#reasonLeaderless();
     // A voter would start an election, but a learner keeps naming its last leader.
     if (!core.hasQuorum && !isVoter(core.configuration, core.id)) return "The leader has not been heard for a while.";

@@ -43,15 +43,20 @@ export class PeerStatuses {
     return this.#statuses.get(peer);
   }
 
+  /** Whether the peer last reported that a majority contradicts its state. */
+  isOut(peer: NodeId): boolean {
+    return this.#statuses.get(peer)?.stateReport?.out === true;
+  }
+
   /** The voter within reach that holds most of the leader's log. */
   bestSuccessor(leader: RaftCore): NodeId | undefined {
     return this.successors(leader)[0];
   }
 
-  /** The reachable voters, most up-to-date first. */
+  /** The reachable voters that may lead, most up-to-date first. */
   successors(leader: RaftCore): readonly NodeId[] {
     return voterIds(leader.configuration)
-      .filter((id) => this.isReachable(id))
+      .filter((id) => this.isReachable(id) && !this.isOut(id))
       .sort((a, b) => (leader.matchIndexOf(b) ?? 0) - (leader.matchIndexOf(a) ?? 0));
   }
 }

@@ -58,7 +58,7 @@ export interface SelfReport {
 export function statusOf(
   core: RaftCore,
   self: SelfReport,
-  digests: Pick<PeerStatus, "stateDigest" | "rowsDigest">,
+  digests: Pick<PeerStatus, "stateDigest" | "rowsDigest" | "stateReport">,
 ): PeerStatus {
   const { configuration, roleName: role, term, lastIndex, commitIndex } = core;
   const { appliedIndex, restAddress, grpcAddress } = self;

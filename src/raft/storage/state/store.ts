@@ -11,6 +11,12 @@ import { KeyFilter } from "./key-filter.js";
 import { type Change, isStateKey, Overlay, STATE_KEYS } from "./overlay.js";
 import { mergePage } from "./page.js";
 
+const NOTE_KEY = "!note";
+
+function noteRow(note: Uint8Array): DiskOperation {
+  return { type: "put", key: NOTE_KEY, value: seal(NOTE_KEY, allocateRow(note)) };
+}
+
 /** The state store over any disk: an in-memory overlay on top of the last checkpoint. */
 export class OverlayStateStore implements StateStore {
   readonly #generations: StateGenerations;
@@ -34,6 +40,8 @@ export class OverlayStateStore implements StateStore {
   #failure: StorageFailure | undefined;
   /** Versions that know no levels must not open what the next checkpoint writes. */
   #levels: "none" | "required" | "written" = "none";
+  /** The note for the next checkpoint. */
+  #note: Uint8Array | undefined;
 
   constructor(
     generations: StateGenerations,
@@ -92,6 +100,15 @@ export class OverlayStateStore implements StateStore {
     if (this.#levels === "none") this.#levels = "required";
   }
 
+  readNote(): Uint8Array | undefined {
+    const row = this.#disk.get(NOTE_KEY);
+    return row === undefined ? undefined : this.#checkedValue(NOTE_KEY, row);
+  }
+
+  writeNote(note: Uint8Array): void {
+    this.#note = note;
+  }
+
   checkpoint(done: (failure: StorageFailure | undefined) => void): void {
     invariant(!this.#closed, "a closed state is not written");
     invariant(!this.#checkpointing, "at most one checkpoint is in flight");
@@ -110,8 +127,10 @@ export class OverlayStateStore implements StateStore {
     const frozen = this.#active;
     this.#frozen = frozen;
     this.#active = new Overlay();
-    if (frozen.isEmpty) this.#disk.defer(() => settle(undefined));
-    else this.#disk.write(this.#operations(frozen), settle);
+    const note = this.#note;
+    this.#note = undefined;
+    if (frozen.isEmpty && note === undefined) this.#disk.defer(() => settle(undefined));
+    else this.#disk.write(this.#operations(frozen, note), settle);
   }
 
   scan(range: StateRange, done: (failure: StorageFailure | undefined, rows: StateRow[]) => void): void {
@@ -176,6 +195,7 @@ export class OverlayStateStore implements StateStore {
     this.#filter.close();
     this.#filter = new KeyFilter(this.#filterBytes);
     this.#levels = "none";
+    this.#note = undefined;
     this.#active = new Overlay();
     this.#frozen = undefined;
     this.#builder = undefined;
@@ -232,8 +252,9 @@ export class OverlayStateStore implements StateStore {
   }
 
   /** Taken one by one while the disk is ready for more: `frozen` does not change any more. */
-  *#operations(frozen: Overlay): Generator<DiskOperation> {
+  *#operations(frozen: Overlay, note: Uint8Array | undefined): Generator<DiskOperation> {
     yield* this.#trail.advance(frozen.bytes);
+    if (note !== undefined) yield noteRow(note);
     if (this.#levels === "required") {
       this.#levels = "written";
       const operation = levelsRequiredRow(this.#disk);
@@ -368,7 +389,7 @@ class DiskStateBuilder implements StateBuilder {
 
   finish(done: (failure: StorageFailure | undefined) => void): void {
     this.#begin();
-    this.#gathered.push(completionRow(this.generation, this.#rows));
+    this.#gathered.push(noteRow(new Uint8Array(0)), completionRow(this.generation, this.#rows));
     this.#flush((failure) => {
       if (failure === undefined && this.#phase === "filling") this.#phase = "finished";
       done(failure);

@@ -33,7 +33,8 @@ function changeToWire(request: ChangeMembersRequest): NonNullable<WireRequest["c
       return { $case: "add", value: { nodeId, storeId, address, level, leastNodeId, replaces } };
     }
     case "promote":
-      return { $case: "promote", value: { nodeId: request.nodeId } };
+    case "trust":
+      return { $case: request.kind, value: { nodeId: request.nodeId } };
     case "remove":
       return { $case: "remove", value: { nodeId: request.nodeId, storeId: request.storeId ?? "" } };
     case "retire":
@@ -66,6 +67,7 @@ function changeFromWire(change: WireRequest["change"]): ChangeMembersRequest {
       return { kind: "add", nodeId, storeId, address, ...wishes, ...(replaces ? { replaces } : {}) };
     }
     case "promote":
+    case "trust":
     case "retire":
       checkNodeId(change.value.nodeId);
       return { kind: change.$case, nodeId: change.value.nodeId };

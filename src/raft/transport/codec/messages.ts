@@ -5,6 +5,7 @@ import {
   type Message as WireMessage,
   ForwardRejected_Reason as WireReason,
   NodeStatus_Role as WireRole,
+  type StateReport as WireStateReport,
 } from "../../../generated/folio/peer/v1/peer.js";
 import { invariant, unreachable } from "../../../lib/assert.js";
 import {
@@ -14,7 +15,7 @@ import {
   toConfigurationRecord,
 } from "../../configuration-codec.js";
 import type { AppendReply, Entry, NodeId, RoleName } from "../../core/types.js";
-import type { ForwardRejected, PeerMessage, StateDigest } from "../transport.js";
+import type { ForwardRejected, PeerMessage, StateDigest, StateReport } from "../transport.js";
 import { MalformedFrame } from "./bytes.js";
 import { levelOrFirst } from "./membership.js";
 
@@ -70,6 +71,7 @@ function bodyToWire(message: PeerMessage): NonNullable<WireMessage["body"]> {
           matches: [...message.matches],
           stateDigest: message.stateDigest,
           rowsDigest: message.rowsDigest,
+          stateReport: message.stateReport,
         },
       };
     default:
@@ -122,13 +124,14 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
       return { type: "hello", ...body.value, configuration: known, level: levelOrFirst(body.value) };
     }
     case "status": {
-      const { stateDigest, rowsDigest, role, ...status } = body.value;
+      const { stateDigest, rowsDigest, stateReport, role, ...status } = body.value;
       return {
         type: "status",
         ...status,
         role: roleFromWire(role),
         ...(stateDigest === undefined ? {} : { stateDigest: ownDigest(stateDigest) }),
         ...(rowsDigest === undefined ? {} : { rowsDigest: ownDigest(rowsDigest) }),
+        ...(stateReport === undefined ? {} : { stateReport: stateReportFromWire(stateReport) }),
       };
     }
     default:
@@ -178,6 +181,13 @@ function outcomeFromWire(outcome: WireAppendReply["outcome"]): AppendReply["outc
 /** Copies the hash, because a status is kept and a view would keep its whole frame alive. */
 function ownDigest({ index, hash }: StateDigest): StateDigest {
   return { index, hash: new Uint8Array(hash) };
+}
+
+function stateReportFromWire({ applied, entries, rows, copiedIndex, out }: WireStateReport): StateReport {
+  if (applied === undefined || entries === undefined || rows === undefined) {
+    throw new MalformedFrame("a state report is incomplete");
+  }
+  return { applied: ownDigest(applied), entries, rows, copiedIndex, out };
 }
 
 const REASON_TO_WIRE: Record<ForwardRejected["reason"], WireReason> = {

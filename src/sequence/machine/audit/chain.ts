@@ -55,6 +55,8 @@ const UNKNOWN_DAY = [undefined];
  * read just the last of them.
  */
 export class AuditChain {
+  /** The links that the last entry added, joined. */
+  lastLinks = "";
   readonly #state: StateStore;
   readonly #heads: Table<AuditHead>;
   /** Reused for every row. */
@@ -139,11 +141,13 @@ export class AuditChain {
 
   /** Called after the entry's last record. */
   endEntry(): void {
+    this.lastLinks = "";
     if (this.#openLinks.size === 0) return;
     const { index, level } = this.#entry;
     for (const [prefix, open] of this.#openLinks) {
       const { previous, lines, records, monthBefore, month, endedMonths = [], run, continuesRun } = open;
       const link = nextLink(previous, lines);
+      this.lastLinks += link;
       const row = StoredAuditLink.encode(
         { link: Buffer.from(link, "hex"), level, records, continuesRun },
         this.#writer,

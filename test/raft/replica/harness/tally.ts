@@ -11,6 +11,8 @@ export class TallyMachine implements Machine {
   #count = 0;
   /** A line that this machine cannot apply, as a broken one would. */
   brokenBy: string | undefined;
+  /** Set to make `brokenBy` fail the command instead of ending the node. */
+  describe?: () => string;
   /** Comes to other results than its fellows. */
   miscounts = false;
 

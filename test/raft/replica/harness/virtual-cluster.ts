@@ -1,5 +1,5 @@
 import { InvariantViolation } from "../../../../src/lib/assert.js";
-import type { FailureCode } from "../../../../src/lib/errors.js";
+import { type FailureCode, OperatingFailure } from "../../../../src/lib/errors.js";
 import type { Transition } from "../../../../src/raft/core/types.js";
 import type { ReplicaOptions } from "../../../../src/raft/replica/options.js";
 import type { ReplicaObserver, SnapshotMoved, StateDivergence } from "../../../../src/raft/replica/ports.js";
@@ -176,7 +176,8 @@ export class VirtualNode {
     this.replica?.propose({ machine: 7, payload: new TextEncoder().encode(line) }, deadlineMs, {
       settle: (result) => {
         this.#waiting.delete(answer);
-        answer.result = result as number;
+        if (result instanceof OperatingFailure) answer.failure = result.code;
+        else answer.result = result as number;
       },
       fail: (code, message) => {
         this.#waiting.delete(answer);

@@ -144,6 +144,8 @@ export interface StateHeader {
   level: number;
   /** By how much the time was set back, all in all, in milliseconds. */
   setBackMs: number;
+  /** SHA-256 over all audit links from level 9 on, in hexadecimal; empty before the first. */
+  linksHead: string;
 }
 
 /** Exactly-once: what is known of one session's requests. */
@@ -1046,6 +1048,7 @@ function createBaseStateHeader(): StateHeader {
     sessions: [],
     level: 0,
     setBackMs: 0,
+    linksHead: "",
   };
 }
 
@@ -1077,6 +1080,9 @@ export const StateHeader: MessageFns<StateHeader> = {
     }
     if (message.setBackMs !== 0) {
       writer.uint32(72).uint64(message.setBackMs);
+    }
+    if (message.linksHead !== "") {
+      writer.uint32(82).string(message.linksHead);
     }
     return writer;
   },
@@ -1164,6 +1170,14 @@ export const StateHeader: MessageFns<StateHeader> = {
             }
 
             message.setBackMs = longToNumber(reader.uint64());
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.linksHead = reader.string();
             continue;
           }
         }

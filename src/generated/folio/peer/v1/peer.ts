@@ -25,6 +25,7 @@ export interface ChangeMembersRequest {
     | { $case: "transfer"; value: TransferLeadership }
     | { $case: "retire"; value: RetireMember }
     | { $case: "dismiss"; value: DismissCluster }
+    | { $case: "trust"; value: TrustMember }
     | undefined;
   /** The caller that asked; absent if a node asked by itself. */
   by?: Asker | undefined;
@@ -72,6 +73,11 @@ export interface DismissCluster {
 
 export interface TransferLeadership {
   /** 0: to the voter with the most complete log. */
+  nodeId: number;
+}
+
+/** Declares the node's state right where no majority can decide. It goes to that node itself, and not through the log. */
+export interface TrustMember {
   nodeId: number;
 }
 
@@ -307,12 +313,16 @@ export interface NodeStatus {
   restAddress: string;
   grpcAddress: string;
   ready: boolean;
-  /** Over everything that the node has applied; absent before the first entry. */
+  /** Over everything that the node had applied at the newest multiple of 64; absent before. */
   stateDigest:
     | StateDigest
     | undefined;
   /** Over the rows of the state, at the newest index at which every node takes one; absent before. */
-  rowsDigest: StateDigest | undefined;
+  rowsDigest:
+    | StateDigest
+    | undefined;
+  /** Absent from versions before level 9. */
+  stateReport: StateReport | undefined;
 }
 
 export enum NodeStatus_Role {
@@ -322,6 +332,27 @@ export enum NodeStatus_Role {
   ROLE_CANDIDATE = 3,
   ROLE_LEADER = 4,
   UNRECOGNIZED = -1,
+}
+
+/** What a node knows about the correctness of its own state. */
+export interface StateReport {
+  /** Like state_digest, at the newest applied entry. */
+  applied: StateDigest | undefined;
+  entries: Confirmation | undefined;
+  rows:
+    | Confirmation
+    | undefined;
+  /** Entries up to here came with a snapshot that no majority has confirmed; 0: none. */
+  copiedIndex: number;
+  /** A majority contradicts the node. */
+  out: boolean;
+}
+
+export interface Confirmation {
+  /** Up to here a majority has the same digest, or an operator trusted it. */
+  confirmedIndex: number;
+  /** Counts the operators' decisions, so that a later one beats an earlier one. */
+  ruling: number;
 }
 
 /** Equal indices with different hashes: one of the two nodes is wrong. */
@@ -453,6 +484,9 @@ export const ChangeMembersRequest: MessageFns<ChangeMembersRequest> = {
       case "dismiss":
         DismissCluster.encode(message.change.value, writer.uint32(58).fork()).join();
         break;
+      case "trust":
+        TrustMember.encode(message.change.value, writer.uint32(50).fork()).join();
+        break;
     }
     if (message.by !== undefined) {
       Asker.encode(message.by, writer.uint32(42).fork()).join();
@@ -519,6 +553,14 @@ export const ChangeMembersRequest: MessageFns<ChangeMembersRequest> = {
             }
 
             message.change = { $case: "dismiss", value: DismissCluster.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.change = { $case: "trust", value: TrustMember.decode(reader, reader.uint32()) };
             continue;
           }
           case 5: {
@@ -917,6 +959,52 @@ export const TransferLeadership: MessageFns<TransferLeadership> = {
     try {
       const end = length === undefined ? reader.len : reader.pos + length;
       const message = createBaseTransferLeadership();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.nodeId = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseTrustMember(): TrustMember {
+  return { nodeId: 0 };
+}
+
+export const TrustMember: MessageFns<TrustMember> = {
+  encode(message: TrustMember, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== 0) {
+      writer.uint32(8).uint64(message.nodeId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrustMember {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrustMember();
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
@@ -2538,6 +2626,7 @@ function createBaseNodeStatus(): NodeStatus {
     ready: false,
     stateDigest: undefined,
     rowsDigest: undefined,
+    stateReport: undefined,
   };
 }
 
@@ -2575,6 +2664,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.rowsDigest !== undefined) {
       StateDigest.encode(message.rowsDigest, writer.uint32(90).fork()).join();
+    }
+    if (message.stateReport !== undefined) {
+      StateReport.encode(message.stateReport, writer.uint32(98).fork()).join();
     }
     return writer;
   },
@@ -2678,6 +2770,161 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.rowsDigest = StateDigest.decode(reader, reader.uint32());
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.stateReport = StateReport.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStateReport(): StateReport {
+  return { applied: undefined, entries: undefined, rows: undefined, copiedIndex: 0, out: false };
+}
+
+export const StateReport: MessageFns<StateReport> = {
+  encode(message: StateReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.applied !== undefined) {
+      StateDigest.encode(message.applied, writer.uint32(10).fork()).join();
+    }
+    if (message.entries !== undefined) {
+      Confirmation.encode(message.entries, writer.uint32(18).fork()).join();
+    }
+    if (message.rows !== undefined) {
+      Confirmation.encode(message.rows, writer.uint32(26).fork()).join();
+    }
+    if (message.copiedIndex !== 0) {
+      writer.uint32(32).uint64(message.copiedIndex);
+    }
+    if (message.out !== false) {
+      writer.uint32(40).bool(message.out);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StateReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStateReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.applied = StateDigest.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.entries = Confirmation.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.rows = Confirmation.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.copiedIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.out = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseConfirmation(): Confirmation {
+  return { confirmedIndex: 0, ruling: 0 };
+}
+
+export const Confirmation: MessageFns<Confirmation> = {
+  encode(message: Confirmation, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.confirmedIndex !== 0) {
+      writer.uint32(8).uint64(message.confirmedIndex);
+    }
+    if (message.ruling !== 0) {
+      writer.uint32(16).uint32(message.ruling);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Confirmation {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseConfirmation();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.confirmedIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.ruling = reader.uint32();
             continue;
           }
         }

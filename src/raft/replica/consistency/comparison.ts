@@ -1,0 +1,188 @@
+import { majorityReached } from "../../core/quorum.js";
+import type { LogIndex, NodeId } from "../../core/types.js";
+import type { Confirmation } from "../../transport/transport.js";
+
+/** A peer's digest, and what the peer knew about it when it sent it. */
+export interface Report extends Confirmation {
+  readonly index: LogIndex;
+  /** In hexadecimal. */
+  readonly hash: string;
+  /** Entries up to here came with a snapshot that no majority has confirmed; 0: none. */
+  readonly copiedIndex: LogIndex;
+}
+
+/** A peer whose digest differs from this node's. */
+export interface Difference {
+  readonly peer: NodeId;
+  readonly index: LogIndex;
+}
+
+/** The voters at the newest applied entry, and this node's part among them. */
+export interface Jury {
+  readonly self: NodeId;
+  readonly copiedIndex: LogIndex;
+  readonly voters: readonly NodeId[];
+  /** The peers that know that a majority contradicts them. */
+  readonly out: ReadonlySet<NodeId>;
+}
+
+/** The differences from voters that haven't been decided in this node's favour. */
+export interface Verdict {
+  readonly lost: readonly Difference[];
+  readonly undecided: readonly Difference[];
+}
+
+interface Witness {
+  /** Reports for entries that this node hasn't reached. */
+  readonly ahead: Map<LogIndex, Report>;
+  /** The highest report that equals this node's digest. */
+  agreed: Report | undefined;
+  /** Set until the peer agrees at that index or later. The report is missing after a restart. */
+  differs: { readonly index: LogIndex; readonly newest: Report | undefined } | undefined;
+}
+
+interface ComparisonOptions {
+  /** Whether a digest covers all earlier ones, so that a difference stays. */
+  readonly isCumulative: boolean;
+  readonly reportsKept: number;
+  /** This node's digest; undefined if it has none for that entry, or no longer. */
+  readonly digestAt: (index: LogIndex) => string | undefined;
+  /** Called when a peer begins to differ. */
+  readonly found: (difference: Difference) => void;
+}
+
+/** What survives a restart. */
+export interface SavedComparison extends Confirmation {
+  readonly undecided: readonly Difference[];
+}
+
+/** Compares one kind of digest with the peers', and decides who is right (README.md in this folder). */
+export class Comparison {
+  readonly #options: ComparisonOptions;
+  readonly #witnesses = new Map<NodeId, Witness>();
+  /** The index of this node's newest digest. */
+  #newest: LogIndex = 0;
+  #confirmedIndex: LogIndex;
+  #ruling: number;
+  #highestRuling: number;
+
+  constructor(options: ComparisonOptions, saved: SavedComparison) {
+    this.#options = options;
+    this.#confirmedIndex = saved.confirmedIndex;
+    this.#ruling = saved.ruling;
+    this.#highestRuling = saved.ruling;
+    for (const { peer, index } of saved.undecided) this.#witness(peer).differs = { index, newest: undefined };
+  }
+
+  get confirmation(): Confirmation {
+    return { confirmedIndex: this.#confirmedIndex, ruling: this.#ruling };
+  }
+
+  /** This node has a new digest. Returns whether a peer's report was waiting for it. */
+  taken(index: LogIndex): boolean {
+    this.#newest = index;
+    let wasAwaited = false;
+    for (const [peer, { ahead }] of this.#witnesses) {
+      const report = ahead.get(index);
+      if (report === undefined) continue;
+      ahead.delete(index);
+      this.heard(peer, report);
+      wasAwaited = true;
+    }
+    return wasAwaited;
+  }
+
+  heard(peer: NodeId, report: Report): void {
+    const { digestAt, reportsKept, isCumulative, found } = this.#options;
+    const witness = this.#witness(peer);
+    const { index } = report;
+    this.#highestRuling = Math.max(this.#highestRuling, report.ruling);
+    if (index > this.#newest) {
+      setBounded(witness.ahead, index, report, reportsKept);
+      return;
+    }
+    const own = digestAt(index);
+    if (own === report.hash) this.#agreed(witness, report);
+    else if (own !== undefined) {
+      const before = witness.differs;
+      witness.differs = { index: isCumulative ? Math.min(index, before?.index ?? index) : index, newest: report };
+      if (before === undefined) found({ peer, index });
+    }
+  }
+
+  #agreed(witness: Witness, report: Report): void {
+    if (report.index >= (witness.agreed?.index ?? 0)) witness.agreed = report;
+    // The peer's state was replaced, or the rows that differed were overwritten.
+    if (witness.differs !== undefined && report.index >= witness.differs.index) witness.differs = undefined;
+    // What is confirmed for the peer is confirmed for every equal state.
+    this.#confirmedIndex = Math.max(this.#confirmedIndex, Math.min(report.index, report.confirmedIndex));
+    if (report.index >= report.confirmedIndex) this.#ruling = Math.max(this.#ruling, report.ruling);
+  }
+
+  #witness(peer: NodeId): Witness {
+    const witness = this.#witnesses.get(peer) ?? { ahead: new Map(), agreed: undefined, differs: undefined };
+    this.#witnesses.set(peer, witness);
+    return witness;
+  }
+
+  /** Forgets former members. */
+  retain(members: readonly NodeId[]): void {
+    for (const peer of this.#witnesses.keys()) if (!members.includes(peer)) this.#witnesses.delete(peer);
+  }
+
+  /** The highest index at which a majority agrees with this node, counting voters that applied `first` and later entries themselves. */
+  agreedByMajority(jury: Jury, first: LogIndex): LogIndex {
+    const agreements = jury.voters.map((voter) => this.#agreement(jury, voter));
+    return majorityReached(agreements.map(({ index, copiedIndex }) => (copiedIndex < first ? index : 0)));
+  }
+
+  #agreement({ self, copiedIndex }: Jury, voter: NodeId): Pick<Report, "index" | "copiedIndex"> {
+    if (voter === self) return { index: this.#newest, copiedIndex };
+    return this.#witnesses.get(voter)?.agreed ?? { index: 0, copiedIndex: 0 };
+  }
+
+  /** Confirms what the voters agree on, and decides the differences. */
+  judge(jury: Jury): Verdict {
+    const [lost, undecided]: [Difference[], Difference[]] = [[], []];
+    const voters = jury.voters.filter((voter) => !jury.out.has(voter));
+    if (voters.length === 0) return { lost, undecided };
+    const byMajority = this.agreedByMajority(jury, this.#confirmedIndex + 1);
+    // Copies count once they all agree, because no voter is left that could contradict them.
+    const byAll = Math.min(...voters.map((voter) => this.#agreement(jury, voter).index));
+    this.#confirmedIndex = Math.max(this.#confirmedIndex, byMajority, byAll);
+    for (const peer of voters) {
+      const { index, newest } = this.#witnesses.get(peer)?.differs ?? {};
+      if (index === undefined) continue;
+      // A confirmed state beats one that isn't. Two can only be confirmed if an operator trusted both: the later ruling wins.
+      const own = this.#confirmedIndex >= index ? this.#ruling : -1;
+      const theirs = newest !== undefined && newest.confirmedIndex >= index ? newest.ruling : -1;
+      if (theirs > own || (own < 0 && this.#isSharedByMajority(jury, newest))) lost.push({ peer, index });
+      else if (theirs === own && byMajority < index) undecided.push({ peer, index });
+    }
+    return { lost, undecided };
+  }
+
+  /** Older versions don't say what is confirmed, so their digests are counted here. */
+  #isSharedByMajority({ voters }: Jury, report: Report | undefined): boolean {
+    const sharing = voters.filter((voter) => {
+      const other = this.#witnesses.get(voter)?.differs?.newest;
+      return other?.copiedIndex === 0 && other.index === report?.index && other.hash === report.hash;
+    });
+    return 2 * sharing.length > voters.length;
+  }
+
+  /** An operator declares this node's digests right. */
+  trust(): void {
+    this.#confirmedIndex = this.#newest;
+    this.#ruling = Math.max(this.#ruling, this.#highestRuling) + 1;
+  }
+}
+
+/** Sets a key, and drops the oldest beyond the limit. */
+export function setBounded<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, sizeMax: number): void {
+  map.set(key, value);
+  for (const oldest of map.keys()) {
+    if (map.size <= sizeMax) return;
+    map.delete(oldest);
+  }
+}

@@ -1,0 +1,324 @@
+import { voterIds } from "../../core/quorum.js";
+import type { LogIndex, NodeId } from "../../core/types.js";
+import type { ReplicatedState } from "../../state-machine/replicated-state.js";
+import type { StateStore } from "../../storage/state-store.js";
+import type { Confirmation, PeerStatus, StateDigest } from "../../transport/transport.js";
+import { LIMITS } from "../options.js";
+import type { Clock, ReplicaObserver, StateDivergence } from "../ports.js";
+import type { Closure, Gate } from "../requests/gate.js";
+import { Comparison, type Difference, type Jury, type SavedComparison, setBounded } from "./comparison.js";
+
+const KINDS = ["entries", "rows"] as const;
+type Kind = (typeof KINDS)[number];
+
+interface Digest {
+  readonly index: LogIndex;
+  /** In hexadecimal. */
+  readonly hash: string;
+}
+
+/** What this node knows about its own state. It is stored as JSON with every checkpoint, and is in no snapshot. */
+interface Note {
+  /** The digest at the checkpoint that the note was written with. */
+  readonly applied: Digest;
+  readonly rowsDigest: Digest | undefined;
+  readonly entries: SavedComparison;
+  readonly rows: SavedComparison;
+  /** The last entry of the snapshot that this state began with, until a majority confirms it; otherwise 0. */
+  copiedIndex: LogIndex;
+  /** The entries with failed commands that no majority has confirmed. */
+  failures: { readonly first: LogIndex; readonly last: LogIndex } | undefined;
+  /** The newest applied entry when the node stopped answering; undefined while it answers. */
+  silentSince: LogIndex | undefined;
+  /** Set once a majority contradicts this node. */
+  out: (StateDivergence & { readonly reason: string }) | undefined;
+}
+
+const UNCONFIRMED: Confirmation = { confirmedIndex: 0, ruling: 0 };
+const NOT_COMPARED: SavedComparison = { ...UNCONFIRMED, undecided: [] };
+
+interface StateCheckOptions {
+  readonly nodeId: NodeId;
+  readonly replicated: ReplicatedState;
+  readonly state: StateStore;
+  readonly gate: Gate;
+  readonly clock: Clock;
+  readonly observer: ReplicaObserver;
+  /** The peers should hear of a change at once, and a checkpoint should save it. */
+  readonly changed: () => void;
+}
+
+/**
+ * Decides whether this node's state may be shown to callers, and closes the gate while it may be wrong. One instance
+ * serves one state: a snapshot starts over. README.md in this folder has the rules.
+ */
+export class StateCheck {
+  readonly #options: StateCheckOptions;
+  readonly #note: Note;
+  readonly #comparisons: Readonly<Record<Kind, Comparison>>;
+  /** The newest entries' digests, as a ring. Few are ever compared, so they are computed on demand. */
+  readonly #recent: { readonly index: LogIndex; readonly compute: () => Uint8Array }[] = [];
+  /** The digests of every 64th entry and of the rows, which reach further back. */
+  readonly #kept: Readonly<Record<Kind, Map<LogIndex, string>>> = { entries: new Map(), rows: new Map() };
+  readonly #newestKept: Partial<Record<Kind, Digest>> = {};
+  readonly #undecided: Record<Kind, readonly Difference[]> = { entries: [], rows: [] };
+  readonly #outPeers = new Set<NodeId>();
+  /** When the current doubt began, in monotonic ms. */
+  #doubtSince: number | undefined;
+  /** The last sentence that the gate was closed with; "" while it is open. */
+  #reason = "";
+  #isRejecting = false;
+
+  constructor(options: StateCheckOptions) {
+    this.#options = options;
+    const note = readNote(options);
+    this.#note = note;
+    this.#comparisons = { entries: this.#comparison("entries"), rows: this.#comparison("rows") };
+    this.#remember(options.replicated.applied.index);
+    if (note.rowsDigest !== undefined) this.#keep("rows", note.rowsDigest);
+    this.#comparisons.rows.taken(note.rowsDigest?.index ?? 0);
+    for (const what of KINDS)
+      for (const found of note[what].undecided) options.observer.stateDiverged({ ...found, what });
+    if (note.out !== undefined) options.observer.stateDiverged(note.out);
+    this.judge();
+  }
+
+  #comparison(what: Kind): Comparison {
+    const options = {
+      isCumulative: what === "entries",
+      reportsKept: LIMITS.digestsKept,
+      digestAt: (index: LogIndex) => this.#digestAt(what, index),
+      found: (difference: Difference) => {
+        this.#options.observer.stateDiverged({ ...difference, what });
+        this.#options.changed();
+      },
+    };
+    return new Comparison(options, this.#note[what]);
+  }
+
+  #digestAt(what: Kind, index: LogIndex): string | undefined {
+    const recent = what === "entries" ? this.#recent[index % LIMITS.recentDigestsKept] : undefined;
+    return recent?.index === index ? toHex(recent.compute()) : this.#kept[what].get(index);
+  }
+
+  /** A majority contradicts this node. */
+  get isOut(): boolean {
+    return this.#note.out !== undefined;
+  }
+
+  /** The fields of this node's status message. */
+  get reported(): Pick<PeerStatus, "stateDigest" | "rowsDigest" | "stateReport"> {
+    const { entries, rows } = this.#newestKept;
+    const { index } = this.#options.replicated.applied;
+    return {
+      ...(entries === undefined ? {} : { stateDigest: toWire(entries) }),
+      ...(rows === undefined ? {} : { rowsDigest: toWire(rows) }),
+      stateReport: {
+        applied: toWire({ index, hash: this.#digestAt("entries", index) ?? "" }),
+        entries: this.#comparisons.entries.confirmation,
+        rows: this.#comparisons.rows.confirmation,
+        copiedIndex: this.#note.copiedIndex,
+        out: this.isOut,
+      },
+    };
+  }
+
+  /** A command's rules threw. Called before any result of its entry is reported. */
+  commandFailed(index: LogIndex): void {
+    this.#note.failures = { first: this.#note.failures?.first ?? index, last: index };
+    this.judge();
+  }
+
+  /** Called after each entry. */
+  applied(index: LogIndex): void {
+    const wasAwaited = this.#remember(index);
+    if (index % LIMITS.digestIntervalEntries === 0) {
+      this.#keep("entries", { index, hash: toHex(this.#options.replicated.digest.hash) });
+    }
+    if (index === this.#note.failures?.last && !this.isOut) this.#options.changed();
+    if (wasAwaited || this.#reason !== "") this.judge();
+  }
+
+  #remember(index: LogIndex): boolean {
+    this.#recent[index % LIMITS.recentDigestsKept] = { index, compute: this.#options.replicated.captureDigest() };
+    return this.#comparisons.entries.taken(index);
+  }
+
+  rowsHashed({ index, hash }: StateDigest): void {
+    this.#keep("rows", { index, hash: toHex(hash) });
+    this.#comparisons.rows.taken(index);
+    this.judge();
+    this.#options.changed();
+  }
+
+  #keep(what: Kind, digest: Digest): void {
+    this.#newestKept[what] = digest;
+    setBounded(this.#kept[what], digest.index, digest.hash, LIMITS.digestsKept);
+  }
+
+  /** Compares a member's digests. */
+  heard(peer: NodeId, { stateDigest, rowsDigest, stateReport }: PeerStatus): void {
+    if (stateReport?.out === true) this.#outPeers.add(peer);
+    else this.#outPeers.delete(peer);
+    const compare = (what: Kind, digest: StateDigest | undefined) => {
+      if (digest === undefined) return;
+      const { index, hash } = digest;
+      const copiedIndex = stateReport?.copiedIndex ?? 0;
+      const confirmation = stateReport?.[what] ?? UNCONFIRMED;
+      this.#comparisons[what].heard(peer, { ...confirmation, index, hash: toHex(hash), copiedIndex });
+    };
+    compare("entries", stateDigest);
+    compare("entries", stateReport?.applied);
+    compare("rows", rowsDigest);
+    this.judge();
+  }
+
+  /** Forgets former members. */
+  retain(members: readonly NodeId[]): void {
+    for (const what of KINDS) this.#comparisons[what].retain(members);
+    for (const peer of this.#outPeers) if (!members.includes(peer)) this.#outPeers.delete(peer);
+  }
+
+  get #jury(): Jury {
+    const { nodeId: self, replicated } = this.#options;
+    const voters = replicated.configuration === undefined ? [] : voterIds(replicated.configuration);
+    return { self, voters, copiedIndex: this.#note.copiedIndex, out: this.#outPeers };
+  }
+
+  /** Draws the conclusions from everything heard so far. Also called periodically, because a pause only lasts so long. */
+  judge(): void {
+    const note = this.#note;
+    const jury = this.#jury;
+    for (const what of KINDS) {
+      if (this.isOut) break;
+      const { lost, undecided } = this.#comparisons[what].judge(jury);
+      this.#undecided[what] = undecided;
+      if (lost[0] !== undefined) this.#goOut({ ...lost[0], what });
+    }
+    const { entries } = this.#comparisons;
+    const { confirmedIndex } = entries.confirmation;
+    if (note.copiedIndex > 0 && confirmedIndex >= note.copiedIndex) {
+      note.copiedIndex = 0;
+      this.#options.changed();
+    }
+    if (note.failures !== undefined && jury.voters.length > 0) {
+      const { first, last } = note.failures;
+      if (Math.max(confirmedIndex, entries.agreedByMajority(jury, first)) >= last) note.failures = undefined;
+    }
+    this.#setGate();
+  }
+
+  #goOut(divergence: StateDivergence): void {
+    const { what, index, peer } = divergence;
+    const first = this.#comparisons[what].confirmation.confirmedIndex + 1;
+    const last = this.#note.silentSince ?? this.#options.replicated.applied.index;
+    const answers =
+      first <= last
+        ? `Its answers for entries ${first} to ${last} may have been wrong.`
+        : `It gave no answer after entry ${last}.`;
+    const reason =
+      `This node's state (${what}) differs from the majority's, including node ${peer}'s, at entry ${index}. ${answers} ` +
+      "It rejects calls until its data is replaced: stop it, and run `folio repair --rejoin`.";
+    this.#note.out = { ...divergence, reason };
+  }
+
+  #setGate(): void {
+    const { gate, clock, observer, replicated, changed } = this.#options;
+    const reason = this.#note.out?.reason ?? this.#doubt();
+    const now = clock.monotonic();
+    this.#doubtSince = reason === "" ? undefined : (this.#doubtSince ?? now);
+    this.#note.silentSince = reason === "" ? undefined : (this.#note.silentSince ?? replicated.applied.index);
+    // Most doubts end within a round trip, so callers first wait.
+    const isBrief = now - (this.#doubtSince ?? now) < LIMITS.doubtPauseMs;
+    const scope: Closure["scope"] = this.isOut ? "all" : isBrief ? "pause" : "answers";
+    gate.set("state", reason === "" ? undefined : { scope, reason });
+    const isRejecting = scope !== "pause";
+    if (isRejecting && (!this.#isRejecting || reason !== this.#reason)) observer.notice("error", reason);
+    if (this.#isRejecting && !isRejecting) observer.notice("info", "This node's state is confirmed. It serves again.");
+    if (reason !== this.#reason) changed();
+    this.#isRejecting = isRejecting;
+    this.#reason = reason;
+  }
+
+  /** Why this node's state may be wrong; "" if nothing suggests that. */
+  #doubt(): string {
+    const settle = "If no other voter can decide, settle it with `folio members trust`.";
+    for (const what of KINDS) {
+      const differences = this.#undecided[what];
+      if (differences.length === 0) continue;
+      const peers = differences.map(({ peer }) => `node ${peer}`).join(" and ");
+      const index = Math.min(...differences.map((difference) => difference.index));
+      return `This node's state (${what}) differs from that of ${peers} at entry ${index}, and no majority has decided which is right. ${settle}`;
+    }
+    const { failures } = this.#note;
+    if (failures === undefined) return "";
+    return `A command failed on this node at entry ${failures.first}, and no majority has confirmed the failure. ${settle}`;
+  }
+
+  /** An operator declares this node's state right. Returns why that is refused; undefined if it was done. */
+  trust(): string | undefined {
+    const { nodeId, observer } = this.#options;
+    const { out, failures } = this.#note;
+    if (this.#reason === "") return `Node ${nodeId}'s state isn't in doubt, so there is nothing to settle.`;
+    // After `folio recover --new-cluster`, a state that was contradicted may be the only one left.
+    if (out !== undefined && this.#jury.voters.some((voter) => voter !== nodeId)) {
+      return `A majority contradicts node ${nodeId}. Replace its data with \`folio repair --rejoin\`.`;
+    }
+    for (const what of KINDS) {
+      const isOpen = this.#undecided[what].length > 0 || (what === "entries" && failures !== undefined);
+      if (isOpen || out?.what === what) this.#comparisons[what].trust();
+    }
+    this.#note.out = undefined;
+    observer.notice("warn", "An operator declared this node's state right. Nodes that differ from it are out.");
+    this.judge();
+    return undefined;
+  }
+
+  /** Puts the note into the checkpoint that is about to be written. */
+  save(): void {
+    const { index, hash } = this.#options.replicated.digest;
+    const saved = (what: Kind) => ({
+      ...this.#comparisons[what].confirmation,
+      undecided: this.isOut ? [] : this.#undecided[what],
+    });
+    const note: Note = {
+      ...this.#note,
+      applied: { index, hash: toHex(hash) },
+      rowsDigest: this.#newestKept.rows,
+      entries: saved("entries"),
+      rows: saved("rows"),
+    };
+    this.#options.state.writeNote(Buffer.from(JSON.stringify(note)));
+  }
+}
+
+/** A state without a note is new or was written by an older version. One with an empty note came as a snapshot. */
+function readNote({ state, replicated }: StateCheckOptions): Note {
+  const bytes = state.readNote();
+  const { index, hash } = replicated.digest;
+  const applied = { index, hash: toHex(hash) };
+  if (bytes === undefined || bytes.length === 0) {
+    return {
+      applied,
+      rowsDigest: undefined,
+      entries: NOT_COMPARED,
+      rows: NOT_COMPARED,
+      copiedIndex: bytes === undefined ? 0 : index,
+      failures: undefined,
+      silentSince: undefined,
+      out: undefined,
+    };
+  }
+  const note: Note = JSON.parse(Buffer.from(bytes).toString());
+  // A confirmation doesn't cover a header that has changed since. An older version may have applied further entries.
+  const isIntact = note.applied.index < index || note.applied.hash === applied.hash;
+  return isIntact ? note : { ...note, entries: { ...note.entries, ...UNCONFIRMED } };
+}
+
+function toHex(hash: Uint8Array): string {
+  return Buffer.from(hash).toString("hex");
+}
+
+function toWire({ index, hash }: Digest): StateDigest {
+  return { index, hash: new Uint8Array(Buffer.from(hash, "hex")) };
+}

@@ -1,0 +1,104 @@
+import type { CommandPlace } from "../../../src/raft/state-machine/state-machine.js";
+import type { World, WorldNode } from "../engine/world.js";
+
+const CHECKER = "a wrong node is silent";
+const FOUND_WITHIN_MS = 1000;
+const LOOK_EVERY_MS = 20;
+const CALL_EVERY_MS = 300;
+/** A link that is worse than this excuses a late finding. */
+const LINK = { lossMax: 0.05, delayMaxMs: 100 } as const;
+
+/**
+ * Watches the one node at a time whose state a fault has made unreliable. The other checkers ignore its results. It
+ * must give no answer once its rules have thrown, and none after it could hear a sound voter for a second since its
+ * first different result.
+ */
+export class Divergence {
+  readonly #world: World;
+  /** The nodes that were ever faulty: alarms about them are right. */
+  readonly #blamed = new Set<number>();
+  /** The faulty node's records that no sound node has applied yet. */
+  #records: (CommandPlace & { readonly record: Uint8Array })[] = [];
+  #threwAt: number | undefined;
+  #differsAt: number | undefined;
+  /** Since when this process of the faulty node has heard this peer. */
+  #hearing: { readonly peer: WorldNode; readonly life: number; readonly sinceMs: number } | undefined;
+  /** The process of the faulty node that has had its second. */
+  #silentLife: number | undefined;
+  /** The command that the faulty node's rules throw on: the next one that it applies, and that one for good. */
+  doomed: "next" | CommandPlace | undefined;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  begin(node: WorldNode): void {
+    node.integrity = "faulty";
+    this.#blamed.add(node.id);
+    this.#records = [];
+    this.#threwAt = this.#differsAt = this.#hearing = this.#silentLife = this.doomed = undefined;
+    this.#watch(node, 0);
+  }
+
+  #watch(node: WorldNode, turn: number): void {
+    if (node.integrity !== "faulty" || node.status === "out" || node.status === "off") return;
+    this.#compareRecords();
+    this.#listen(node);
+    const isWrong = this.#threwAt !== undefined || this.#differsAt !== undefined;
+    if (isWrong && this.#world.isChaos && (turn * LOOK_EVERY_MS) % CALL_EVERY_MS === 0)
+      this.#world.clients.drawAt(node.id);
+    this.#world.later(LOOK_EVERY_MS, () => this.#watch(node, turn + 1));
+  }
+
+  #compareRecords(): void {
+    this.#records = this.#records.filter(({ index, ordinal, record }) => {
+      const right = this.#world.effects.at(index, ordinal)?.record;
+      if (right !== undefined && Buffer.compare(right, record) !== 0) this.#differsAt ??= index;
+      return right === undefined;
+    });
+  }
+
+  #listen(node: WorldNode): void {
+    if (this.#differsAt === undefined) return;
+    const { nodes, queue } = this.#world;
+    const { life } = node.time;
+    if (this.#hearing?.life !== life || !this.#hears(node, this.#hearing.peer)) {
+      const peer = nodes.find((other) => this.#hears(node, other));
+      this.#hearing = peer && { peer, life, sinceMs: queue.nowMs };
+    } else if (queue.nowMs - this.#hearing.sinceMs >= FOUND_WITHIN_MS) this.#silentLife = life;
+  }
+
+  /** Whether the peer is a sound voter whose status reaches the node, while both keep up with the log. */
+  #hears(node: WorldNode, peer: WorldNode): boolean {
+    const { network, committed } = this.#world;
+    const keepsUp = ({ status, time, appliedIndex }: WorldNode) =>
+      status === "running" && !time.isPaused && appliedIndex >= Math.max(this.#differsAt ?? 0, committed.length - 5);
+    if (peer.integrity !== "sound" || peer.isEnding || !keepsUp(node) || !keepsUp(peer)) return false;
+    const { blocked, loss, delayMs, jitterMs } = network.weather(peer.id, node.id);
+    if (blocked || loss > LINK.lossMax || delayMs + jitterMs > LINK.delayMaxMs) return false;
+    const member = node.replica?.view().members.find(({ id }) => id === peer.id);
+    return member?.kind === "voter" && member.reachable && peer.newestLevel >= (node.replica?.level ?? 0);
+  }
+
+  applied(place: CommandPlace, record: Uint8Array): void {
+    this.#records.push({ ...place, record });
+  }
+
+  threw(index: number): void {
+    this.#threwAt ??= index;
+  }
+
+  /** The faulty node gave an answer, or a snapshot, from its state after this entry. */
+  answered(node: WorldNode, index: number): void {
+    if (index >= (this.#threwAt ?? Number.POSITIVE_INFINITY)) {
+      this.#world.report(CHECKER, `${node.name} answered as of entry ${index}, though it threw at ${this.#threwAt}`);
+    } else if (this.#silentLife === node.time.life) {
+      this.#world.report(CHECKER, `${node.name} still answers a second after it differed at entry ${this.#differsAt}`);
+    }
+  }
+
+  /** Whether an alarm between these nodes can be right. */
+  explains(...nodes: readonly number[]): boolean {
+    return nodes.some((node) => this.#blamed.has(node));
+  }
+}
