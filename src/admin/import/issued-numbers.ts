@@ -102,6 +102,7 @@ function parseIssue(record: AuditEntry): Issue {
     count: record.count ?? 0,
     documentRef: record.document_ref ?? "",
     time: record.time,
+    isImported: record.kind === "takenOver",
   };
 }
 

@@ -1,5 +1,6 @@
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { ListRole, NumberList } from "../number-lists/number-list.js";
+import { shellWord } from "../number-lists/question.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
 import { abridge } from "../spreadsheet/rows.js";
 import type { Repeated, SeriesList } from "./group-by-series.js";
@@ -110,6 +111,24 @@ export function skippedLines(
 export function describeDates({ kind, date, listedDates }: Finding): string {
   if (kind === "date") return `${listedDates[0]} in the list, ${date} in Folio`;
   return listedDates.length > 1 ? `dated ${abridge(listedDates)}` : "";
+}
+
+/** Says how to correct the dates that differ. An import also adds the list's unknown numbers, so it is only advised without any. */
+export function dateAdvice(prefix: string, findings: readonly Finding[], isImportable: boolean): readonly string[] {
+  const wrong = findings.filter(({ kind }) => kind === "date");
+  if (wrong.length === 0) return [];
+  const commands = wrong.slice(0, SHOWN_MAX).map(({ firstFullNumber, listedDates: [date = ""] }) => {
+    return `  folio correct-date ${[prefix, firstFullNumber, date].map(shellWord).join(" ")} --reason TEXT`;
+  });
+  const isComplete = findings.every(({ kind }) => kind === "date" || kind === "absent");
+  return [
+    "If the list's dates are right, correct Folio's:",
+    ...commands,
+    ...(wrong.length > SHOWN_MAX ? [`  … and ${wrong.length - SHOWN_MAX} more`] : []),
+    ...(isImportable && isComplete
+      ? ["Importing the list (`folio import` with --write) corrects them all at once."]
+      : []),
+  ];
 }
 
 export function correctionLines(corrections: readonly Finding[]): readonly string[] {

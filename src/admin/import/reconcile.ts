@@ -22,6 +22,7 @@ export interface Issue {
   readonly date?: string;
   /** The numbers were imported without a date, so no period's list is expected to have them. */
   readonly isUndated?: boolean;
+  readonly isImported?: boolean;
   /** The numbers keep the date of their reservation. */
   readonly isConfirmation?: boolean;
 }
@@ -125,6 +126,7 @@ export class Reconciliation {
   readonly #dates = { first: "\uffff", last: "" };
   #issued = 0;
   #othersLeftOut = 0;
+  #isImportable = true;
   /** How often the documents match where both sides name one. */
   readonly #documents = { agreeing: 0, differing: 0 };
 
@@ -161,6 +163,11 @@ export class Reconciliation {
   get month(): string | undefined {
     const [first, last] = [this.#dates.first, this.#dates.last].map((date) => date.slice(0, "YYYY-MM".length));
     return first === last ? first : undefined;
+  }
+
+  /** Whether an import would accept the issued numbers of the list: each was imported, or is listed with its document. */
+  get isImportable(): boolean {
+    return this.#isImportable;
   }
 
   /** Whether issues need their `date`. */
@@ -218,12 +225,13 @@ export class Reconciliation {
   }
 
   /** Notes that a listed number was issued. If a forced reset issued it twice, either document is right. */
-  #match(listed: Listed, { documentRef, time, date, isConfirmation }: Issue): void {
+  #match(listed: Listed, { documentRef, time, date, isConfirmation, isImported }: Issue): void {
     if (date !== undefined && !isConfirmation && time >= (listed.dating?.time ?? "")) listed.dating = { date, time };
     const isFirst = !listed.isIssued;
     listed.isIssued = true;
     const isCompared = documentRef !== "" && listed.documents.size > 0;
     const isSame = !isCompared || listed.documents.has(normalizeText(documentRef));
+    this.#isImportable &&= isSame && (isCompared || isImported === true);
     if (isCompared) this.#documents[isSame ? "agreeing" : "differing"] += 1;
     if (isSame) listed.other = undefined;
     else if (isFirst || listed.other !== undefined) listed.other = { documentRef, time };

@@ -128,6 +128,32 @@ export function namesOtherFigure(name: string): boolean {
   return OTHER_FIGURE.test(plainName(name)) || (isAmount && !isNumber);
 }
 
+const QUALIFIER = oneOf(
+  OF,
+  "in|incl|excl|sub|grand|unit|due|sales|invoice|gesamt|eur|usd|gbp|chf|pln|czk|sek|nok|dkk|jpy",
+);
+
+/** Whether every word of a name speaks of another figure. "Net amount (EUR)" does, and "Tax Doc" doesn't. */
+export function namesOnlyFigure(name: string): boolean {
+  const isFigureWord = (word: string) => [AMOUNT_WORD, OTHER_FIGURE, QUALIFIER].some((pattern) => pattern.test(word));
+  return (
+    namesOtherFigure(name) &&
+    (roleOfName(name) !== undefined || OTHER_FIGURE.test(plainName(name)) || words(name).every(isFigureWord))
+  );
+}
+
+/** Whether a name such as "Document" may stand for what a number was used for, though it doesn't plainly say so. */
+export function hintsAtDocument(name: string): boolean {
+  return /^(?:document|doc|external)(?:id)?$/.test(plainName(name));
+}
+
+/** Whether a text such as "No." or "Invoice #" only announces the number that follows it. */
+export function isNumberLabel(text: string): boolean {
+  return ONLY_NUMBER.test(plainName(text)) || namesPaperNumber(text);
+}
+
+const ONLY_NUMBER = oneOf(NUMBER);
+
 /** Whether a name says whose date it is: "Invoice date", or "Receipt date" beside the number column "Receipt no.". */
 export function namesDocumentDate(name: string, numberColumn: string): boolean {
   const plain = withoutZone(name);
@@ -148,6 +174,7 @@ export function namesOtherDate(name: string): boolean {
 const OTHER_SUBJECT = new RegExp(
   [
     "customer|client|contact|account|supplier|vendor|kunde|konto|debitor|kreditor|compte|compaux|user|person|name$",
+    "^cust|payer|buyer|recipient|debtor|party|member|tenant|company|organi[sz]ation|owner|subscriber|(?:bill|sold)(?:ed)?to",
     "item|product|artikel|sku|unit|tracking|project|kost|descr|memo|notes?$|text$|libelle",
     "tax|gst|^vat|ustid|steuer|currency|devise|wkz|wahrung|moneda|valuta|terms|payment|bank|iban|sollhaben",
     "addr|postal|zip|city|country|^land|state|status|region|place|phone|mobile|mail",

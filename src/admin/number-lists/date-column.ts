@@ -1,4 +1,4 @@
-import { type CivilDate, daysFromCivil, formatCivilDate, isSameDay } from "../../sequence/definition/civil-date.js";
+import { type CivilDate, daysFromCivil, formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { ListError } from "../spreadsheet/errors.js";
 import type { Line } from "../spreadsheet/rows.js";
 import { DATE_ORDERS, type DateOrder, readWrittenDate, readWrittenTime, type WrittenDate } from "./parse-date.js";
@@ -70,32 +70,43 @@ export class DateColumn {
     const possible = DATE_ORDERS.filter((order) => found.every(([, { date }]) => date[order] !== undefined));
     if (possible.length === 0) throw this.#contradiction();
     const agreed = possible.filter((order) => likely.includes(order));
-    const fitting = agreed.length > 0 ? agreed : possible;
-    // A list's dates lie close together, so prefer the order that spans the fewest years: 25-12-31 is rarely in 2031.
-    const years = new Map(
-      fitting.map((order) => [order, new Set(found.map(([, { date }]) => date[order]?.year)).size]),
-    );
-    const fewest = Math.min(...years.values());
-    const [order = "dmy", ...others] = fitting.filter((one) => years.get(one) === fewest);
-    for (const [text, { date, line }] of found) {
-      const other = others.find((one) => !isSameDay(date[order] as CivilDate, date[one]));
-      if (other === undefined) continue;
-      const readings = [order, other].map((dateOrder) => ({
-        dateOrder,
-        day: formatCivilDate(date[dateOrder] as CivilDate),
-      }));
+    const fitting = this.#plausible(agreed.length > 0 ? agreed : possible);
+    const [order = "dmy"] = fitting;
+    // The text that tells the most orders apart, so that one answer settles them all.
+    const distinctDays = ({ date }: Found) =>
+      new Set(fitting.map((one) => formatCivilDate(date[one] as CivilDate))).size;
+    for (const days of [3, 2]) {
+      const doubtful = found.find(([, one]) => distinctDays(one) === days);
+      if (doubtful === undefined) continue;
+      const [text, { date, line }] = doubtful;
+      const readings = fitting.map((dateOrder) => ({ dateOrder, day: formatCivilDate(date[dateOrder] as CivilDate) }));
       const flags = readings.map(({ dateOrder, day }) => `--date-order ${dateOrder} (${day})`);
       const choices = readings.map(({ dateOrder, day }) => ({
         label: `${day} (${ORDER_NAMES[dateOrder]})`,
         answer: { dateOrder },
       }));
       throw new ListQuestion(
-        `${shown(text)} may be two days, and no other date in the list tells which: give ${flags.join(" or ")}`,
+        `${shown(text)} may be ${days === 2 ? "two" : "three"} days, and no other date in the list tells which: give ${flags.join(" or ")}`,
         { text: `Which day is ${shown(text)}?`, choices },
         line,
       );
     }
     return order;
+  }
+
+  /** Drops the orders that no list would mean, unless no other is left. */
+  #plausible(orders: readonly DateOrder[]): readonly DateOrder[] {
+    const dates = [...this.#found.values()].map(({ date }) => date);
+    const years = (order: DateOrder) => dates.map((date) => date[order]?.year ?? 0);
+    const firstYear = (order: DateOrder) => years(order).reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
+    // 31-12-25 is not in 2031 until that year is near.
+    const nextYear = new Date().getUTCFullYear() + 1;
+    const past = orders.filter((order) => years(order).every((year) => year <= nextYear));
+    const [other = "ymd"] = past;
+    // With dots or slashes the year rarely comes first, so that reading only counts if it is the more recent one.
+    const isRare = other !== "ymd" && ![...this.#found.keys()].some((text) => /^\d\d\s*-/.test(text));
+    if (isRare && firstYear("ymd") <= firstYear(other)) return past.filter((order) => order !== "ymd");
+    return past.length > 0 ? past : orders;
   }
 
   #contradiction(): ListError {

@@ -1,8 +1,10 @@
 import {
   type ColumnRole,
+  hintsAtDocument,
   namesDocumentDate,
   namesForeignId,
   namesOtherDate,
+  namesOtherFigure,
   namesOtherSubject,
   plainName,
   roleOfName,
@@ -52,6 +54,12 @@ const VALUES_MAX = 100_000;
 /** After this many cells without a date, a column is no longer parsed. */
 const NON_DATES_MAX = 1000;
 const IDENTIFIER = /^(?!\d+[.:]\d+$)(?=.*\d)[\p{L}\p{N}][\p{L}\p{N}_./:#-]{0,199}$/u;
+/** Random letters, as in WJKNUQAFIS or xKpQwertZu, but not a word or a name. */
+const RANDOM_LETTERS = /^(?![A-Z]?[a-z]+(?:[-_][A-Z]?[a-z]+)*$)[A-Za-z_-]{8,200}$/;
+/** Ids in other alphabets, such as base64. */
+const ENCODED = /^(?=.*\d)(?=.*[A-Za-z])[\w+/=|~{}-]{8,200}$/;
+/** Days since 1900 as spreadsheets count them, or seconds or milliseconds since 1970. */
+const COUNTED_TIME = /^(?:[34]\d{4}(?:[.,]\d+)?|1\d{9}(?:\d{3})?)$/;
 /** An id such as order-17 or a UUID, which can't be an amount or a quantity. */
 const LETTERED = /^\p{L}|^(?=.*\p{L}).{12}/u;
 
@@ -61,8 +69,10 @@ class Profile implements Candidate {
   filled = 0;
   dates = 0;
   dateOrders: readonly DateOrder[] = DATE_ORDERS;
-  areIdentifiers = true;
-  areLettered = true;
+  /** How many cells are ids with a digit, ids of another kind, and ids that can't be amounts. */
+  ids = 0;
+  unusualIds = 0;
+  letteredIds = 0;
   /** How often a value belongs to a second number, or a number has a second value. */
   clashes = 0;
   readonly #numbers = new Map<string, string>();
@@ -90,8 +100,13 @@ class Profile implements Candidate {
     this.filled += 1;
     if (isDate) this.dates += 1;
     if (this.sample.length < SAMPLE_CELLS && text !== previous.text) this.sample.push(text);
-    this.areIdentifiers &&= IDENTIFIER.test(text);
-    this.areLettered &&= LETTERED.test(text);
+    if (IDENTIFIER.test(text)) {
+      this.ids += 1;
+      if (LETTERED.test(text)) this.letteredIds += 1;
+    } else if (RANDOM_LETTERS.test(text) || ENCODED.test(text)) {
+      this.unusualIds += 1;
+      this.letteredIds += 1;
+    }
     if (number === undefined || this.distinct === VALUES_MAX) return;
     const owner = this.#numbers.get(text);
     if ((owner ?? number) !== number || (number === previous.number && text !== previous.text)) this.clashes += 1;
@@ -165,10 +180,17 @@ function chooseDates(table: Table, columns: readonly Profile[], numberColumn: st
   const tiers = [candidates.filter(isSpecific), candidates.filter(isNamed), candidates];
   const best = tiers.find((tier) => tier.length > 0) ?? [];
   const [first] = best;
-  if (first === undefined) return choose(undefined, []);
+  if (first === undefined) return choose(undefined, columns.filter(resemblesDates));
   const isSuspect = best.every((one) => !isNamed(one) && namesOtherDate(one.name));
   if (!isSuspect && (best.length === 1 || areIdentical(table, best))) return choose(first, candidates);
   throw askForColumn("date", table, candidates);
+}
+
+/** Whether the preview should mention a column that can't be read as dates as it is. */
+function resemblesDates({ dates, sample, name }: Profile): boolean {
+  return (
+    dates > 0 || (sample.length > 0 && sample.every((text) => COUNTED_TIME.test(text)) && !namesOtherSubject(name))
+  );
 }
 
 /**
@@ -182,16 +204,19 @@ function chooseDocuments(
   criteria: DetailCriteria,
 ): ColumnChoice {
   const holdsNumbers = ({ sample }: Profile) => !isDigitsOnly(criteria) && sample.some(criteria.fits);
-  const holdsIds = (one: Profile) => one.areIdentifiers && one.clashes * 4 <= one.distinct && !holdsNumbers(one);
+  const isUnique = (one: Profile) => one.clashes * 4 <= one.distinct && !holdsNumbers(one);
+  const hasOnlyIds = ({ ids, unusualIds, filled }: Profile) => ids > 0 && ids + unusualIds === filled;
   const isNamed = (one: Profile) =>
-    roleOfName(one.name) === "document" ||
-    (holdsIds(one) && /^(?:document|doc|external)(?:id)?$/.test(plainName(one.name)));
-  const candidates = columns.filter(
-    (one) => one.filled > 0 && (isNamed(one) || (holdsIds(one) && !namesOtherSubject(one.name))),
-  );
+    roleOfName(one.name) === "document" || (hintsAtDocument(one.name) && isUnique(one) && hasOnlyIds(one));
+  const candidates = columns.filter((one) => one.filled > 0 && (isNamed(one) || (isUnique(one) && mayHoldIds(one))));
   const named = candidates.filter(isNamed);
-  const isLikely = ({ name, areLettered, clashes, distinct }: Profile) =>
-    areLettered && clashes === 0 && distinct * 2 >= Math.min(numberCount, VALUES_MAX) && !namesForeignId(name);
+  const coversNumbers = ({ clashes, distinct }: Profile) =>
+    clashes === 0 && distinct * 2 >= Math.min(numberCount, VALUES_MAX);
+  const isLikely = (one: Profile) =>
+    coversNumbers(one) &&
+    (hintsAtDocument(one.name) ||
+      (one.letteredIds * 2 >= one.filled && !namesForeignId(one.name) && !namesOtherSubject(one.name)));
+  const isPlain = (one: Profile) => isLikely(one) && hasOnlyIds(one) && one.letteredIds === one.filled;
   const tiers = [
     named.filter(({ name }) => /^documentref/.test(plainName(name))),
     named.filter(({ clashes }) => clashes === 0),
@@ -202,7 +227,15 @@ function chooseDocuments(
   const best = tiers.find((tier) => tier.length > 0) ?? [];
   const [first] = best;
   if (first === undefined) return choose(undefined, candidates);
-  const isSure = (isNamed(first) || isLikely(first)) && (best.length === 1 || areIdentical(table, best));
+  const isSure = (isNamed(first) || isPlain(first)) && (best.length === 1 || areIdentical(table, best));
   if (isSure || criteria.isComparison) return choose(isSure ? first : named[0], candidates);
   throw askForColumn("document", table, candidates);
+}
+
+/** A few odd cells don't rule a column out, and a name only does so for plain digits, which may be amounts. */
+function mayHoldIds({ name, filled, ids, unusualIds, letteredIds }: Profile): boolean {
+  if (letteredIds * 2 >= filled) return true;
+  if (namesOtherFigure(name)) return false;
+  const isIdName = hintsAtDocument(name) || /(?:^|[^a-z])(?:uu|gu)?id$/i.test(name) || /[a-z]I[dD]$/.test(name);
+  return isIdName || ((ids + unusualIds) * 2 >= filled && !namesOtherSubject(name));
 }

@@ -1,7 +1,9 @@
 import {
   findRange,
+  hintsAtDocument,
   mentionsInvoice,
   type NumberName,
+  namesOnlyFigure,
   namesOtherFigure,
   numberName,
   roleOfName,
@@ -31,9 +33,14 @@ interface Column extends Candidate {
   readonly kind: NumberName | undefined;
   /** Whether any cell is a number of the sequence. */
   hasNumbers: boolean;
+  /** Whether any cell is an amount such as 12.50. */
+  hasFractions: boolean;
 }
 
 const SAMPLE_CELLS = 200;
+const FRACTION = /\d[.,](?:[1-9]\d?|0[1-9])$/;
+/** Digits with a short text before or after them, such as RE-71. */
+const DECORATED = /^\D{1,12}\d+\D{0,4}$|^\d+[-/ ]?\p{L}{1,3}$/u;
 const FIGURE = /^[-\d.,'’\s]+$/;
 
 /** Whether the sequence's numbers are only digits, so that any amount or row number looks like one. */
@@ -85,19 +92,20 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
   const isNumber = (text: string) => fits(text) || ((mayBeFigure || !FIGURE.test(text)) && fits(repair(text)));
   const columns = table.names.map((name, place): Column => {
     const kind = numberName(name) ?? (place === rangeStart ? "document" : undefined);
-    return { place, name, kind, sample: [], hasNumbers: false };
+    return { place, name, kind, sample: [], hasNumbers: false, hasFractions: false };
   });
-  table.each((cells) => {
-    for (const column of columns) {
-      const text = cells[column.place] ?? "";
-      if (text === "") continue;
-      if (!column.hasNumbers && /\p{N}/u.test(text) && isNumber(text)) {
-        column.hasNumbers = true;
-        // Examples should show the sequence's numbers, even if they start far down.
-        if (column.sample.length === SAMPLE_CELLS) column.sample.length = 0;
-      }
-      if (column.sample.length < SAMPLE_CELLS) column.sample.push(text);
+  const add = (column: Column, text: string): void => {
+    if (text === "") return;
+    if (mayBeFigure) column.hasFractions ||= FRACTION.test(text);
+    if (!column.hasNumbers && /\p{N}/u.test(text) && isNumber(text)) {
+      column.hasNumbers = true;
+      // Examples should show the sequence's numbers, even if they start far down.
+      if (column.sample.length === SAMPLE_CELLS) column.sample.length = 0;
     }
+    if (column.sample.length < SAMPLE_CELLS) column.sample.push(text);
+  };
+  table.each((cells) => {
+    for (const column of columns) add(column, cells[column.place] ?? "");
   });
   return columns;
 }
@@ -105,19 +113,32 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
 function chooseNumbers(table: Table, columns: readonly Column[], criteria: ColumnCriteria): ColumnChoice {
   const isBare = isDigitsOnly(criteria);
   const candidates = columns.filter(({ hasNumbers, name }) => hasNumbers && !(isBare && namesOtherFigure(name)));
-  if (candidates.length === 0) return choose(chooseByName(table, columns), []);
+  const [first] = candidates;
+  if (first === undefined) return choose(chooseByName(table, columns), []);
   const winner = plainlyNamed(candidates, isBare);
   if (winner !== undefined) return choose(winner, candidates);
-  // If "Invoice no." has other numbers, or none at all, the column that fits is probably something else.
-  const rivals = columns.filter((one) => !one.hasNumbers && namesOwnNumber(one) && (isBare || hasDigits(one)));
-  if (rivals.length === 0 && (candidates.length === 1 || areIdentical(table, candidates))) {
-    return choose(candidates[0], candidates);
-  }
+  const isNamed = first.kind !== undefined || roleOfName(first.name) === "counter";
+  const rivals = columns.filter((one) => !candidates.includes(one) && isRival(one, isNamed, isBare));
+  if (rivals.length === 0 && (candidates.length === 1 || areIdentical(table, candidates)))
+    return choose(first, candidates);
   throw askForColumn(
     "number",
     table,
     columns.filter((one) => candidates.includes(one) || rivals.includes(one)),
   );
+}
+
+/**
+ * Whether a column may hold the numbers although it is no candidate. Its name alone never rules it out: that also takes a
+ * candidate that is named for numbers.
+ */
+function isRival(column: Column, isCandidateNamed: boolean, isBare: boolean): boolean {
+  const { name, kind, sample, hasNumbers, hasFractions } = column;
+  if (hasNumbers) return !hasFractions && !(isCandidateNamed && namesOnlyFigure(name));
+  // If "Invoice no." has other numbers, or none at all, the column that fits is probably something else.
+  if (namesOwnNumber(column)) return isBare || hasDigits(column);
+  const isDecorated = isBare && sample.filter((text) => DECORATED.test(text)).length * 2 > sample.length;
+  return isDecorated && (!isCandidateNamed || (kind !== undefined && !hintsAtDocument(name)));
 }
 
 /**

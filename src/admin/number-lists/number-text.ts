@@ -1,3 +1,4 @@
+import { isNumberLabel } from "./column-names.js";
 import { readWrittenDate } from "./parse-date.js";
 
 /** Invisible characters that spreadsheets, emails and web pages leave in text. */
@@ -18,11 +19,22 @@ export function numberRepairer(fits: (text: string) => boolean, sample: readonly
   const hasGroups = sample.some((text) => /^\d{1,3}$/.test(text) || (GROUPED.test(text) && !isDoubtful(text)));
   return (text) => {
     if (fits(text)) return text;
-    const plain = text.replace(INVISIBLE, "").trim().replace(TEXT_MARK, "").trim();
-    if (fits(plain)) return plain;
+    const unmarked = text.replace(INVISIBLE, "").trim().replace(TEXT_MARK, "").trim();
+    if (fits(unmarked)) return unmarked;
+    const plain = withoutLabel(unmarked);
+    if (plain !== unmarked && fits(plain)) return plain;
     const digits = wholeNumber(plain, hasGroups);
     return digits === undefined ? plain : (withZeros(digits, fits) ?? digits);
   };
+}
+
+/** A label ends in a sign or a space, so that the N of N71 is none. */
+const LABELLED = /^(\D{0,30}[#№°º.:\s])(?=\S*\d)(\S+)$/u;
+
+/** "71" for "No. 71" and "#71". */
+function withoutLabel(text: string): string {
+  const [, label, number = text] = LABELLED.exec(text) ?? [];
+  return label !== undefined && isNumberLabel(label) ? number : text;
 }
 
 const JOINERS = ["-", "/", " ", ".", "_", ""];

@@ -28,10 +28,9 @@ export function readWrittenDate(text: string): WrittenDate {
   const [, one, mark, two, three] = YEAR_LAST.exec(day) ?? [];
   if (one === undefined) return /\p{L}{3}/u.test(day) ? inAnyOrder(withMonthName(day)) : {};
   const dmy = civil(three, two, one);
-  // Dates with dots always put the day first.
-  if (mark === ".") return dated({ dmy });
-  const mdy = civil(three, one, two);
-  return dated(mark === "-" && three?.length === 2 ? { dmy, mdy, ymd: civil(one, two, three) } : { dmy, mdy });
+  const ymd = one.length === 2 && three?.length === 2 ? civil(one, two, three) : undefined;
+  // Dates with dots never put the month first.
+  return dated({ dmy, mdy: mark === "." ? undefined : civil(three, one, two), ymd });
 }
 
 export interface WrittenTime {

@@ -52,7 +52,7 @@ export function answerFlags(answer: Answer): string {
 }
 
 /** Quotes text from a list so that it stays text if it is pasted into a shell. */
-function shellWord(text: string): string {
+export function shellWord(text: string): string {
   if (/^[\p{L}\p{N}=._/-]+$/u.test(text)) return text;
   return /["$`\\!]/.test(text) ? `'${text.replaceAll("'", "'\\''")}'` : `"${text}"`;
 }

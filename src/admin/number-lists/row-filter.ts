@@ -42,10 +42,10 @@ export function filterRows(
   const isChosen = (cells: readonly string[]) =>
     [...only].every(([place, values]) => values.has(comparable(cells[place]))) && !matches(skip, cells);
   const isVoid = (cells: readonly string[]) => matches(voided, cells);
-  const series = findSeries(table, { isChosen, only, skip, scopeColumns }, options);
+  const notes: string[] = [];
+  const series = findSeries(table, { isChosen, only, skip, scopeColumns }, options, (note) => notes.push(note));
   const isKept = (cells: readonly string[]) =>
     isChosen(cells) && (series === undefined || comparable(cells[series.place]) === comparable(series.value));
-  const notes: string[] = [];
   if (only.size + skip.size > 0) {
     const count = countRows(table, (cells) => !isChosen(cells));
     const flags = [only.size > 0 && "--only", skip.size > 0 && "--skip"].filter(Boolean).join(" and ");

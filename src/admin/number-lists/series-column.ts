@@ -62,12 +62,14 @@ export function needsSeries({ hasCounters, parts, names }: NumberTable, criteria
 
 /**
  * Finds the column that has the sequence's prefix in some rows and other series in the rest.
+ * @param note gets a remark about each column that only might tell series apart
  * @throws ListQuestion if a column seems to tell series apart, but not which one is the sequence's
  */
 export function findSeries(
   table: NumberTable,
   selection: Selection,
   criteria: SeriesCriteria,
+  note: (remark: string) => void,
 ): SeriesChoice | undefined {
   if (!needsSeries(table, criteria)) return undefined;
   const { isChosen, only, skip, scopeColumns } = selection;
@@ -92,6 +94,11 @@ export function findSeries(
   // Ranges, such as receipt books, leave holes between them even within one series.
   const suspects = open.filter((one) => !table.parts.includes(one.place) && (table.last === undefined || isNamed(one)));
   const doubtful = suspects.filter(mayTellSeries);
+  for (const { place, values } of suspects.filter((one) => !doubtful.includes(one) && splitsCounters(one))) {
+    const name = columnName(table, place);
+    const flag = answerFlags({ only: [`${name}=${values[0]}`] });
+    note(`column ${name} may tell several series apart (${abridge(values)}): ${flag} chooses one`);
+  }
   if (doubtful.length === 0 || doubtful.some(({ place }) => skip.has(place))) return undefined;
   throw askForRows(table, doubtful.some(isNamed) ? doubtful.filter(isNamed) : doubtful);
 }
@@ -125,7 +132,14 @@ function mayTellSeries(column: Column): boolean {
   if (isSeriesName(column)) return values.length > 0;
   if (values.length < 2) return false;
   if (isTypeName(name) || values.some(isKind)) return values.some((one) => isKind(one) || LIKE_PREFIX.test(one));
-  return values.every((one) => /^[A-Z]{1,4}$/.test(one)) && !isOneRun([...groups.values()]);
+  if (values.every((one) => /^[A-Z]{1,4}$/.test(one))) return !isOneRun([...groups.values()]);
+  return values.every((one) => /^\p{L}{1,2}\d?$/u.test(one)) && splitsCounters(column);
+}
+
+/** Whether the column groups the counters into several runs. A column of ids or amounts has a group for each row. */
+function splitsCounters({ values, groups }: Column): boolean {
+  const all = [...groups.values()];
+  return values.length > 1 && all.filter(({ counters }) => counters > 1).length > 1 && !isOneRun(all);
 }
 
 /** Whether the groups' counters form one run: no counter is in two groups, and no hole lies between the groups. */

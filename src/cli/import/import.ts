@@ -267,8 +267,8 @@ function explainFailure(error: FolioError, batch: readonly ImportRun[], prefix: 
   // Retrying won't help, so say what will.
   if (error.field.endsWith("document_ref"))
     return `${sentence}. If the list names documents differently than your draws do, use --no-documents`;
-  if (!error.message.includes("by itself")) return sentence;
-  return `${sentence}. If ${prefix} has drawn numbers for tests only: folio config delete ${prefix} --force --reason tests, define it again, and import the list`;
+  if (!/\bdrawn\b/.test(error.message)) return sentence;
+  return `${sentence}. folio reconcile ${prefix} FILE compares the list with Folio's numbers, and folio correct-date changes a date`;
 }
 
 /** The list's periods that ended before today. */

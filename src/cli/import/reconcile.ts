@@ -3,7 +3,7 @@ import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { readFormats } from "../../admin/format-history.js";
 import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
-import { describeDates, sourceLines } from "../../admin/import/preview.js";
+import { dateAdvice, describeDates, sourceLines } from "../../admin/import/preview.js";
 import { fileNames, hasDocumentIds, type ReadOptions } from "../../admin/import/read-files.js";
 import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
 import type { NumberList } from "../../admin/number-lists/number-list.js";
@@ -64,6 +64,7 @@ async function reconcile(
   writeListing(options.output, report, FINDINGS, () => {
     for (const line of sourceLines(numbers)) writeLine(line);
     if (findings.length > 0) writeRows(findings.map(toRow), COLUMNS);
+    for (const line of dateAdvice(prefix, findings, reconciliation.isImportable)) writeLine(line);
     for (const hint of suggestOptions(reconciliation, findings, options, numbers)) writeLine(hint);
     writeLine(`${numbersListed} numbers in the list, ${numbersIssued} handed out: ${summarize(findings)}.`);
   });
@@ -95,7 +96,6 @@ function suggestOptions(
   if (skipOthers === undefined && findings.some(({ kind, reason }) => kind === "unknown" && reason !== "")) {
     hints.push("Some numbers cannot be of this sequence: --skip-others leaves them out.");
   }
-  if (has("date")) hints.push("If the list's dates are right, `folio import` with --write corrects Folio's.");
   if (hasOtherDocuments && columns.document !== undefined) {
     const { document } = columns;
     hints.push(`The column ${document} hardly has the documents that Folio knows: --document-column compares it.`);

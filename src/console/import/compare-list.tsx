@@ -72,6 +72,11 @@ export function CompareList({ prefix }: { readonly prefix: string }) {
               There are more. <code>folio reconcile {prefix} FILE</code> lists them all.
             </p>
           )}
+          {result?.advice.map((line) => (
+            <p key={line} class="aside">
+              {line.startsWith("  folio") ? <code>{line.trim()}</code> : line}
+            </p>
+          ))}
           <div class="actions">
             <button type="button" onClick={close}>
               Close

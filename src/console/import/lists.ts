@@ -2,7 +2,14 @@ import type { Reader } from "../../admin/audit-reader.js";
 import { parseDefinition, readFormats } from "../../admin/format-history.js";
 import { addIssuedNumbers, findCorrections, isForbidden, usesDocuments } from "../../admin/import/issued-numbers.js";
 import { findProblem, planImport } from "../../admin/import/plan.js";
-import { correctionLines, describeDates, previewLines, skippedLines, sourceLines } from "../../admin/import/preview.js";
+import {
+  correctionLines,
+  dateAdvice,
+  describeDates,
+  previewLines,
+  skippedLines,
+  sourceLines,
+} from "../../admin/import/preview.js";
 import {
   hasDocumentIds,
   type JoinedList,
@@ -107,6 +114,8 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
 export interface Comparison {
   /** How the list was read. */
   readonly lines: readonly string[];
+  /** What to do about the findings. */
+  readonly advice: readonly string[];
   readonly listed: number;
   readonly issued: number;
   readonly findings: readonly (Finding & { readonly what: string; readonly lineNumbers: string })[];
@@ -126,7 +135,13 @@ export async function compare(request: ListRequest): Promise<Comparison> {
     return { ...finding, what, lineNumbers: abridge(finding.lines) };
   });
   const { numbersListed: listed, numbersIssued: issued } = reconciliation;
-  return { lines: sourceLines(list), listed, issued, findings };
+  return {
+    lines: sourceLines(list),
+    advice: dateAdvice(request.prefix, findings, reconciliation.isImportable),
+    listed,
+    issued,
+    findings,
+  };
 }
 
 async function readFiles({ files, options }: ListRequest, sequence: ListedSequence): Promise<JoinedList> {

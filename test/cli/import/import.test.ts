@@ -87,7 +87,10 @@ t.test("a dry run fails where the real run would, and says so without an adminis
   const { takeOver, next, env } = await oldSystem(t);
   t.equal(await next("2025-01-01"), "INV2025-0001");
   const rows = ["INV2025-0001;A", "INV2025-0002;B"];
-  const refusal = { code: 4, stderr: /INV has drawn INV2025-0001 by itself.*folio config delete INV --force/ };
+  const refusal = {
+    code: 4,
+    stderr: /INV has drawn INV2025-0001 by itself(?!.*delete).*folio reconcile INV FILE.*folio correct-date/,
+  };
   t.match(await takeOver(rows), refusal);
   t.match(await takeOver(rows, ...WRITE), refusal);
   t.match(

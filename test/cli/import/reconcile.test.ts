@@ -155,3 +155,25 @@ t.test("a list with a finding for each of its many rows becomes a table", async 
   t.ok(line.length < 300);
   t.same(others, []);
 });
+
+t.test("the advice for a wrong date is a command that works", async (t) => {
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
+  const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
+  await folio("next INV --document-ref order-1", env);
+  const { stdout: records } = await folio("audit INV -o json", env);
+  const drawnAt = Date.parse(/"time": ?"([^"]+)"/.exec(records)?.[1] ?? "");
+  const dayBefore = new Date(drawnAt - 86_400_000).toISOString().slice(0, 10);
+  const file = join(t.testdir(), "erp.csv");
+  const reconcile = async (text: string) => {
+    await writeFile(file, text);
+    return folio(["reconcile", "INV", file, "-o", "table"], env);
+  };
+  const withDocuments = await reconcile(`Invoice no.;Date;Order\nINV000001;${dayBefore};order-1\n`);
+  t.match(withDocuments.stdout, /folio correct-date.*`folio import` with --write/s);
+  const list = `Invoice no.;Date\nINV000001;${dayBefore}\n`;
+  const { stdout } = await reconcile(list);
+  t.notMatch(stdout, "import", "an import would reject a drawn number without its document");
+  const command = /^ {2}folio (correct-date .*)$/m.exec(stdout)?.[1] ?? "";
+  t.equal((await folio(command, { ...env, FOLIO_API_KEY: "admin-key" })).code, 0, command);
+  t.equal((await reconcile(list)).code, 0);
+});
