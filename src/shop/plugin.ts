@@ -40,7 +40,14 @@ async function open(host: Host, machines: ReturnType<typeof shopMachines>): Prom
   const store = await openStore(host, stock);
   return {
     routes: config.orders.atRest
-      ? [shopRoutes({ orders, stock, directory: await userDirectoryOf(config.orders) })]
+      ? [
+          shopRoutes({
+            orders,
+            stock,
+            rejectsUnknownFields: config.rejectsUnknownFields,
+            directory: await userDirectoryOf(config.orders),
+          }),
+        ]
       : [],
     services: [stockService(stock)],
     ports: [...(await inventoryPorts(host, stock)), ...store.ports, ...(await servicePorts(host, orders))],

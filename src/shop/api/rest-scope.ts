@@ -10,6 +10,7 @@ import { releaseHeld, startUserChecks } from "./users/directory.js";
 import { userEndpoints } from "./users/routes.js";
 import { ENVELOPE, useEnvelopes } from "./wire/envelope.js";
 import type { Reporting } from "./wire/errors.js";
+import { reportIgnoredFields } from "./wire/unknown-fields.js";
 
 /** The routes for users, orders and stock on the node's own REST port, which uses the node's keys. */
 export function shopRoutes(parts: ShopDependencies): PluginRoutes {
@@ -36,6 +37,7 @@ function register(app: RestApp, options: ShopDependencies & Reporting): void {
     const why = `the key of ${principal} is restricted to some sequences or sites: it places orders that are invoiced at once, and changes nothing else here`;
     throw new Problem("FORBIDDEN", why);
   });
+  reportIgnoredFields(app, options);
   // Keys say who may call here, so there is no login.
   // Users of another service have that service's ids, which local users would collide with.
   if (options.directory === undefined) addDialectRoutes(app, ENVELOPE, userEndpoints(options.orders, PLAIN));

@@ -35,6 +35,7 @@ export async function servicePorts({ config, portOptions }: Host, orders: Orders
     const app = await buildServiceApp({
       ...portOptions(service),
       service,
+      rejectsUnknownFields: config.rejectsUnknownFields,
       orders,
       directory: name === "orders" ? await userDirectoryOf(config.orders) : undefined,
       tokens: await tokensOf(config.orders),
@@ -94,7 +95,8 @@ export async function openStore(host: Host, stock: StockBackend): Promise<Pick<O
 
 function optionsOf({ config, access, portOptions }: Host, name: string) {
   const keys = { clients: config.apiKeys, admins: config.adminApiKeys };
-  return { ...portOptions(name), access: new StockAccess(keys, () => access.isClosed) };
+  const { rejectsUnknownFields } = config;
+  return { ...portOptions(name), rejectsUnknownFields, access: new StockAccess(keys, () => access.isClosed) };
 }
 
 /** Adds up the sizes of files. LevelDB removes files at any time, so a missing one counts as 0. */

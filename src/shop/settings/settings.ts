@@ -1,5 +1,12 @@
 import { type Static, Type } from "typebox";
-import { described, integer, optionalPort, type PluginSettings, port } from "../../node/config/variable-schemas.js";
+import {
+  described,
+  flag,
+  integer,
+  optionalPort,
+  type PluginSettings,
+  port,
+} from "../../node/config/variable-schemas.js";
 import { type OrdersConfig, ordersConfig, orderVariables } from "./order-variables.js";
 
 const LIMIT_TYPES = ["ip", "global", "both"] as const;
@@ -67,9 +74,10 @@ export interface ShopConfig {
   readonly store: StoreConfig | undefined;
   /** The ports for users and orders. */
   readonly orders: OrdersConfig;
+  readonly rejectsUnknownFields: boolean;
 }
 
-const variables = { ...stockVariables, ...orderVariables };
+const variables = { ...stockVariables, ...orderVariables, SHOP_REJECT_UNKNOWN_FIELDS: flag(false) };
 
 export const shopSettings: PluginSettings<typeof variables, ShopConfig> = {
   variables,
@@ -81,7 +89,12 @@ export const shopSettings: PluginSettings<typeof variables, ShopConfig> = {
     INVENTORY_WORKER_COUNT: "INVENTORY_PORT",
     DATA_PATH: "DATA_DIR",
   },
-  read: (values) => ({ stock: stockConfig(values), store: storeConfig(values), orders: ordersConfig(values) }),
+  read: (values) => ({
+    stock: stockConfig(values),
+    store: storeConfig(values),
+    orders: ordersConfig(values),
+    rejectsUnknownFields: values.SHOP_REJECT_UNKNOWN_FIELDS,
+  }),
   ports: ({ stock, store, orders }) => ({
     INVENTORY_PORT: stock?.port,
     INVENTORY_METRICS_PORT: stock?.metricsPort,

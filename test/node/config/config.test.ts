@@ -10,6 +10,7 @@ const ORDERS = { ...NO_PORTS, sellsStockOnly: false, seller: "", currency: "" };
 t.test("an empty environment gives a single node on loopback with the documented defaults", (t) => {
   t.strictSame(loadConfig({}), {
     nodeId: 1,
+    rejectsUnknownFields: false,
     host: "127.0.0.1",
     advertiseAddress: "127.0.0.1",
     port: 8080,

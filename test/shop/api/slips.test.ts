@@ -195,7 +195,8 @@ t.test("every call of stock and orders", async (t) => {
       .splice(0)
       .join()
       .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, "");
-    if (sent !== "" || answer?.statusCode === 200) return `done: ${sent} ${answer?.body}`;
+    const result = answer?.body.replace(/,"ignored_fields":\[.*\]\}$/, "}");
+    if (sent !== "" || answer?.statusCode === 200) return `done: ${sent} ${result}`;
     return `${answer?.statusCode}`;
   };
   t.strictSame([...routes.keys()].sort(), Object.keys({ ...OWN, ...OLDER }).sort(), "is tried here");

@@ -11,6 +11,7 @@ import type { Problem } from "../../../api/schema/problem.js";
 import { stockRoutes } from "../products/change-routes.js";
 import { useEnvelopes } from "../wire/envelope.js";
 import { handleErrors, logRefusals, type Reporting } from "../wire/errors.js";
+import { reportIgnoredFields, type UnknownFieldOptions } from "../wire/unknown-fields.js";
 import { authenticate, type KnownCallers } from "./access.js";
 import { administrationEndpoints, allotmentEndpoints, limitEndpoints } from "./administration-routes.js";
 import type { StockPort } from "./backend.js";
@@ -20,7 +21,7 @@ import { JSON_LINE, shownProblem } from "./responses.js";
 import { productEndpoints, updateEndpoint } from "./routes.js";
 import type { StockMetrics } from "./stock-metrics.js";
 
-export interface StockServerOptions extends ListenerOptions, Reporting, KnownCallers {
+export interface StockServerOptions extends ListenerOptions, Reporting, KnownCallers, UnknownFieldOptions {
   readonly stock: StockPort;
   /** The origins of other web pages that may make changes; default: none. */
   readonly allowedOrigins?: readonly string[];
@@ -114,6 +115,7 @@ function measure(api: RestApp, { metrics, proxies }: StockServerOptions): void {
 /** Calls with a wrong key are counted separately, so guessing doesn't lock out valid keys. */
 function admit(api: RestApp, options: StockServerOptions): void {
   const { limit, proxies } = options;
+  reportIgnoredFields(api, options);
   api.decorateRequest("principal", "");
   api.decorateRequest("keyId", undefined);
   api.addHook("onRequest", async (request, reply) => {

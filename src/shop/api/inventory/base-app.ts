@@ -7,10 +7,9 @@ import { createPluginApp, type ListenerOptions, setUpListener } from "../../../a
 import { requireMonitoringKey } from "../../../api/rest/hooks/monitoring-auth.js";
 import { parseWhenDue } from "../../../api/rest/scheduler.js";
 import type { RestApp } from "../../../api/rest/types.js";
-import { rejectStrayQueries, strayValidator } from "../../../api/rest/validator.js";
+import { rejectStrayQueries } from "../../../api/rest/validator.js";
 import { invalidFields } from "../../../api/schema/problem.js";
-import { strayLog } from "../../../api/schema/unknown-fields.js";
-import { COSTLY_NAMES } from "../wire/costly-names.js";
+import { lenientValidator } from "../wire/unknown-fields.js";
 import { JSON_TYPE } from "./responses.js";
 
 /** A call for events may wait a minute. */
@@ -28,9 +27,7 @@ export function plainApp(logger?: Pick<Logger, "info">): RestApp {
     routerOptions: { maxParamLength: PARAMETER_LENGTH_MAX },
     genReqId: () => randomUUID(),
   });
-  app.setValidatorCompiler(
-    strayValidator(strayLog(logger), (invalid, strays) => invalidFields([...invalid, ...strays]), COSTLY_NAMES),
-  );
+  app.setValidatorCompiler(lenientValidator(logger, (invalid, strays) => invalidFields([...invalid, ...strays])));
   rejectStrayQueries(app);
   acceptAnyJson(app);
   // The framework adds a charset, which callers that compare the whole type do not expect.

@@ -18,6 +18,7 @@ import { userEndpoints } from "../users/routes.js";
 import type { LoginTokens } from "../users/token-issuer.js";
 import { ENVELOPE, useEnvelopes } from "../wire/envelope.js";
 import { logRefusals, type Reporting } from "../wire/errors.js";
+import { reportIgnoredFields, type UnknownFieldOptions } from "../wire/unknown-fields.js";
 import { auditEndpoints } from "./audit-routes.js";
 import type { OrdersPort } from "./backend.js";
 import { PLAIN, WITH_TOKENS } from "./dialects.js";
@@ -25,7 +26,7 @@ import { orderEndpoints } from "./order-routes.js";
 
 export type ServiceName = "user-service" | "order-service" | "audit-log-service";
 
-export interface ServiceOptions extends ListenerOptions, Reporting {
+export interface ServiceOptions extends ListenerOptions, Reporting, UnknownFieldOptions {
   /** The older service that this port replaces. */
   readonly service: ServiceName;
   readonly orders: OrdersPort;
@@ -92,10 +93,12 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
   return app;
 }
 
-function calls({ service, orders, directory, tokens, callers }: ServiceOptions) {
+function calls(options: ServiceOptions) {
+  const { service, orders, directory, tokens, callers } = options;
   const dialect = tokens === undefined ? PLAIN : WITH_TOKENS;
   return async (api: RestApp): Promise<void> => {
     rejectUnsupportedHeaders(api);
+    reportIgnoredFields(api, options);
     if (tokens !== undefined && service === "user-service") addDialectRoutes(api, ENVELOPE, [loginEndpoint(tokens)]);
     await api.register((own: RestApp, _options, done) => {
       if (tokens !== undefined) requireTokens(own, tokens, callers);

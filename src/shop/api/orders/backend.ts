@@ -6,6 +6,7 @@ import type { AuditEntry, AuditFilter, OrderFilter, Page, UserFilter, Window } f
 import type { CreditedLine, Order, User } from "../../domain/orders/state.js";
 import type { StockPort } from "../inventory/backend.js";
 import type { UserDirectory } from "../users/directory.js";
+import type { UnknownFieldOptions } from "../wire/unknown-fields.js";
 
 export interface Author {
   readonly principal: string;
@@ -95,7 +96,7 @@ export interface OrdersPort {
 }
 
 /** The dependencies of the shop's routes on the node's own REST port. */
-export interface ShopDependencies {
+export interface ShopDependencies extends UnknownFieldOptions {
   readonly orders: OrdersPort;
   readonly stock: StockPort;
   /** The external user service; undefined if users are stored here. */

@@ -257,7 +257,11 @@ const line = withUnknownFields(
     tax_rate: Type.Optional(described(Type.Number({ minimum: 0, maximum: 100 }), "a percentage from 0 to 100")),
   }),
   // A line may come back as it was read. Otherwise `amount` would be a price that is ignored.
-  { harmless: ["line", "name"], sentBack: ["amount"], readIf: ["line", "unit_price", "discount", "tax_rate"] },
+  {
+    harmless: ["line", "name"],
+    sentBack: ["amount", "line", "name"],
+    readIf: ["line", "unit_price", "discount", "tax_rate"],
+  },
 );
 
 /**

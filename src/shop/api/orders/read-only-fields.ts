@@ -11,7 +11,10 @@ const FIXED = {
   ],
 };
 /** Fields that change by themselves, so outdated values are accepted. */
-const VOLATILE = { user: ["updated_at", "updated_by"], order: ["updated_at", "updated_by", "user"] };
+const VOLATILE = {
+  user: ["updated_at", "updated_by"],
+  order: ["updated_at", "updated_by", "user", "credit_notes", "fully_credited", "cancellation"],
+};
 const SYNONYMS = { user: [], order: ["status state", "idempotency_key key"] };
 const ELSEWHERE = {
   hold_seconds: "only a new order with lines is held",

@@ -12,10 +12,11 @@ import { authenticate, type KnownCallers, PRESET_KEY } from "../inventory/access
 import { plainApp, refuseOtherMethods } from "../inventory/base-app.js";
 import { JSON_LINE, shownProblem } from "../inventory/responses.js";
 import { handleErrors, type Reporting } from "../wire/errors.js";
+import { reportIgnoredFields, type UnknownFieldOptions } from "../wire/unknown-fields.js";
 import type { StorePort } from "./backend.js";
 import { storeEndpoints } from "./routes.js";
 
-export interface StoreServerOptions extends ListenerOptions, Reporting, KnownCallers {
+export interface StoreServerOptions extends ListenerOptions, Reporting, KnownCallers, UnknownFieldOptions {
   readonly store: StorePort;
   /** The origins of other web pages that may make changes; default: none. */
   readonly allowedOrigins?: readonly string[];
@@ -76,6 +77,7 @@ async function document(app: RestApp, version: string): Promise<void> {
 
 /** @param otherwise the key of callers that send none */
 function admit(api: RestApp, options: StoreServerOptions, otherwise: string | undefined): void {
+  reportIgnoredFields(api, options);
   api.decorateRequest("principal", "");
   api.decorateRequest("keyId", undefined);
   api.addHook("onRequest", async (request) => {

@@ -1,17 +1,16 @@
 import type { TSchema } from "typebox";
 import type { Dialect } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
-import { rejectStrayQueries, strayValidator } from "../../../api/rest/validator.js";
+import { rejectStrayQueries } from "../../../api/rest/validator.js";
 import { type FieldError, Problem } from "../../../api/schema/problem.js";
-import { strayLog } from "../../../api/schema/unknown-fields.js";
-import { COSTLY_NAMES } from "./costly-names.js";
 import { handleErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
 import { kindsOf } from "./field-schemas.js";
+import { ignoredFields, lenientValidator } from "./unknown-fields.js";
 
 /** Makes this scope's routes validate, respond and fail as the older services for users and orders did. */
 export function useEnvelopes(app: RestApp, reporting: Reporting): void {
   rejectStrayQueries(app);
-  const compile = strayValidator(strayLog(reporting.logger), inOneSentence, COSTLY_NAMES);
+  const compile = lenientValidator(reporting.logger, inOneSentence);
   app.setValidatorCompiler<TSchema>((route) => {
     const kinds = kindsOf(route.schema);
     if (kinds === undefined) return compile(route);
@@ -43,7 +42,11 @@ export class Paged {
 
 /** The dialect of the older services for users and orders, which Folio's own stock routes share. */
 export const ENVELOPE: Dialect = {
-  send: (reply, result) => reply.send({ success: true, ...(result instanceof Paged ? result : { data: result }) }),
+  send: (reply, result) => {
+    const ignored = ignoredFields(reply.request);
+    const content = result instanceof Paged ? result : { data: result };
+    return reply.send({ success: true, ...content, ...(ignored.length > 0 && { ignored_fields: ignored }) });
+  },
 };
 
 const sendError: ProblemWriter = (reply, problem, origin) => {

@@ -1,0 +1,43 @@
+import t from "tap";
+import { startStockServer } from "./inventory/stock-edge.js";
+import { CART, openShop } from "./whole-shop.js";
+
+const NOTES = "/api/v1/orders/1/credit-notes";
+const HEADER = "folio-ignored-fields";
+
+t.test("a response names every field that the call ignored", async (t) => {
+  const { orders, place, stock } = await openShop(t);
+  const plain = await orders("POST", "/api/v1/orders", CART);
+  t.strictSame([Object.keys(plain.body), plain.headers[HEADER]], [["success", "data"], undefined]);
+  const credited = await orders("POST", `${NOTES}?dry=1`, { reduce_by: 5 });
+  t.match(credited, { status: 201, body: { ignored_fields: ["reduce_by", "dry"] } });
+  t.equal(credited.headers[HEADER], "reduce_by, dry");
+  await place();
+  const nested = await orders("POST", "/api/v1/orders", { ...CART, lines: [{ ...CART.lines[0], "größe\n": 1 }] });
+  t.match(nested, { status: 201, headers: { [HEADER]: /^lines\[\]\.gr%C3%B6%C3%9Fe\S+$/ } });
+  const deleted = await orders("DELETE", "/api/v1/orders/2?restock=true", { why: "a test" });
+  t.strictSame(Object(deleted.body).ignored_fields, ["why", "restock"], "also where a call has no body or query");
+
+  const update = { productId: "LAMP", delta: -1, version: 1, idempotencyKey: "k", till: 3 };
+  for (const body of [update, { updates: [update] }]) {
+    const { headers } = await stock.call("POST", "/v1/inventory/updates", body);
+    t.equal(headers[HEADER], body === update ? "till" : "updates[].till");
+  }
+});
+
+t.test("with the setting, such a call is rejected and changes nothing", async (t) => {
+  const { orders, place, replica, lamps } = await openShop(t, { rejectsUnknownFields: true });
+  await place();
+  t.match(await orders("POST", NOTES, { reduce_by: 5 }), { status: 400, body: { error: { message: /reduce_by/ } } });
+  t.equal((await orders("GET", `${NOTES}/1`)).status, 404);
+  const stock = await startStockServer(t, { replica, rejectsUnknownFields: true });
+  t.equal((await stock.call("POST", "/api/v1/stock/changes", { product_id: "LAMP", pieces: 1, till: 3 })).status, 400);
+  t.match(await stock.call("GET", "/v1/inventory/LAMP?till=3"), { status: 400, body: { message: /till/ } });
+  t.equal(lamps(), 8);
+
+  t.equal((await orders("POST", NOTES, { lines: [{ line: 1, quantity: 1 }] })).status, 201);
+  const { data } = Object((await orders("GET", "/api/v1/orders/1")).body);
+  const sentBack = await orders("PUT", "/api/v1/orders/1", { ...data, status: "confirmed" });
+  t.equal(sentBack.status, 200, "a record can still be sent back as it was read");
+  await place({ ...CART, lines: data.lines });
+});
