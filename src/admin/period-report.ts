@@ -12,6 +12,8 @@ export interface ReportSection {
   /** Absent: each row starts with its label. */
   readonly columns?: Row;
   readonly rows: readonly Row[];
+  /** The columns that hold document numbers, which must not break across lines. */
+  readonly numberColumns?: readonly number[];
   /** Sentences below the rows. */
   readonly notes: readonly string[];
 }
@@ -89,27 +91,22 @@ export function reportDocument(report: PeriodReport, name = reportName(report)):
       ["When", "What", "By", "Reason"],
       listed.map((one) => [at(one.time), one.description, authorText(one), one.reason]),
     );
-  const gaps = report.gaps.map((gap) => [
-    rangeText(gap),
-    gap.state,
-    at(gap.time),
-    authorText(gap),
-    gap.document_ref,
-    gap.reason,
-  ]);
-  const reserved = report.open.map((one) => [rangeText(one), at(one.expires_at), authorText(one)]);
-  const open = table("Still reserved", ["Number", "Reserved until", "By"], reserved);
+  const gaps = report.gaps.map(
+    (gap) => [gap, gap.state, at(gap.time), authorText(gap), gap.document_ref, gap.reason] as const,
+  );
+  const reserved = report.open.map((one) => [one, at(one.expires_at), authorText(one)] as const);
+  const open = rangeTable("Still reserved", ["Reserved until", "By"], reserved);
   const closedBy = closed === null ? [] : [`Closed on ${at(closed.time)} by ${authorText(closed)}: ${closed.reason}`];
   return {
     title: `${description === "" ? prefix : `${description} (${prefix})`}, ${periodName(report.period)}`,
     subtitle: `Documents dated ${firstDay} to ${lastDay}. As of ${at(report.time)} (${timeZone}).`,
     sections: [
       numbersSection(report),
-      table("Gaps", ["Number", "State", "When", "By", "Document", "Reason"], gaps),
-      table("Numbers in between that don't belong to this period", ["Number", "Why"], rowsBetween(report)),
+      rangeTable("Gaps", ["State", "When", "By", "Document", "Reason"], gaps),
+      rangeTable("Numbers in between that don't belong to this period", ["Why"], rowsBetween(report)),
       report.is_over ? open : { ...open, notes: [`The period isn't over: its last day is ${lastDay}.`] },
       changes("Counter changes, settings, corrections and explanations", report.changes),
-      { heading: "Closing", rows: [], notes: [...closedBy, ...closingNotes(report)] },
+      { heading: "Closing", rows: [], notes: [...closedBy, ...closingNotes(report), ...loginNotes(report)] },
       ...(closed === null ? [] : [changes("Changes since it was closed", report.after_close)]),
       auditorSection(report, name),
     ],
@@ -127,6 +124,23 @@ function table(heading: string, columns: Row, rows: readonly Row[]): ReportSecti
   return { heading, columns, rows, notes: rows.length === 0 ? ["None."] : [] };
 }
 
+type Range = Pick<
+  PeriodReport["gaps"][number],
+  "first_full_number" | "last_full_number" | "count" | "scope_key" | "period"
+>;
+type RangeRow = readonly [Range, ...string[]];
+
+/** A table whose rows start with numbers. A skipped number may be a bare counter, so a column says whose counter it is. */
+function rangeTable(heading: string, columns: Row, rows: readonly RangeRow[]): ReportSection {
+  const hasPeriods = new Set(rows.map(([range]) => range.period)).size > 1;
+  const series = rows.map(([{ scope_key: scope, period, first_full_number: first }]) =>
+    [scope.replace("=", " "), hasPeriods && /^\d+$/.test(first) ? period : ""].filter(Boolean).join(", "),
+  );
+  const ifNamed = (cell = "") => (series.some(Boolean) ? [cell] : []);
+  const cells = rows.map(([range, ...rest], index) => [rangeText(range), ...ifNamed(series[index]), ...rest]);
+  return { ...table(heading, ["Number", ...ifNamed("Series"), ...columns], cells), numberColumns: [0] };
+}
+
 function numbersSection(report: PeriodReport): ReportSection {
   const { series, omitted } = report;
   const heading = "Numbers";
@@ -138,7 +152,7 @@ function numbersSection(report: PeriodReport): ReportSection {
   if (series.length > 1) {
     const rows = series.map((one) => [one.first_full_number, one.last_full_number, ...countCells(one)]);
     const columns = ["First number", "Last number", "Count", "Of these"];
-    return { heading, columns, rows: [...rows, ["Total", "", ...countCells(report)]], notes };
+    return { heading, columns, rows: [...rows, ["Total", "", ...countCells(report)]], numberColumns: [0, 1], notes };
   }
   const { previous_full_number: previous, next_full_number: next } = only;
   const rows = [
@@ -146,7 +160,7 @@ function numbersSection(report: PeriodReport): ReportSection {
     ["Last number", only.last_full_number, next === null ? "" : `followed by ${next}`],
     ["Count", ...countCells(report)],
   ];
-  return { heading, rows, notes };
+  return { heading, rows, numberColumns: [1, 2], notes };
 }
 
 export function countCells(counts: PeriodReport | PeriodReport["series"][number]): Row {
@@ -155,12 +169,12 @@ export function countCells(counts: PeriodReport | PeriodReport["series"][number]
   return [String(counts.total), counts.skipped === 0 ? parts : `${parts}; ${counts.skipped} more skipped`];
 }
 
-function rowsBetween({ other_periods: others, jumps }: PeriodReport): readonly Row[] {
+function rowsBetween({ other_periods: others, jumps }: PeriodReport): readonly RangeRow[] {
   const why = ({ state, count, first_date: first, last_date: last }: (typeof others)[number]) => {
     if (state === "skipped") return `skipped; listed in the report for ${periodName(first.slice(0, "2026-11".length))}`;
     return count === 1 ? `its document is dated ${first}` : `the first document is dated ${first}, the last ${last}`;
   };
-  return [...others.map((one) => [rangeText(one), why(one)]), ...jumps.map((one) => [rangeText(one), one.reason])];
+  return [...others.map((one) => [one, why(one)] as const), ...jumps.map((one) => [one, one.reason] as const)];
 }
 
 /** The fingerprint ties the printed page to the file. */
@@ -180,16 +194,25 @@ export function fingerprint(link: string): string {
   return link.slice(0, 32).replace(/.{4}(?!$)/g, "$& ");
 }
 
-function rangeText(
-  range: Pick<PeriodReport["gaps"][number], "first_full_number" | "last_full_number" | "count">,
-): string {
+function rangeText(range: Range): string {
   const { first_full_number: first, last_full_number: last, count } = range;
   return count === 1 ? first : `${first} to ${last} (${count})`;
 }
 
+/** An API key without a name is recorded as this prefix and the start of its digest. */
+const UNNAMED = "key:";
+
 /** Any caller can state any name, so the API key is shown beside it, as a login. */
 function authorText({ generated_by: name, principal }: Author): string {
-  const login = principal === "anonymous" || principal === "" ? "no login" : `login ${principal.replace(/^key:/, "")}`;
-  if (name !== "") return `${name} (${login})`;
-  return login === "no login" ? "unknown (no login)" : login;
+  if (principal === "anonymous" || principal === "") return `${name || "unknown"} (no login)`;
+  if (principal.startsWith(UNNAMED)) return `${name || "unknown"} (unnamed login ${principal.slice(UNNAMED.length)})`;
+  return name === "" ? `login ${principal}` : `${name} (login ${principal})`;
+}
+
+function loginNotes({ gaps, open, changes, closed, after_close: later }: PeriodReport): readonly string[] {
+  const authors = [...gaps, ...open, ...changes, ...later, ...(closed === null ? [] : [closed])];
+  if (!authors.some(({ principal }) => principal.startsWith(UNNAMED))) return [];
+  return [
+    "An unnamed login doesn't say who used it. Your administrator can tell whose it is, and give it a name for future entries.",
+  ];
 }

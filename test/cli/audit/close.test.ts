@@ -26,7 +26,10 @@ t.test("a bookkeeper reviews November, closes it, and keeps a report that proves
   t.match(world.refused(draw("INV")), { detail: /is closed/ });
   const saved = (name: string) => readFileSync(join(folder, name), "utf8");
   const first = saved("INV-2026-11.txt");
-  t.match(first, /As of .*by maria \(login [^)]+\): period-end closing.*since it was closed\n {2}None.*signature/s);
+  t.match(
+    first,
+    /As of .*by maria \(unnamed login \w{8}\): period-end closing.*since it was closed\n {2}None.*signature/s,
+  );
 
   t.notMatch(first, /\b(key|record|link|anonymous)/i, "a bookkeeper needs none of these words");
 

@@ -114,6 +114,7 @@ t.test("every variable reaches the configuration", (t) => {
   });
   t.strictSame(config, {
     nodeId: 2,
+    rejectsUnknownFields: false,
     host: "0.0.0.0",
     advertiseAddress: "folio-2.example",
     port: 1,
