@@ -45,7 +45,19 @@ export function encodeMessage(message: Message): string {
   return MARK + JSON.stringify(message, sorted);
 }
 
+/** The message in a stored text, or the text itself if it is a sentence. */
+export function decodeStored(stored: string): Message | string {
+  if (!stored.startsWith(`${MARK}{"id":`)) return stored;
+  try {
+    return JSON.parse(stored.slice(1));
+  } catch {
+    // An old sentence can start with a caller's text, such as a product id.
+    return stored;
+  }
+}
+
 /** The sentence for a stored text. One that was stored as a sentence keeps its wording. */
 export function renderStored(catalog: Catalog, stored: string): string {
-  return stored.startsWith(`${MARK}{"id":`) ? renderMessage(catalog, JSON.parse(stored.slice(1))) : stored;
+  const message = decodeStored(stored);
+  return typeof message === "string" ? message : renderMessage(catalog, message);
 }

@@ -1,3 +1,5 @@
+import { defineLevels } from "../lib/levels.js";
+
 /**
  * What came with which level (src/raft/state-machine/feature-levels.ts). No other file of this machine knows a level:
  * they ask `context.rules`. Every rule is on in a current cluster, so read each flag as `true`. A flag is only off while
@@ -89,26 +91,11 @@ const SINCE = {
 export type Rule = keyof typeof SINCE;
 export type Rules = Readonly<Record<Rule, boolean>>;
 
-const BY_LEVEL = new Map<number, Rules>();
-
-export function rulesAt(level: number): Rules {
-  let rules = BY_LEVEL.get(level);
-  if (rules === undefined) {
-    const flags = Object.entries(SINCE).map(([rule, since]) => [rule, level >= since]);
-    rules = Object.freeze(Object.fromEntries(flags) as Rules);
-    BY_LEVEL.set(level, rules);
-  }
-  return rules;
-}
+export const { rulesAt, levelFor } = defineLevels(SINCE);
 
 export const NEWEST_RULES = rulesAt(Number.POSITIVE_INFINITY);
 
 /** Whether a command, a setting or a token is available. @param needs undefined if it always was */
 export function supports(rules: Rules, needs: Rule | undefined): boolean {
   return needs === undefined || rules[needs];
-}
-
-/** The lowest level that has all of these rules. */
-export function levelFor(needs: readonly (Rule | undefined)[]): number {
-  return needs.reduce((level, rule) => (rule === undefined ? level : Math.max(level, SINCE[rule])), 1);
 }

@@ -1,8 +1,13 @@
 import type { SenderCheck } from "../raft/state-machine/state-machine.js";
 import type { StateStore } from "../raft/storage/state-store.js";
+import { MESSAGES as NUMBERING_MESSAGES } from "../sequence/messages.js";
 import { InventoryMachine } from "./domain/inventory/machine/inventory-machine.js";
 import { OrdersMachine } from "./domain/orders/machine/orders-machine.js";
+import { MESSAGES as ORDER_MESSAGES } from "./domain/orders/messages.js";
 
 export function shopMachines(state: StateStore, senderProblem: SenderCheck) {
-  return { inventory: new InventoryMachine(state, senderProblem), orders: new OrdersMachine(state, senderProblem) };
+  return {
+    inventory: new InventoryMachine(state, senderProblem, { ...NUMBERING_MESSAGES, ...ORDER_MESSAGES }),
+    orders: new OrdersMachine(state, senderProblem, NUMBERING_MESSAGES),
+  };
 }

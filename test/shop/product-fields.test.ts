@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
+import { levelFor } from "../../src/shop/domain/inventory/levels.js";
 import { byName, changeOf, PRODUCT_FIELDS } from "../../src/shop/domain/inventory/product-fields.js";
 import { folio } from "../cli/harness/command-line.js";
 import { LoneReplica, startStockServer, stockOf } from "./api/inventory/stock-edge.js";
@@ -56,7 +57,8 @@ t.test("OpenAPI describes every field, and a value beyond its limits is rejected
 
 t.test("a detail is refused below its level, and from there on kept in the history", async (t) => {
   const lamp = { productId: "A", name: "Lamp", available: 100, price: 1, version: 0 };
-  for (const { key, level } of PRODUCT_FIELDS.filter(({ isDetail }) => isDetail)) {
+  for (const { key, needs } of PRODUCT_FIELDS.filter(({ isDetail }) => isDetail)) {
+    const level = levelFor([needs]);
     const details = { [key]: changeOf(PRODUCT)[key] };
     const command = {
       author: undefined,

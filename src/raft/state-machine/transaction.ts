@@ -1,9 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import type { Applied, CommandContext, Machine, PrepareResult } from "./state-machine.js";
 
-/** From this level on a command may have several parts. */
-export const TRANSACTION_LEVEL = 3;
-
 /** A transaction's results by machine id. A part that did nothing has none. */
 export type TransactionResults = ReadonlyMap<number, unknown>;
 

@@ -12,9 +12,8 @@ import type {
 import type { StateStore } from "../../raft/storage/state-store.js";
 import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
-import { frozenSentence } from "../compat/messages.js";
 import { NumberRenderers } from "../format/render.js";
-import { NEWEST_RULES, rulesAt } from "../levels.js";
+import { rulesAt } from "../levels.js";
 import { keylessProblem, keyProblem } from "../state/api-keys.js";
 import { keysAt } from "../state/idempotency-record.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
@@ -23,7 +22,7 @@ import { CLUSTER } from "../text.js";
 import { AuditChain } from "./audit/chain.js";
 import { auditEntryOf } from "./audit/record.js";
 import { decodeCommand, describeCommand } from "./codec/commands.js";
-import { decodeResult, encodeResult, outcomeOf, recordOf } from "./codec/results.js";
+import { decodeResult, encodeResult, outcomeOf, recordOf, storedText } from "./codec/results.js";
 import { allKeyedDraws } from "./codec/row-keys.js";
 import { scratchOver } from "./dry-run.js";
 import { KeySweep, type Swept } from "./tables/idempotency-sweep.js";
@@ -119,11 +118,11 @@ export class SequenceMachine implements Machine {
   }
 
   /** Checks the sender's key for other machines, because this one holds the keys. */
-  readonly senderProblem: SenderCheck = ({ principal, keyId }, steadyTime) => {
+  readonly senderProblem: SenderCheck = ({ principal, keyId }, steadyTime, level) => {
     const ring = this.tables.keyRing();
     const about = { prefix: undefined, site: () => "" };
     const problem = keylessProblem(ring, principal) ?? (keyId && keyProblem(ring, keyId, about, steadyTime));
-    return problem ? frozenSentence(problem, NEWEST_RULES) : undefined;
+    return problem ? storedText(problem, rulesAt(level)) : undefined;
   };
 
   /** Tries the command on scratch rows, which are discarded. */
@@ -134,8 +133,7 @@ export class SequenceMachine implements Machine {
       decodeCommand(payload),
       withRules(context),
     );
-    if (result.kind === "refused")
-      return { verdict: "refuses", output: frozenSentence(result, rulesAt(context.level)) };
+    if (result.kind === "refused") return { verdict: "refuses", output: storedText(result, rulesAt(context.level)) };
     if (result.kind !== "drawn") return { verdict: "acts", output: "" };
     const { definition, date, scope, ranges, replayed } = result;
     const first = ranges[0]?.first;

@@ -10,7 +10,8 @@ import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/c
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import type { FoundNumber } from "../../sequence/query.js";
 import type { Author } from "../api/orders/backend.js";
-import { ORDER_STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
+import type { StockCommand } from "../domain/inventory/command.js";
+import { rulesAt as stockRulesAt } from "../domain/inventory/levels.js";
 import {
   encodeCommand as encodeStockCommand,
   INVENTORY_MACHINE_ID,
@@ -18,6 +19,7 @@ import {
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import type { OrderedProduct } from "../domain/orders/cart.js";
 import type { OrdersCommand } from "../domain/orders/command.js";
+import { rulesAt } from "../domain/orders/levels.js";
 import { encodeCommand, ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
 import { type Outcome, refuses } from "../domain/orders/outcome.js";
 import type { Order } from "../domain/orders/state.js";
@@ -36,8 +38,6 @@ export interface OrderPartsOptions {
 
 /** Long enough for a caller's retries. */
 const STOCK_KEY_RETENTION_MS = 120_000;
-/** From this level on orders find their product by other spellings, too. */
-const SPELLINGS_LEVEL = 4;
 
 /** The pieces of one product in an order or a line. */
 interface Pieces {
@@ -57,7 +57,7 @@ export class OrderParts {
   async findProduct(asked: string): Promise<OrderedProduct | Outcome> {
     const { products, replica, sellsStockOnly } = this.#options;
     const product = products.product(asked);
-    if (product !== undefined || replica.level < SPELLINGS_LEVEL) return { productId: asked, product };
+    if (product !== undefined || !rulesAt(replica.level).productSpellings) return { productId: asked, product };
     const meant = await products.match(asked);
     if (meant.kind === "known") return { productId: meant.productId, product: products.product(meant.productId) };
     if (meant.kind === "deleted") return refuses("conflict", `product ${meant.productId} was deleted`).outcome;
@@ -84,8 +84,16 @@ export class OrderParts {
   draw(documentRef: string, author: Author, purpose = ""): CommandPart {
     this.#options.prepareDraws();
     const draw: Draw = {
-      ...{ kind: "draw", provenance: provenanceOf(author, purpose), prefix: this.#options.invoicePrefix, count: 1 },
-      ...{ batch: false, contiguous: false, scope: EMPTY_SCOPE, documentDate: "", documentRef, idempotencyKey: "" },
+      kind: "draw",
+      provenance: provenanceOf(author, purpose),
+      prefix: this.#options.invoicePrefix,
+      count: 1,
+      batch: false,
+      contiguous: false,
+      scope: EMPTY_SCOPE,
+      documentDate: "",
+      documentRef,
+      idempotencyKey: "",
     };
     return sequencePart(draw);
   }
@@ -112,7 +120,7 @@ export class OrderParts {
       return { productId, delta, ...unseen, idempotencyKey: randomUUID() };
     });
     const update = { changes, keyRetentionMs: STOCK_KEY_RETENTION_MS };
-    const namesOrder = this.#options.replica.level >= ORDER_STOCK_LEVEL;
+    const namesOrder = stockRulesAt(this.#options.replica.level).namesOrders;
     const command: StockCommand = {
       author: namesOrder ? { ...author, storeId: "" } : undefined,
       reason: namesOrder ? reason : undefined,

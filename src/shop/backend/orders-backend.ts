@@ -11,14 +11,14 @@ import type { Author, Credit, NewCart, NewOrder, OrdersPort, StatusChange } from
 import { INVENTORY_MACHINE_ID } from "../domain/inventory/machine/inventory-machine.js";
 import type { Outcome as StockOutcome } from "../domain/inventory/outcome.js";
 import { pricedCart } from "../domain/orders/cart.js";
-import { ORDERS_LEVEL } from "../domain/orders/command.js";
 import { uncreditedLines } from "../domain/orders/credits.js";
+import { levelFor, type Rule } from "../domain/orders/levels.js";
 import type { AuditTrail } from "../domain/orders/machine/audit-trail.js";
 import { ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
 import { decimalOf, totalsOf } from "../domain/orders/money.js";
-import { CANCELLED, hasShipped, INVOICES_LEVEL, type OrderStatus, takesNumber } from "../domain/orders/orders.js";
-import { acts, type Outcome, outdated, refuses } from "../domain/orders/outcome.js";
+import { CANCELLED, hasShipped, noOrder, type OrderStatus, outdated, takesNumber } from "../domain/orders/orders.js";
+import { acts, type Outcome, readable, refuses } from "../domain/orders/outcome.js";
 import type { AuditEntry, AuditFilter, Page, Window } from "../domain/orders/pages.js";
 import type { Order, User } from "../domain/orders/state.js";
 import { OrderParts, type OrderPartsOptions, orderPart } from "./order-parts.js";
@@ -38,8 +38,6 @@ interface OrdersBackendOptions extends OrderPartsOptions {
 
 /** After losing this many races to concurrent changes, the caller is asked to retry. */
 const ATTEMPTS_MAX = 20;
-/** From this level on, changes of users and deletions can depend on the version that the caller saw. */
-const CONDITIONS_LEVEL = 4;
 
 interface OrderChange {
   /** Chooses the new status from the current order; undefined keeps it. */
@@ -80,11 +78,8 @@ export class OrdersBackend implements OrdersPort {
 
   async change(body: Parameters<OrdersPort["change"]>[0], author: Author): Promise<Outcome> {
     const isConditional = "revision" in body.value && body.value.revision !== undefined;
-    const level = isConditional ? CONDITIONS_LEVEL : ORDERS_LEVEL;
-    return (await this.#propose(
-      [orderPart(body, author)],
-      body.$case === "restoreUser" ? INVOICES_LEVEL : level,
-    )) as Outcome;
+    const needs = body.$case === "restoreUser" ? "restoresUsers" : isConditional ? "conditionalChanges" : "orders";
+    return (await this.#propose([orderPart(body, author)], needs)) as Outcome;
   }
 
   async place(created: NewOrder | NewCart, author: Author): Promise<Outcome> {
@@ -97,7 +92,7 @@ export class OrdersBackend implements OrdersPort {
       const order = orderPart({ $case: "createOrder", value }, author);
       const draw = value.holdMs === undefined ? this.#parts.draw(reference, author) : undefined;
       const stock = this.#parts.taken(piecesOf(value), author);
-      const joint = await this.#jointly([draw, order, stock], "cart" in created ? INVOICES_LEVEL : ORDERS_LEVEL);
+      const joint = await this.#jointly([draw, order, stock], "cart" in created ? "invoices" : "orders");
       if (joint.order !== undefined) return joint.order;
       if (isOutdated(joint)) continue;
       const refusal = refusalOf(joint);
@@ -168,7 +163,7 @@ export class OrdersBackend implements OrdersPort {
   async #untilApplied(id: number, attempt: (seen: Order) => Promise<OrderResults | Outcome>): Promise<Outcome> {
     for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
       const seen = await this.order(id);
-      if (seen === undefined) return refuses("not_found", `there is no order ${id}`).outcome;
+      if (seen === undefined) return readable(noOrder(id).outcome);
       const joint = await attempt(seen);
       if ("refusal" in joint) return joint;
       if (joint.order !== undefined && joint.order.refusal !== "changed_meanwhile") return joint.order;
@@ -183,7 +178,7 @@ export class OrdersBackend implements OrdersPort {
     const { reason, userChecked, customer } = wanted;
     return this.#untilApplied(id, async (seen) => {
       const { revision } = seen;
-      if (wanted.seen !== undefined && wanted.seen !== revision) return outdated(`order ${id}`, revision).outcome;
+      if (wanted.seen !== undefined && wanted.seen !== revision) return readable(outdated({ id, revision }).outcome);
       const status = wanted.status(seen) ?? seen.status;
       if (wanted.seen === undefined && isLateRepeat(seen, status)) return acts({ order: seen }).outcome;
       const parts = await this.#partsWith(seen, status, { author, reason });
@@ -242,7 +237,7 @@ export class OrdersBackend implements OrdersPort {
       const purpose = `order ${id}, credit note for ${seen.invoiceNumber}`;
       const number = isNew ? this.#parts.draw(documentRef, author, purpose) : undefined;
       const stock = isNew && restocks ? this.#parts.returned(back, author, reason) : undefined;
-      return this.#jointly([number, order, stock], INVOICES_LEVEL);
+      return this.#jointly([number, order, stock], "invoices");
     });
   }
 
@@ -262,9 +257,9 @@ export class OrdersBackend implements OrdersPort {
     }
   }
 
-  async #jointly(parts: readonly (CommandPart | undefined)[], level = ORDERS_LEVEL): Promise<OrderResults> {
+  async #jointly(parts: readonly (CommandPart | undefined)[], needs: Rule = "orders"): Promise<OrderResults> {
     const given = parts.filter((part) => part !== undefined);
-    const result = await this.#propose(given, level);
+    const result = await this.#propose(given, needs);
     if (given.length === 1) return { order: result as Outcome, stock: undefined, number: undefined };
     const results = result as TransactionResults;
     const stock = results.get(INVENTORY_MACHINE_ID) as readonly StockOutcome[] | undefined;
@@ -275,11 +270,11 @@ export class OrdersBackend implements OrdersPort {
     };
   }
 
-  #propose([first, ...joined]: readonly CommandPart[], level = ORDERS_LEVEL): Promise<unknown> {
+  #propose([first, ...joined]: readonly CommandPart[], needs: Rule = "orders"): Promise<unknown> {
     const { replica, requestDeadlineMs } = this.#options;
     invariant(first !== undefined, "a command has a part");
     const command = joined.length === 0 ? first : { ...first, joined };
-    return propose(replica, command, { level, deadlineMs: requestDeadlineMs });
+    return propose(replica, command, { level: levelFor([needs]), deadlineMs: requestDeadlineMs });
   }
 
   async user(id: number): Promise<User | undefined> {

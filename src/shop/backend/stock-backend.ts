@@ -8,18 +8,18 @@ import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/c
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import { type StockPort, undecided } from "../api/inventory/backend.js";
 import { STALE_COUNT } from "../domain/inventory/change.js";
-import { levelOf, STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
-import { type HistoryFilter, type HistoryPage, SHELF_LEVEL } from "../domain/inventory/history.js";
-import { KEYED_REQUEST_LEVEL, keyProblemsIn } from "../domain/inventory/keyed-request.js";
+import { levelOf, type StockCommand } from "../domain/inventory/command.js";
+import type { HistoryFilter, HistoryPage } from "../domain/inventory/history.js";
+import { keyProblemsIn } from "../domain/inventory/keyed-request.js";
+import { levelFor, rulesAt } from "../domain/inventory/levels.js";
 import {
   encodeCommand,
   INVENTORY_MACHINE_ID,
   type InventoryMachine,
 } from "../domain/inventory/machine/inventory-machine.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
-import { type Outcome, refused } from "../domain/inventory/outcome.js";
-import type { EventPage, ProductPage, Share } from "../domain/inventory/pages.js";
-import type { Product } from "../domain/inventory/state.js";
+import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
+import type { EventPage, Product, ProductPage, Share } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
 
 /** This many items are applied in less time than a heartbeat allows. */
@@ -93,19 +93,19 @@ export class StockBackend implements StockPort {
     withSold?: boolean,
   ): Promise<readonly Outcome[]> {
     const { orders, replica, requestDeadlineMs } = this.#options;
-    if (replica.level < SHELF_LEVEL && withSold !== true) return this.change(commandWith());
+    if (!rulesAt(replica.level).shelves && withSold !== true) return this.change(commandWith());
     for (let attempt = 1; ; attempt++) {
       const { version = 0 } = (await this.product(productId)) ?? {};
       const pieces = await orders.unshipped(productId, withSold);
       const part = partOf(commandWith({ pieces, version }));
-      const outcomes = (await this.#propose(part, requestDeadlineMs, SHELF_LEVEL)) as readonly Outcome[];
+      const outcomes = (await this.#propose(part, requestDeadlineMs, levelFor(["shelves"]))) as readonly Outcome[];
       if (outcomes[0]?.refusal !== STALE_COUNT || attempt === COUNT_ATTEMPTS_MAX) return outcomes;
     }
   }
 
   #keyProblems({ body }: StockCommand): readonly (Outcome | undefined)[] {
-    const isKnown = body.$case === "update" && this.#options.replica.level >= KEYED_REQUEST_LEVEL;
-    return isKnown ? keyProblemsIn(body.value.changes) : [];
+    const isKnown = body.$case === "update" && rulesAt(this.#options.replica.level).keysMatchRequests;
+    return isKnown ? keyProblemsIn(body.value.changes).map((problem) => problem && readable(problem)) : [];
   }
 
   /**
@@ -138,7 +138,7 @@ export class StockBackend implements StockPort {
     return outcomes;
   }
 
-  #propose(command: ProposedCommand, deadlineMs: number, level = STOCK_LEVEL): Promise<unknown> {
+  #propose(command: ProposedCommand, deadlineMs: number, level = levelFor(["stock"])): Promise<unknown> {
     return propose(this.#options.replica, command, { level, deadlineMs });
   }
 

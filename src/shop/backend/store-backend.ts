@@ -2,7 +2,7 @@ import type { Logger } from "pino";
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Clock } from "../../raft/replica/ports.js";
 import type { SaleAuthor, StorePort, StoreStatus, StoreUpdate } from "../api/store/backend.js";
-import { STOCK_LEVEL, type StockCommand } from "../domain/inventory/command.js";
+import type { StockCommand } from "../domain/inventory/command.js";
 import {
   type KeyedRequest,
   keyAtStore,
@@ -10,11 +10,11 @@ import {
   keyProblem,
   keyProblemsIn,
 } from "../domain/inventory/keyed-request.js";
-import { type Outcome, refused } from "../domain/inventory/outcome.js";
-import type { ProductPage } from "../domain/inventory/pages.js";
-import { isTaken } from "../domain/inventory/settlement.js";
+import { rulesAt } from "../domain/inventory/levels.js";
+import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
 import { productAtStore, type StoreView, sellFromShare } from "../domain/inventory/share-sale.js";
-import type { Product } from "../domain/inventory/state.js";
+import type { Product, ProductPage } from "../domain/inventory/state.js";
+import { isTaken } from "../domain/inventory/stores.js";
 import type { SalesJournal } from "./sales-journal.js";
 import type { StockBackend } from "./stock-backend.js";
 
@@ -242,7 +242,7 @@ export class StoreBackend implements StorePort {
     return Promise.all(
       changes.map(async (change, place) => {
         const problem = problems[place];
-        if (problem !== undefined) return problem;
+        if (problem !== undefined) return readable(problem);
         const outcome = outcomes[place] ?? refused("server_error", "this store is cut off from the others");
         if (UNANSWERED.has(outcome.refusal)) return this.#fromShare(change, outcome, by);
         // An unauthenticated update is refused before its key is looked up, so it settles no doubt.
@@ -305,7 +305,7 @@ export class StoreBackend implements StorePort {
   /** Claims the store and settles its sales, each time the cluster responds. */
   async #claimAndSettle(): Promise<void> {
     const { replica, logger } = this.#options;
-    if (replica.level < STOCK_LEVEL) return;
+    if (!rulesAt(replica.level).stock) return;
     try {
       await this.#openStore();
       await this.#settle();

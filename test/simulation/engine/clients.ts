@@ -1,6 +1,7 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { Replica } from "../../../src/raft/replica/replica.js";
-import { TRANSACTION_LEVEL, type TransactionResults } from "../../../src/raft/state-machine/transaction.js";
+import { logSupports } from "../../../src/raft/state-machine/feature-levels.js";
+import type { TransactionResults } from "../../../src/raft/state-machine/transaction.js";
 import type { Provenance } from "../../../src/sequence/command.js";
 import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
@@ -166,7 +167,7 @@ export class Clients {
     };
     const command = kind.command(step, provenance, this.#world.effects.lives);
     const isJoint = step.kind === JOINT.name;
-    if (command === undefined || (isJoint && replica.level < TRANSACTION_LEVEL)) {
+    if (command === undefined || (isJoint && !logSupports(replica.level, "transactions"))) {
       this.#end(attempt);
       this.#answer(attempt, "NOT_EXECUTED");
       return;

@@ -2,8 +2,7 @@ import { OperatingFailure } from "../../../lib/errors.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Held, HistoryFilter, HistoryPage } from "../../domain/inventory/history.js";
 import { type Outcome, refused } from "../../domain/inventory/outcome.js";
-import type { EventPage, ProductPage, ProductWindow, Share } from "../../domain/inventory/pages.js";
-import type { Product } from "../../domain/inventory/state.js";
+import type { EventPage, Product, ProductPage, ProductWindow, Share } from "../../domain/inventory/state.js";
 
 /** How long the older inventory system remembered the key of an update. */
 export const KEY_RETENTION_MS = 120_000;

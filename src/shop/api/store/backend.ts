@@ -1,7 +1,6 @@
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
-import type { ProductPage } from "../../domain/inventory/pages.js";
-import type { Product } from "../../domain/inventory/state.js";
+import type { Product, ProductPage } from "../../domain/inventory/state.js";
 
 /** A store's connection to the cluster, and how stale its data may be. */
 export interface StoreStatus {

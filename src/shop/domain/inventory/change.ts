@@ -1,16 +1,9 @@
 import type { Change, Outcome } from "../../../generated/folio/inventory/v1/inventory.js";
-import { changeShare, shareInUse } from "./allotments.js";
-import { recordChange, SHELF_LEVEL } from "./history.js";
-import {
-  CHANGE_KEY_TTL_MS,
-  findKey,
-  KEYED_REQUEST_LEVEL,
-  keyedRequest,
-  keyProblem,
-  REFUSAL_KEY_TTL_MS,
-} from "./keyed-request.js";
-import { outcomeOf, refused, versionConflict } from "./outcome.js";
+import { recordChange } from "./history.js";
+import { CHANGE_KEY_TTL_MS, findKey, keyedRequest, keyProblem, REFUSAL_KEY_TTL_MS } from "./keyed-request.js";
+import { outcomeOf, refused, say, storable, versionConflict } from "./outcome.js";
 import type { Product, StockContext, StockState } from "./state.js";
+import { changeShare, shareInUse } from "./stores.js";
 
 /** A stock change, with the fields that it inherits from its command. */
 export interface ChangeRequest {
@@ -55,14 +48,14 @@ interface Move {
  */
 export function decide(state: StockState, asked: ChangeRequest, context: StockContext): Decision {
   const { productId, version, idempotencyKey, anyVersion = false, counted, held } = asked.change;
-  if (productId === "") return refuses(refused("missing_product_id", "invalid request: productId is missing"));
-  if (idempotencyKey === "") return refuses(refused("invalid_request", "invalid request: idempotencyKey is missing"));
+  if (productId === "") return refuses(refused("missing_product_id", say("stockNeedsProduct")));
+  if (idempotencyKey === "") return refuses(refused("invalid_request", say("stockNeedsKey")));
   const known = replayDecision(state, asked, context);
   if (known !== undefined) return known;
   const product = state.product(productId);
-  if (product === undefined) return refuses(refused("product_not_found", `product not found: ${productId}`));
+  if (product === undefined) return refuses(refused("product_not_found", say("stockNoProduct", { productId })));
   if (version !== product.version && !anyVersion) return refuses(versionConflict(product, version));
-  const doubt = context.level < SHELF_LEVEL ? undefined : shelfProblem(state, asked.change, product);
+  const doubt = context.rules.shelves ? shelfProblem(state, asked.change, product) : undefined;
   if (doubt !== undefined) return refuses(doubt);
   const moves = movesOf(asked.change, product);
   const problem = moves.map((move) => problemOf(state, product, move)).find((found) => found !== undefined);
@@ -84,15 +77,15 @@ export function decide(state: StockState, asked: ChangeRequest, context: StockCo
 
 function shelfProblem(state: StockState, change: Change, { productId, version }: Product): Outcome | undefined {
   const { counted = 0, held, transfer, delta } = change;
-  if (held !== undefined && held.version !== version) return refused(STALE_COUNT, `${productId} keeps changing: retry`);
+  if (held !== undefined && held.version !== version)
+    return refused(STALE_COUNT, say("stockStaleCount", { productId }));
   if (held !== undefined && held.pieces > counted) {
-    const detail = `${counted} were counted, but ${held.pieces} are held for orders: ship or cancel those first`;
-    return refused("insufficient_inventory", detail);
+    return refused("insufficient_inventory", say("stockCountBelowHeld", { counted, held: held.pieces }));
   }
   if (transfer === undefined) return undefined;
   const { fromStore, toStore, force } = transfer;
   const unknown = [fromStore, toStore].find((storeId) => storeId !== "" && !state.hasStore(storeId));
-  if (unknown !== undefined) return refused("not_found", `there is no store ${unknown}: allot it a share first`);
+  if (unknown !== undefined) return refused("not_found", say("stockNoStore", { storeId: unknown }));
   const share = state.share(fromStore, productId);
   return fromStore === "" || force === true || share < delta ? undefined : shareInUse(fromStore, share);
 }
@@ -114,25 +107,25 @@ function problemOf(state: StockState, product: Product, { storeId, more }: Move)
   const { productId, available, setAside } = product;
   const there = storeId === "" ? available : state.share(storeId, productId);
   if (there + more < 0) {
-    const place = storeId === "" ? "available" : `at store ${storeId}`;
-    return refused("insufficient_inventory", `insufficient inventory: ${there} ${place}, ${-more} asked for`);
+    const counts = { available: there, asked: -more };
+    const detail = storeId === "" ? say("stockTooFew", counts) : say("stockTooFewAtStore", { ...counts, storeId });
+    return refused("insufficient_inventory", detail);
   }
   const most = storeId === "" ? there : Math.max(setAside, state.store(storeId).setAside);
-  return Number.isSafeInteger(most + more)
-    ? undefined
-    : refused("invalid_request", "invalid delta: there would be too many to count");
+  return Number.isSafeInteger(most + more) ? undefined : refused("invalid_request", say("stockOverflow"));
 }
 
 /** The decision for a retry; undefined if the idempotency key is new or has expired. */
 function replayDecision(
   state: StockState,
   { change, storeId }: ChangeRequest,
-  { steadyTime, level }: StockContext,
+  { steadyTime, rules }: StockContext,
 ): Decision | undefined {
   const kept = findKey(state, { key: change.idempotencyKey, storeId, now: steadyTime });
   if (kept === undefined) return undefined;
-  const problem =
-    level < KEYED_REQUEST_LEVEL ? undefined : keyProblem(kept.request, keyedRequest(change, storeId, steadyTime));
+  const problem = rules.keysMatchRequests
+    ? keyProblem(kept.request, keyedRequest(change, storeId, steadyTime))
+    : undefined;
   return problem === undefined
     ? { verdict: "repeats", isKeyTaken: true, outcome: kept.outcome, effect: undefined }
     : { verdict: "refuses", isKeyTaken: true, outcome: problem, effect: undefined };
@@ -164,7 +157,7 @@ function kindOf({ counted, transfer }: Change): "changed" | "counted" | "transfe
 
 /** Remembers a refusal that another machine decided. */
 export function abortChange(state: StockState, asked: ChangeRequest, why: string, context: StockContext): Outcome {
-  const known = context.level < KEYED_REQUEST_LEVEL ? undefined : replayDecision(state, asked, context);
+  const known = context.rules.keysMatchRequests ? replayDecision(state, asked, context) : undefined;
   if (known !== undefined) return known.outcome;
   const outcome = refused("document_refused", why);
   keep(state, asked, outcome, context);
@@ -179,16 +172,15 @@ function keep(state: StockState, asked: ChangeRequest, outcome: Outcome, context
   const { change, storeId } = asked;
   const { productId, idempotencyKey } = change;
   if (productId === "" || idempotencyKey === "" || outcome.refusal === STALE_COUNT) return;
-  const { steadyTime, level } = context;
+  const { steadyTime, rules } = context;
   // An order guards against repeats itself.
-  if (asked.ofOrder === true && level >= SHELF_LEVEL) return;
-  const request = level < KEYED_REQUEST_LEVEL ? undefined : keyedRequest(change, storeId, steadyTime);
-  const expires = steadyTime + knownMs(asked, outcome, level);
-  state.putIdempotencyEntry(idempotencyKey, { outcome, expires, request }, steadyTime);
+  if (asked.ofOrder === true && rules.ordersNeedNoKeys) return;
+  const request = rules.keysMatchRequests ? keyedRequest(change, storeId, steadyTime) : undefined;
+  const expires = steadyTime + (rules.keysMatchRequests ? knownMs(asked, outcome) : asked.keyRetentionMs);
+  state.putIdempotencyEntry(idempotencyKey, { outcome: storable(outcome, rules), expires, request }, steadyTime);
 }
 
-function knownMs({ change, keyRetentionMs }: ChangeRequest, { refusal }: Outcome, level: number): number {
-  if (level < KEYED_REQUEST_LEVEL) return keyRetentionMs;
+function knownMs({ change, keyRetentionMs }: ChangeRequest, { refusal }: Outcome): number {
   if (refusal !== "") return Math.min(keyRetentionMs, REFUSAL_KEY_TTL_MS);
   // A sender that names no version prevents duplicates in another way, so its key may expire sooner.
   return change.anyVersion === true ? keyRetentionMs : Math.max(keyRetentionMs, CHANGE_KEY_TTL_MS);

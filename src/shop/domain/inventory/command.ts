@@ -1,21 +1,17 @@
 import type { Command, Outcome, ProductChange } from "../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../lib/assert.js";
-import { allot } from "./allotments.js";
+import { decodeStored } from "../../../lib/messages.js";
 import { abortChange, applyChange, type ChangeRequest, type Decision, decide } from "./change.js";
-import { causeOf, HISTORY_LEVEL } from "./history.js";
-import { KEYED_REQUEST_LEVEL, keyProblemsIn } from "./keyed-request.js";
-import { refused } from "./outcome.js";
+import { causeOf } from "./history.js";
+import { keyProblemsIn } from "./keyed-request.js";
+import { levelFor } from "./levels.js";
+import { refused, say } from "./outcome.js";
 import { PRODUCT_FIELDS } from "./product-fields.js";
 import { createProduct, deleteProduct, setProduct } from "./products.js";
-import { openStore, settle } from "./settlement.js";
 import type { StockContext, StockState } from "./state.js";
+import { allot, openStore, settle } from "./stores.js";
 
 export type StockCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
-
-/** The level that introduced stock. */
-export const STOCK_LEVEL = 3;
-/** From this level on, an order can take several products, and stock records which order took them. */
-export const ORDER_STOCK_LEVEL = 5;
 
 /** The lowest level that supports this command. */
 export function levelOf({ reference, reason, generatedBy, body }: StockCommand): number {
@@ -24,7 +20,7 @@ export function levelOf({ reference, reason, generatedBy, body }: StockCommand):
   const changes = body.$case === "update" ? body.value.changes : [];
   const countsOrMoves = changes.some(({ counted, transfer }) => (counted ?? transfer) !== undefined);
   const hasCause = (reference ?? reason ?? generatedBy) !== undefined;
-  return Math.max(hasCause || countsOrMoves ? HISTORY_LEVEL : STOCK_LEVEL, ...fields.map(({ level }) => level));
+  return levelFor([hasCause || countsOrMoves ? "history" : "stock", ...fields.map(({ needs }) => needs)]);
 }
 
 /**
@@ -37,11 +33,11 @@ export function* applying(
   asked: StockContext,
 ): Generator<void, Outcome[], void> {
   const { body } = command;
-  const context = asked.level < HISTORY_LEVEL ? asked : { ...asked, cause: causeOf(command) };
+  const context = asked.rules.history ? { ...asked, cause: causeOf(command) } : asked;
   switch (body.$case) {
     case "update": {
       if (body.value.ofOrder === true) return applyTogether(state, command, context);
-      const problems = context.level < KEYED_REQUEST_LEVEL ? [] : keyProblemsIn(body.value.changes);
+      const problems = context.rules.keysMatchRequests ? keyProblemsIn(body.value.changes) : [];
       return yield* oneByOne(
         changesOf(command),
         (change, place) => problems[place] ?? applyChange(state, change, context),
@@ -103,7 +99,8 @@ export function prepareCommand(state: StockState, command: StockCommand, context
   const decisions = changes.map((asked) => {
     const decision = decide(state, asked, contextOf(command, context));
     if (decision.verdict === "acts" || changes.length === 1) return decision;
-    const detail = `${asked.change.productId}: ${decision.outcome.detail}`;
+    const problem = decodeStored(decision.outcome.detail);
+    const detail = say("stockOfProduct", { productId: asked.change.productId, problem });
     return { ...decision, outcome: { ...decision.outcome, detail } };
   });
   const decisive = decisions.find(({ verdict }) => verdict !== "acts") ?? decisions[0];

@@ -3,14 +3,6 @@ import type { EventKind, Product, StockContext, StockEvent, StockState } from ".
 
 export type { Held, Movement, ProductDetails };
 
-/** From this level on, each change records who made it and why, and stock can be counted and transferred. */
-export const HISTORY_LEVEL = 5;
-/**
- * From this level on, counts allow for orders, moves are checked and recorded with their stores, and orders store no
- * keys.
- */
-export const SHELF_LEVEL = 6;
-
 /** Maps the history's kinds of movement to the kinds of event. */
 const EVENT_KINDS = {
   created: "product_created",
@@ -64,7 +56,7 @@ export function recordChange(state: StockState, change: ProductChange, context: 
     kind,
     available: (isThere ? after.available : 0) - (before?.available ?? 0),
     setAside: (isThere ? after.setAside : 0) - (before?.setAside ?? 0),
-    moved: context.level < SHELF_LEVEL ? undefined : change.moved,
+    moved: context.rules.shelves ? change.moved : undefined,
   };
   state.addEvent({ ...event, kind: EVENT_KINDS[kind], movement });
   if (!isThere || !isLow(after) || (before !== undefined && isLow(before))) return;

@@ -1,11 +1,10 @@
 import type { Change, KeyedRequest, Sale } from "../../../generated/folio/inventory/v1/inventory.js";
-import { type Outcome, refused } from "./outcome.js";
+import type { Message } from "../../../lib/messages.js";
+import { type Outcome, refused, say } from "./outcome.js";
 import type { IdempotencyEntry, StockState } from "./state.js";
 
 export type { KeyedRequest };
 
-/** From this level on, a key belongs to one request and is remembered for a day. */
-export const KEYED_REQUEST_LEVEL = 4;
 /** A client that was cut off may retry a change this much later. */
 export const CHANGE_KEY_TTL_MS = 24 * 3_600_000;
 /** A refusal changed nothing, so its key expires soon and the sender can try again. */
@@ -26,7 +25,12 @@ export function keyedRequest(
 ): KeyedRequest {
   const movement = transfer && `${transfer.fromStore}/${transfer.toStore}`;
   return {
-    ...{ storeId, productId, delta: counted ?? delta, version: anyVersion ? undefined : version, numberSequence, time },
+    storeId,
+    productId,
+    delta: counted ?? delta,
+    version: anyVersion ? undefined : version,
+    numberSequence,
+    time,
     movement: counted === undefined ? movement : "count",
   };
 }
@@ -69,8 +73,9 @@ export function keyProblem(first: KeyedRequest | undefined, request: KeyedReques
   const isLate = request.time - first.time >= ANY_VERSION_MS;
   const names = versions && isLate ? [...others, "version"] : others;
   if (names.length === 0) return undefined;
-  const detail = `this idempotencyKey belongs to a request with another ${names.join(" and ")}: take a new key`;
-  return refused(KEY_REFUSED, detail);
+  const listed: readonly (string | Message)[] = names;
+  const fields = listed.reduce((first, second) => ({ id: "stockAnd", values: { first, second } }));
+  return refused(KEY_REFUSED, say("stockKeyMismatch", { fields }));
 }
 
 /** Refuses each change of a list whose key an earlier change already has: they are two changes, not a retry. */
@@ -78,9 +83,7 @@ export function keyProblemsIn(changes: readonly Change[]): readonly (Outcome | u
   const used = new Set<string>();
   return changes.map(({ productId, idempotencyKey: key }) => {
     if (productId === "" || key === "") return undefined;
-    if (used.has(key)) {
-      return refused(KEY_REFUSED, "a change above in this list has the same idempotencyKey: each needs its own");
-    }
+    if (used.has(key)) return refused(KEY_REFUSED, say("stockKeyRepeated"));
     used.add(key);
     return undefined;
   });

@@ -1,4 +1,8 @@
 import type { Outcome } from "../../../generated/folio/inventory/v1/inventory.js";
+import { type Catalog, encodeMessage, renderStored, type ValuesFor } from "../../../lib/messages.js";
+import { frozenSentence } from "./compat/messages.js";
+import type { Rules } from "./levels.js";
+import { MESSAGES, type MessageId } from "./messages.js";
 import type { Product } from "./state.js";
 
 export type { Outcome };
@@ -10,11 +14,29 @@ export function outcomeOf({ available, version, lastUpdated }: Product): Outcome
 
 /** The refusal of a change whose sender saw another version of the product. */
 export function versionConflict(product: Product, seen: number): Outcome {
-  const detail = `version conflict: expected ${product.version}, got ${seen}`;
+  const detail = say("stockVersionConflict", { expected: product.version, seen });
   return { ...outcomeOf(product), refusal: "version_conflict", detail };
 }
 
-/** @param detail a sentence for the caller */
+/** An id in messages.ts, and the values of its placeholders. */
+type Said<Id extends MessageId> = [id: Id, ...ValuesFor<(typeof MESSAGES)[Id]>];
+
+/** An outcome's `detail`, not yet worded. */
+export function say<Id extends MessageId>(...[id, values]: Said<Id>): string {
+  return encodeMessage({ id, values: values ?? {} });
+}
+
+/** @param detail in the rules, always from `say`; elsewhere a sentence for the caller */
 export function refused(refusal: string, detail: string): Outcome {
   return { refusal, detail, quantity: 0, version: 0, lastUpdated: 0, documentNumber: "" };
+}
+
+/** Gives an outcome the wording that callers read. @param catalog adds the messages of other machines */
+export function readable(outcome: Outcome, catalog: Catalog = MESSAGES): Outcome {
+  return outcome.detail === "" ? outcome : { ...outcome, detail: renderStored(catalog, outcome.detail) };
+}
+
+/** An outcome as the journal and the rows store it. */
+export function storable(outcome: Outcome, rules: Rules): Outcome {
+  return rules.messageIds || outcome.detail === "" ? outcome : { ...outcome, detail: frozenSentence(outcome.detail) };
 }

@@ -1,4 +1,5 @@
 import type { ProductChange, ProductDetails } from "../../../generated/folio/inventory/v1/inventory.js";
+import type { Rule } from "./levels.js";
 
 interface FieldRule {
   /** The field's name in REST and in exported lists. */
@@ -13,8 +14,8 @@ interface FieldRule {
   readonly label: string;
   /** The field's column names in imported lists, in lower case without punctuation, likeliest first. */
   readonly columns: readonly RegExp[];
-  /** The level that introduced the field. Below it, a command with the field is refused: older nodes would drop it. */
-  readonly level: number;
+  /** The rule that introduced the field. Without it, a command with the field is refused: older nodes would drop it. */
+  readonly needs?: Rule;
 }
 
 /** The fields that every product has. */
@@ -30,7 +31,6 @@ const BASICS = {
       /^(?:variantsku|articleno|articlenumber|artikelnummer|artikelnr|artnr|produktnummer|referencia|reference|codigo|code)$/,
       /^(?:id|product|article|artikel|item|producto|produit)$/,
     ],
-    level: 3,
   },
   name: {
     name: "name",
@@ -42,7 +42,6 @@ const BASICS = {
       /^(?:name|productname|title|itemname)$/,
       /^(?:bezeichnung|artikelbezeichnung|nombre|nom|naam|nome|description)$/,
     ],
-    level: 3,
   },
   available: {
     name: "available",
@@ -53,7 +52,6 @@ const BASICS = {
       /^(?:available|quantity|qty|stock|instock|onhand|pieces)$/,
       /^(?:bestand|lagerbestand|menge|anzahl|stuck|cantidad|existencias|quantite|giacenza|voorraad)$/,
     ],
-    level: 3,
   },
   price: {
     name: "price",
@@ -61,7 +59,6 @@ const BASICS = {
     purpose: "what one piece costs",
     label: "Price",
     columns: [/^(?:price|unitprice|salesprice)$/, /^(?:preis|vk|verkaufspreis|precio|prix|prezzo|prijs)$/],
-    level: 3,
   },
 } as const;
 
@@ -74,7 +71,7 @@ const DETAILS = {
     purpose: "where its pieces are stored",
     label: "Location",
     columns: [/^(?:location|shelf|bin|place)$/, /^(?:lagerort|lagerplatz|regal|ubicacion|emplacement)$/],
-    level: 5,
+    needs: "productDetails",
   },
   supplier: {
     name: "supplier",
@@ -83,7 +80,7 @@ const DETAILS = {
     purpose: "who delivers it",
     label: "Supplier",
     columns: [/^(?:supplier|vendor|lieferant|proveedor|fournisseur|fornitore|leverancier)$/],
-    level: 5,
+    needs: "productDetails",
   },
   reorderLevel: {
     name: "reorder_level",
@@ -91,7 +88,7 @@ const DETAILS = {
     purpose: "an event reports when stock falls to it (0 for none)",
     label: "Reorder when no more are left than",
     columns: [/^(?:reorderlevel|reorderpoint|minimumstock|minstock|meldebestand|mindestbestand|stockminimo)$/],
-    level: 5,
+    needs: "productDetails",
   },
 } as const satisfies Record<keyof ProductDetails, FieldRule>;
 
@@ -122,7 +119,6 @@ export const PRODUCT_FIELDS: readonly ProductField[] = (Object.keys(RULES) as Ke
   isDetail: key in DETAILS,
 }));
 
-/** These texts are part of replicated refusals, so changing them needs a new level. */
 export const EXPECTED = { count: "a whole number from 0 on", amount: "a number from 0 on" } as const;
 
 /** Reads a field of a product; "" or 0 if it has none. */

@@ -1,27 +1,22 @@
 import type { NewProduct, Outcome, ProductChange } from "../../../generated/folio/inventory/v1/inventory.js";
 import { type ProductDetails, recordChange } from "./history.js";
-import { outcomeOf, refused, versionConflict } from "./outcome.js";
-import { EXPECTED, PRODUCT_FIELDS, valueIn } from "./product-fields.js";
+import { outcomeOf, refused, say, versionConflict } from "./outcome.js";
+import { PRODUCT_FIELDS, valueIn } from "./product-fields.js";
 import type { StockContext, StockState } from "./state.js";
 
 /** Each change adds 1 to a version, so from this start it never outgrows safe integers. */
 export const INITIAL_VERSION_MAX = 2 ** 52;
 
-/** From this level on a deleted product is distinguished from one that never existed. */
-const DELETIONS_LEVEL = 4;
-/** From this level on, a version that is sent with changed fields is checked. */
-const SET_VERSION_LEVEL = 4;
-
 export function createProduct(state: StockState, created: NewProduct, context: StockContext): Outcome {
   const { productId, name, available, price, version } = created;
   const problem = problemOf(created);
   if (problem !== undefined) return problem;
-  if (name === "") return refused("validation_error", "name is missing");
+  if (name === "") return refused("validation_error", say("stockFieldMissing", { field: "name" }));
   if (!Number.isSafeInteger(version) || version > INITIAL_VERSION_MAX) {
-    return refused("validation_error", "initialVersion is a whole number, at most 2^52");
+    return refused("validation_error", say("stockInvalidVersion"));
   }
   if (state.product(productId) !== undefined) {
-    return refused("validation_error", `there is a product ${productId} already`);
+    return refused("validation_error", say("stockProductExists", { productId }));
   }
   const lastUpdated = context.time;
   const own = { productId, name, available, price, setAside: 0, version: Math.max(1, version), lastUpdated };
@@ -33,11 +28,11 @@ export function createProduct(state: StockState, created: NewProduct, context: S
 export function setProduct(state: StockState, change: ProductChange, context: StockContext): Outcome {
   const { productId } = change;
   const product = state.product(productId);
-  if (product === undefined) return refused("not_found", `product not found: ${productId}`);
+  if (product === undefined) return refused("not_found", say("stockNoProduct", { productId }));
   const problem = problemOf(change);
   if (problem !== undefined) return problem;
   const { version = product.version } = change;
-  if (version !== product.version && context.level >= SET_VERSION_LEVEL) return versionConflict(product, version);
+  if (version !== product.version && context.rules.checksEditVersions) return versionConflict(product, version);
   const changed = {
     ...product,
     name: change.name ?? product.name,
@@ -53,15 +48,12 @@ export function setProduct(state: StockState, change: ProductChange, context: St
 
 export function deleteProduct(state: StockState, productId: string, context: StockContext): Outcome {
   const product = state.product(productId);
-  if (product === undefined) return refused("not_found", `product not found: ${productId}`);
+  if (product === undefined) return refused("not_found", say("stockNoProduct", { productId }));
   if (product.setAside > 0) {
-    return refused(
-      "validation_error",
-      `${product.setAside} of ${productId} are set aside for stores: take them back first`,
-    );
+    return refused("validation_error", say("stockStillAllotted", { setAside: product.setAside, productId }));
   }
   state.deleteProduct(productId);
-  if (context.level >= DELETIONS_LEVEL) state.markDeleted(productId, context.time);
+  if (context.rules.remembersDeletions) state.markDeleted(productId, context.time);
   const gone = { ...product, version: product.version + 1, lastUpdated: context.time };
   recordChange(state, { kind: "deleted", before: product, after: gone }, context);
   return outcomeOf(gone);
@@ -80,11 +72,12 @@ function withDetails(before: ProductDetails | undefined, change: ProductChange):
  * order is fixed.
  */
 function problemOf(change: ProductChange): Outcome | undefined {
-  if (change.productId === "") return refused("validation_error", "productId is missing");
+  if (change.productId === "") return refused("validation_error", say("stockFieldMissing", { field: "productId" }));
   for (const kind of ["count", "amount"] as const) {
     const isValid = (value: number) => value >= 0 && (kind === "count" ? Number.isSafeInteger : Number.isFinite)(value);
     const wrong = PRODUCT_FIELDS.find((field) => field.kind === kind && !isValid(Number(valueIn(change, field))));
-    if (wrong !== undefined) return refused("validation_error", `${wrong.key} is ${EXPECTED[kind]}`);
+    const id = kind === "count" ? "stockInvalidCount" : "stockInvalidAmount";
+    if (wrong !== undefined) return refused("validation_error", say(id, { field: wrong.key }));
   }
   return undefined;
 }

@@ -1,6 +1,6 @@
 import type { Change, Outcome, Sale } from "../../../generated/folio/inventory/v1/inventory.js";
 import { findKey, keyedRequest, keyProblem, requestOfSale } from "./keyed-request.js";
-import { outcomeOf, refused, versionConflict } from "./outcome.js";
+import { outcomeOf, readable, refused, say, versionConflict } from "./outcome.js";
 import type { Product, StockState } from "./state.js";
 
 type KnownState = Pick<StockState, "product" | "share" | "store" | "settledSales" | "idempotencyEntry">;
@@ -63,15 +63,15 @@ export interface ShareSale {
  */
 export function sellFromShare(knowledge: StoreView, change: Change, now: number): ShareSale | undefined {
   const { productId, delta, version, idempotencyKey } = change;
-  if (productId === "") return refuses("missing_product_id", "invalid request: productId is missing");
-  if (idempotencyKey === "") return refuses("invalid_request", "invalid request: idempotencyKey is missing");
+  if (productId === "") return refuses("missing_product_id", say("stockNeedsProduct"));
+  if (idempotencyKey === "") return refuses("invalid_request", say("stockNeedsKey"));
   const known = replayDecision(knowledge, change, now);
-  if (known !== undefined) return { outcome: known, sold: undefined };
+  if (known !== undefined) return { outcome: readable(known), sold: undefined };
   const product = knowledge.state.product(productId);
-  if (product === undefined) return refuses("product_not_found", `product not found: ${productId}`);
+  if (product === undefined) return refuses("product_not_found", say("stockNoProduct", { productId }));
   const here = productAtStore(knowledge, product);
   if (here === undefined) return undefined;
-  if (version !== here.version) return { outcome: versionConflict(here, version), sold: undefined };
+  if (version !== here.version) return { outcome: readable(versionConflict(here, version)), sold: undefined };
   if (delta >= 0) return refuses("cut_off", "this store is cut off from the others: it can sell, and nothing else");
   if (here.available + delta < 0) {
     return refuses(
@@ -104,5 +104,5 @@ function replayDecision(knowledge: StoreView, change: Change, now: number): Outc
 }
 
 function refuses(refusal: string, detail: string): ShareSale {
-  return { outcome: refused(refusal, detail), sold: undefined };
+  return { outcome: readable(refused(refusal, detail)), sold: undefined };
 }

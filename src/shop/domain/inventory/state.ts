@@ -4,6 +4,7 @@ import type {
   Outcome,
   ProductDetails,
 } from "../../../generated/folio/inventory/v1/inventory.js";
+import type { Rules } from "./levels.js";
 
 export interface Product {
   readonly productId: string;
@@ -83,12 +84,38 @@ export interface StockContext {
   readonly time: number;
   /** Like `time`, but it never goes back. Idempotency keys expire by it. */
   readonly steadyTime: number;
-  /** The cluster's level (src/raft/state-machine/feature-levels.ts). */
-  readonly level: number;
+  readonly rules: Rules;
   /** The outputs of the command's earlier parts: the number that was drawn. */
   readonly earlierOutputs?: readonly string[];
   /** The order that takes or returns the pieces, such as "order 7". */
   readonly order?: string | undefined;
   /** Who sent the command and why. Absent while a command is only planned. */
   readonly cause?: Omit<Movement, "kind" | "available" | "setAside">;
+}
+
+/** The pieces of a product that are set aside for a store. */
+export interface Share {
+  readonly storeId: string;
+  readonly productId: string;
+  readonly quantity: number;
+}
+
+export interface ProductWindow {
+  readonly offset: number;
+  readonly limit: number;
+  /** The page starts after this product id; undefined to start at the first. */
+  readonly behind?: string | undefined;
+}
+
+export interface ProductPage {
+  readonly products: readonly Product[];
+  /** The number of all products. */
+  readonly total: number;
+}
+
+export interface EventPage {
+  /** Offsets are consecutive, from the one that was asked for. */
+  readonly events: readonly StockEvent[];
+  /** The offset that the next event will get. */
+  readonly end: number;
 }

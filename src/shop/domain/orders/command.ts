@@ -10,9 +10,6 @@ export type OrdersCommand = Omit<Command, "body"> & { readonly body: NonNullable
 /** The part of the context that comes from the log entry. */
 type Place = Omit<OrdersContext, "by">;
 
-/** The level that introduced users and orders. */
-export const ORDERS_LEVEL = 3;
-
 /** Plans a command without applying it. */
 export function decideCommand(state: OrdersState, { author, body }: OrdersCommand, place: Place): Decision {
   const context = { ...place, by: author?.principal ?? "" };

@@ -1,7 +1,7 @@
 import type { CreditOrder, Order } from "../../../generated/folio/orders/v1/orders.js";
 import { creditedPieces } from "./money.js";
 import { changedMeanwhile, liveOrder, noOrder } from "./orders.js";
-import { acts, type Decision, refuses } from "./outcome.js";
+import { acts, type Decision, refuses, say } from "./outcome.js";
 import type { OrdersContext, OrdersState } from "./state.js";
 
 export const CREDIT_NOTES_MAX = 100;
@@ -15,7 +15,7 @@ export function planCreditOrder(state: OrdersState, credit: CreditOrder, context
   if (known !== undefined) {
     const asked = [lines, reason, restocks];
     const isSame = JSON.stringify([known.lines, known.reason, known.restocks]) === JSON.stringify(asked);
-    if (!isSame) return refuses("conflict", `the key was used for another credit note: ${known.number}`);
+    if (!isSame) return refuses("conflict", say("creditKeyTaken", { number: known.number }));
     return { verdict: "repeats", outcome: { refusal: "", detail: "", user: undefined, order } };
   }
   if (order.revision !== revision) return changedMeanwhile(id);
@@ -50,20 +50,19 @@ export function uncreditedLines({ cart, creditNotes }: Order): CreditOrder["line
 }
 
 function creditProblem({ id, cart, status, invoiceNumber, creditNotes }: Order, lines: CreditOrder["lines"]) {
-  if (cart === undefined) return `order ${id} was placed without lines: cancel it instead`;
-  if (status === "cancelled") return `order ${id} was cancelled: its invoice is void`;
-  if (invoiceNumber === "") return `order ${id} has no invoice yet: cancel it instead`;
-  if (creditNotes.length >= CREDIT_NOTES_MAX)
-    return `order ${id} has ${CREDIT_NOTES_MAX} credit notes, which is the most`;
+  if (cart === undefined) return say("creditNeedsLines", { id });
+  if (status === "cancelled") return say("creditOfCancelled", { id });
+  if (invoiceNumber === "") return say("creditNeedsInvoice", { id });
+  if (creditNotes.length >= CREDIT_NOTES_MAX) return say("creditLimit", { id, max: CREDIT_NOTES_MAX });
   // Line numbers are checked first, because they are used as indexes below.
   const unknown = lines.find(({ line }) => cart.lines[line - 1] === undefined);
-  if (unknown !== undefined) return `order ${id} has no line ${unknown.line}`;
+  if (unknown !== undefined) return say("creditNoLine", { id, line: unknown.line });
   const before = creditNotes.flatMap((note) => note.lines);
   const pieces = creditedPieces(cart, [...before, ...lines]);
   const over = pieces.findIndex((quantity, place) => quantity > (cart.lines[place]?.quantity ?? 0));
   if (over !== -1) {
     const left = (cart.lines[over]?.quantity ?? 0) - (creditedPieces(cart, before)[over] ?? 0);
-    return `line ${over + 1} of order ${id} has ${left} pieces left to credit`;
+    return say("creditTooMany", { id, line: over + 1, left });
   }
-  return lines.length === 0 ? `all of order ${id} was credited` : undefined;
+  return lines.length === 0 ? say("creditNothingLeft", { id }) : undefined;
 }

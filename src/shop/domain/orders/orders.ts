@@ -1,18 +1,11 @@
 import type { ChangeOrder, CreateOrder, DeleteOrder } from "../../../generated/folio/orders/v1/orders.js";
-import { acts, type Decision, outdated, refuses } from "./outcome.js";
+import { acts, type Decision, refuses, say } from "./outcome.js";
 import type { Order, OrdersContext, OrdersState } from "./state.js";
 import { liveUser, noUser } from "./users.js";
 
 export const ORDER_STATUSES = ["pending", "confirmed", "shipped", "delivered", "cancelled"] as const;
 export type OrderStatus = (typeof ORDER_STATUSES)[number];
 export const CANCELLED: OrderStatus = "cancelled";
-
-/** From this level on, orders can have several lines, and their invoices never change. */
-export const INVOICES_LEVEL = 5;
-/**
- * From this level on, an order keeps the reason for its cancellation, and cancelling an invoice with lines is final.
- */
-const CANCELLATIONS_LEVEL = 6;
 
 /** Whether the order is shipped or delivered. */
 export function hasShipped({ status }: { readonly status: string }): boolean {
@@ -29,31 +22,46 @@ export function planCreateOrder(state: OrdersState, created: CreateOrder, contex
   const { userId, productId, askedProductId, quantity, totalPrice, reference, takesStock, cart, holdMs } = created;
   const known = state.order(state.orderWithReference(reference) ?? 0);
   if (known !== undefined) {
-    if (!isRepeated(known, created)) return refuses("conflict", `the key was used for another order: ${known.id}`);
+    if (!isRepeated(known, created)) return refuses("conflict", say("orderKeyTaken", { id: known.id }));
     return { verdict: "repeats", outcome: { refusal: "", detail: "", user: undefined, order: known } };
   }
   let { customer } = created;
   if (!created.foreignUser) {
     const user = liveUser(state, userId);
     if (user === undefined) return noUser(userId);
-    if (!user.active) return refuses("bad_request", `user ${userId} is not active`);
+    if (!user.active) return refuses("bad_request", say("userInactive", { id: userId }));
     customer = { name: user.name, email: user.email };
   }
   const { time, steadyTime, by } = context;
   const order = {
-    ...{ id: state.nextOrderId(), userId, productId, quantity, totalPrice, status: "pending", reference, takesStock },
-    ...{ createdAt: time, updatedAt: time, deleted: false, revision: 1, invoiceNumber: "", creditNotes: [] },
-    ...{ uncheckedUser: created.uncheckedUser, createdBy: by, updatedBy: by, askedProductId },
-    ...(context.level < INVOICES_LEVEL ? {} : { cart, customer }),
+    id: state.nextOrderId(),
+    userId,
+    productId,
+    quantity,
+    totalPrice,
+    status: "pending",
+    reference,
+    takesStock,
+    createdAt: time,
+    updatedAt: time,
+    deleted: false,
+    revision: 1,
+    invoiceNumber: "",
+    creditNotes: [],
+    uncheckedUser: created.uncheckedUser,
+    createdBy: by,
+    updatedBy: by,
+    askedProductId,
+    ...(context.rules.invoices ? { cart, customer } : {}),
   };
   if (holdMs === undefined) return acts({ order: { ...order, ...invoiced(created, context) } });
   return acts({ order: { ...order, hold: { until: time + holdMs, freeAt: steadyTime + holdMs } } });
 }
 
 /** The fields that an order gets with its invoice: number, seller and time. */
-function invoiced({ seller }: Pick<CreateOrder, "seller">, { time, earlierOutputs, level }: OrdersContext) {
+function invoiced({ seller }: Pick<CreateOrder, "seller">, { time, earlierOutputs, rules }: OrdersContext) {
   const invoiceNumber = earlierOutputs?.[0] ?? "";
-  return level < INVOICES_LEVEL ? { invoiceNumber } : { invoiceNumber, seller, invoicedAt: time };
+  return rules.invoices ? { invoiceNumber, seller, invoicedAt: time } : { invoiceNumber };
 }
 
 function isRepeated(known: Order, created: CreateOrder): boolean {
@@ -96,8 +104,8 @@ export function planChangeOrder(state: OrdersState, change: ChangeOrder, context
       takesStock: isRevived ? change.movesStock : order.takesStock,
       cart: change.cart ?? order.cart,
       uncheckedUser: order.uncheckedUser && !change.userChecked,
-      ...(context.level < INVOICES_LEVEL ? {} : { customer: order.customer ?? change.customer }),
-      ...(context.level < CANCELLATIONS_LEVEL ? {} : { cancellation }),
+      ...(context.rules.invoices ? { customer: order.customer ?? change.customer } : {}),
+      ...(context.rules.cancellations ? { cancellation } : {}),
     },
   });
 }
@@ -113,17 +121,16 @@ function isHeld(status: string): boolean {
 }
 
 /** Explains why the status can't change. Orders without lines may change to any status. */
-function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steadyTime, level }: OrdersContext) {
+function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steadyTime, rules }: OrdersContext) {
   const { id, cart, hold, creditNotes } = order;
-  if (endsHold === true && (hold === undefined || hold.freeAt > steadyTime))
-    return `order ${id} is not held, or still is`;
+  if (endsHold === true && (hold === undefined || hold.freeAt > steadyTime)) return say("orderHoldNotExpired", { id });
   if (cart === undefined || status === order.status) return undefined;
   // Payment providers repeat their messages, even after a refund.
-  if (order.status === CANCELLED && order.invoiceNumber !== "" && level >= CANCELLATIONS_LEVEL) {
-    return `order ${id} and its invoice ${order.invoiceNumber} were cancelled: place a new order`;
+  if (order.status === CANCELLED && order.invoiceNumber !== "" && rules.cancellations) {
+    return say("orderCancelled", { id, invoiceNumber: order.invoiceNumber });
   }
-  if (order.status === "delivered") return `order ${id} was delivered: credit what comes back`;
-  return status === CANCELLED && creditNotes.length > 0 ? `order ${id} has credit notes: credit the rest` : undefined;
+  if (order.status === "delivered") return say("orderDelivered", { id });
+  return status === CANCELLED && creditNotes.length > 0 ? say("orderHasCredits", { id }) : undefined;
 }
 
 /** Hides an order. Its number stays used, and its pieces don't return unless it was cancelled first. */
@@ -134,15 +141,20 @@ export function planDeleteOrder(
 ): Decision {
   const order = liveOrder(state, id);
   if (order === undefined) return noOrder(id);
-  if (revision !== undefined && revision !== order.revision) return outdated(`order ${id}`, order.revision);
-  if (order.hold !== undefined) return refuses("conflict", `pieces are held for order ${id}: cancel it first`);
+  if (revision !== undefined && revision !== order.revision) return outdated(order);
+  if (order.hold !== undefined) return refuses("conflict", say("orderStillHeld", { id }));
   return acts({ order: { ...order, deleted: true, updatedAt: time, updatedBy: by, revision: order.revision + 1 } });
 }
 
+/** The refusal of a change that names an old version. */
+export function outdated({ id, revision }: Pick<Order, "id" | "revision">): Decision {
+  return refuses("outdated", say("orderOutdated", { id, version: revision }));
+}
+
 export function changedMeanwhile(id: number): Decision {
-  return refuses("changed_meanwhile", `order ${id} was changed by somebody else: try again`);
+  return refuses("changed_meanwhile", say("orderChanged", { id }));
 }
 
 export function noOrder(id: number): Decision {
-  return refuses("not_found", `there is no order ${id}`);
+  return refuses("not_found", say("orderNotFound", { id }));
 }

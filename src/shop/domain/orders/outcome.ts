@@ -1,4 +1,8 @@
 import type { Order, Outcome, User } from "../../../generated/folio/orders/v1/orders.js";
+import { type Catalog, encodeMessage, renderStored, type ValuesFor } from "../../../lib/messages.js";
+import { frozenSentence } from "./compat/messages.js";
+import type { Rules } from "./levels.js";
+import { MESSAGES, type MessageId } from "./messages.js";
 
 export type { Outcome };
 
@@ -22,12 +26,25 @@ export function acts({ user, order }: { readonly user?: User; readonly order?: O
   return { verdict: "acts", outcome: { refusal: "", detail: "", user, order } };
 }
 
-/** @param detail a sentence for the caller */
+/** An id in messages.ts, and the values of its placeholders. */
+type Said<Id extends MessageId> = [id: Id, ...ValuesFor<(typeof MESSAGES)[Id]>];
+
+/** An outcome's `detail`, not yet worded. */
+export function say<Id extends MessageId>(...[id, values]: Said<Id>): string {
+  return encodeMessage({ id, values: values ?? {} });
+}
+
+/** @param detail in the rules, always from `say`; elsewhere a sentence for the caller */
 export function refuses(refusal: Refusal, detail: string): Decision {
   return { verdict: "refuses", outcome: { refusal, detail, user: undefined, order: undefined } };
 }
 
-/** The refusal of a change that names an old version. @param what such as "order 7" */
-export function outdated(what: string, inForce: number): Decision {
-  return refuses("outdated", `${what} has changed: its version is ${inForce} now`);
+/** Gives an outcome the wording that callers read. @param catalog adds the messages of other machines */
+export function readable(outcome: Outcome, catalog: Catalog = MESSAGES): Outcome {
+  return outcome.detail === "" ? outcome : { ...outcome, detail: renderStored(catalog, outcome.detail) };
+}
+
+/** An outcome as the journal and the rows store it. */
+export function storable(outcome: Outcome, rules: Rules): Outcome {
+  return rules.messageIds || outcome.detail === "" ? outcome : { ...outcome, detail: frozenSentence(outcome.detail) };
 }

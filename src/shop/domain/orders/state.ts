@@ -1,4 +1,5 @@
 import type { Cart, CreditedLine, CreditNote, Line, Order, User } from "../../../generated/folio/orders/v1/orders.js";
+import type { Rules } from "./levels.js";
 
 export type { Cart, CreditedLine, CreditNote, Line, Order, User };
 
@@ -19,8 +20,7 @@ export interface OrdersState {
 
 /** Everything that apply knows beside the command and the state. Its only clock is the entry's. */
 export interface OrdersContext {
-  /** The cluster's level (src/raft/state-machine/feature-levels.ts). */
-  readonly level: number;
+  readonly rules: Rules;
   /** ms since the epoch. */
   readonly time: number;
   /** Like `time`, but it never goes back. Holds expire by it. */

@@ -1,5 +1,5 @@
 import type { ChangeUser, CreateUser, DeleteUser, RestoreUser } from "../../../generated/folio/orders/v1/orders.js";
-import { acts, type Decision, outdated, refuses } from "./outcome.js";
+import { acts, type Decision, refuses, say } from "./outcome.js";
 import type { OrdersContext, OrdersState, User } from "./state.js";
 
 /** Returns a user unless it was deleted. */
@@ -13,14 +13,8 @@ export function versionOf({ revision, updatedAt }: Pick<User, "revision" | "upda
   return revision === 0 ? updatedAt : revision;
 }
 
-/** From this level on changes of users are counted. */
-const REVISIONS_LEVEL = 4;
-
-/** From this level on, deleted users can be restored. */
-const RESTORING_LEVEL = 5;
-
-function revisionAfter({ revision }: Pick<User, "revision">, { level }: OrdersContext): number {
-  return level < REVISIONS_LEVEL ? revision : revision + 1;
+function revisionAfter({ revision }: Pick<User, "revision">, { rules }: OrdersContext): number {
+  return rules.userRevisions ? revision + 1 : revision;
 }
 
 export function planCreateUser(state: OrdersState, { email, name, age }: CreateUser, context: OrdersContext): Decision {
@@ -28,9 +22,9 @@ export function planCreateUser(state: OrdersState, { email, name, age }: CreateU
   // A deleted user keeps the address, since invoices may still go there.
   const holder = state.userWithEmail(email);
   if (holder !== undefined) {
-    const isRestorable = context.level >= RESTORING_LEVEL && state.user(holder)?.deleted === true;
-    const whose = isRestorable ? ` by user ${holder}, who was deleted and can be restored` : "";
-    return refuses("conflict", `the e-mail address ${email} is in use${whose}`);
+    const isRestorable = context.rules.restoresUsers && state.user(holder)?.deleted === true;
+    if (isRestorable) return refuses("conflict", say("userEmailOfDeleted", { email, id: holder }));
+    return refuses("conflict", say("userEmailTaken", { email }));
   }
   const id = state.nextUserId();
   const stamps = { createdAt: time, updatedAt: time, createdBy: by, updatedBy: by };
@@ -67,11 +61,11 @@ function changed(
   const user = liveUser(state, id);
   if (user === undefined) return noUser(id);
   const inForce = versionOf(user);
-  if (seen !== undefined && seen !== inForce) return outdated(`user ${id}`, inForce);
+  if (seen !== undefined && seen !== inForce) return refuses("outdated", say("userOutdated", { id, version: inForce }));
   const { time: updatedAt, by: updatedBy } = context;
   return acts({ user: { ...user, ...change(user), updatedAt, updatedBy, revision: revisionAfter(user, context) } });
 }
 
 export function noUser(id: number): Decision {
-  return refuses("not_found", `there is no user ${id}`);
+  return refuses("not_found", say("userNotFound", { id }));
 }

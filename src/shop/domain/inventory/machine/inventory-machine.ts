@@ -1,6 +1,7 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Command, type Outcome, Result } from "../../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../../lib/assert.js";
+import type { Catalog } from "../../../../lib/messages.js";
 import {
   type Applied,
   type CommandContext,
@@ -12,6 +13,10 @@ import {
 } from "../../../../raft/state-machine/state-machine.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
 import { abortCommand, applying, prepareCommand, refuseCommand, type StockCommand } from "../command.js";
+import { rulesAt } from "../levels.js";
+import { MESSAGES } from "../messages.js";
+import { readable, storable } from "../outcome.js";
+import type { StockContext } from "../state.js";
 import { StockTables } from "./stock-tables.js";
 
 /** Tags stock commands in the log. It must never change. */
@@ -27,11 +32,16 @@ export class InventoryMachine implements Machine {
   /** Called after an entry that added events. */
   onEvents: (() => void) | undefined;
   readonly #senderProblem: SenderCheck;
+  readonly #catalog: Catalog;
   readonly #writer = new BinaryWriter();
   #announcedEvents: number;
 
-  /** @param senderProblem checks a command's sender; by default everyone is allowed */
-  constructor(state: StateStore, senderProblem: SenderCheck = () => undefined) {
+  /**
+   * @param senderProblem checks a command's sender; by default everyone is allowed
+   * @param otherMessages the wording of other machines' refusals, which this one passes on
+   */
+  constructor(state: StateStore, senderProblem: SenderCheck = () => undefined, otherMessages: Catalog = {}) {
+    this.#catalog = { ...otherMessages, ...MESSAGES };
     this.#senderProblem = senderProblem;
     this.tables = new StockTables(state);
     this.#announcedEvents = this.tables.eventCount;
@@ -44,32 +54,37 @@ export class InventoryMachine implements Machine {
   *applying(payload: Uint8Array, context: CommandContext): Steps<Applied> {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
-    if (problem !== undefined) return this.#applied(refuseCommand(command, problem));
-    return this.#applied(yield* applying(this.tables, command, context));
+    if (problem !== undefined) return this.#applied(refuseCommand(command, problem), context);
+    return this.#applied(yield* applying(this.tables, command, withRules(context)), context);
   }
 
   prepare(payload: Uint8Array, context: CommandContext): PrepareResult {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
     if (problem !== undefined) return { verdict: "refuses", output: problem };
-    const { verdict, outcome } = prepareCommand(this.tables, command, context);
-    return { verdict, output: outcome.detail };
+    const { verdict, outcome } = prepareCommand(this.tables, command, withRules(context));
+    return { verdict, output: storable(outcome, rulesAt(context.level)).detail };
   }
 
   abort(payload: Uint8Array, context: CommandContext, why: string): Applied {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
     // The other part may have been refused for the same sender, and another caller may still use the key.
-    if (problem !== undefined) return this.#applied(refuseCommand(command, problem));
-    return this.#applied(abortCommand(this.tables, command, why, context));
+    if (problem !== undefined) return this.#applied(refuseCommand(command, problem), context);
+    return this.#applied(abortCommand(this.tables, command, why, withRules(context)), context);
   }
 
-  #problemOf({ author }: StockCommand, { steadyTime }: CommandContext): string | undefined {
-    return author && this.#senderProblem(author, steadyTime);
+  #problemOf({ author }: StockCommand, { steadyTime, level }: CommandContext): string | undefined {
+    return author && this.#senderProblem(author, steadyTime, level);
   }
 
-  #applied(outcomes: Outcome[]): Applied {
-    return { result: outcomes, record: Result.encode({ outcomes }, this.#writer).finish() };
+  #applied(decided: readonly Outcome[], { level }: CommandContext): Applied {
+    const outcomes = decided.map((outcome) => storable(outcome, rulesAt(level)));
+    return { result: this.#readable(outcomes), record: Result.encode({ outcomes }, this.#writer).finish() };
+  }
+
+  #readable(outcomes: readonly Outcome[]): Outcome[] {
+    return outcomes.map((outcome) => readable(outcome, this.#catalog));
   }
 
   describe(payload: Uint8Array): string | undefined {
@@ -95,8 +110,12 @@ export class InventoryMachine implements Machine {
   }
 
   outcomeOf(_payload: Uint8Array, record: Uint8Array): Outcome[] {
-    return Result.decode(record).outcomes;
+    return this.#readable(Result.decode(record).outcomes);
   }
+}
+
+function withRules({ level, ...context }: CommandContext): StockContext {
+  return { ...context, rules: rulesAt(level) };
 }
 
 export function encodeCommand(command: StockCommand): Uint8Array {

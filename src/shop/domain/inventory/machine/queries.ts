@@ -3,9 +3,7 @@ import { invariant } from "../../../../lib/assert.js";
 import { eachRow, scanRows } from "../../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
 import type { HistoryFilter, HistoryPage, PastChange } from "../history.js";
-import type { EventPage, ProductPage, ProductWindow, Share } from "../pages.js";
-import { ProductSpellings } from "../product-spellings.js";
-import type { EventKind, Product, StockEvent } from "../state.js";
+import type { EventKind, EventPage, Product, ProductPage, ProductWindow, Share, StockEvent } from "../state.js";
 import type { InventoryMachine } from "./inventory-machine.js";
 import {
   ALL_DELETIONS,
@@ -172,4 +170,31 @@ function eventOf({ kind, productId, product, time, documentNumber, movement }: S
   invariant(product !== undefined, "an event has a product");
   // Only the domain writes events, so the kind is valid.
   return { kind: kind as EventKind, product: productOf(productId, product), time, documentNumber, movement };
+}
+
+/** Spaces, hyphens and dashes of every width, and invisible characters. */
+const PASSED_OVER = /[\s\p{Dash_Punctuation}\p{Format}\u2212]/gu;
+
+/** Normalizes a product id: no case, spaces or hyphens. */
+function spellingOf(productId: string): string {
+  return productId.normalize("NFC").replace(PASSED_OVER, "").toLowerCase();
+}
+
+/**
+ * Product ids by their normalized form: about 20 MB for 100 000. Ids are never removed, so a lookup checks whether each
+ * product still exists.
+ */
+class ProductSpellings {
+  readonly #ids = new Map<string, readonly string[]>();
+
+  add(productId: string): void {
+    const spelling = spellingOf(productId);
+    const known = this.#ids.get(spelling) ?? [];
+    if (spelling !== "" && !known.includes(productId)) this.#ids.set(spelling, [...known, productId]);
+  }
+
+  /** All ids that equal this one, ignoring case, spaces and hyphens. */
+  like(productId: string): readonly string[] {
+    return this.#ids.get(spellingOf(productId)) ?? [];
+  }
 }

@@ -9,7 +9,7 @@ import { eachRow } from "../../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
 import { ORDER_STATUSES } from "../orders.js";
 import { type AuditEntry, type AuditFilter, type Page, PageCollector, type Window } from "../pages.js";
-import { GrowingColumn } from "./growing-column.js";
+import { GrowingColumn } from "./lists.js";
 import { ORDERS_MACHINE_ID } from "./orders-machine.js";
 
 interface Kind {

@@ -7,6 +7,7 @@ import {
   User,
 } from "../../../../generated/folio/orders/v1/orders.js";
 import { invariant } from "../../../../lib/assert.js";
+import type { Catalog } from "../../../../lib/messages.js";
 import type {
   Applied,
   CommandContext,
@@ -17,8 +18,9 @@ import type {
 import { Table } from "../../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../../raft/storage/state-store.js";
 import { applyCommand, decideCommand, type OrdersCommand } from "../command.js";
-import { INVOICES_LEVEL } from "../orders.js";
-import { type Decision, refuses } from "../outcome.js";
+import { rulesAt } from "../levels.js";
+import { MESSAGES } from "../messages.js";
+import { type Decision, readable, refuses, storable } from "../outcome.js";
 import type { OrdersState } from "../state.js";
 import { COUNTS_KEY, emailKey, holdKey, orderKey, referenceKey, userKey } from "./keys.js";
 
@@ -34,30 +36,40 @@ export class OrdersMachine implements Machine {
   readonly tables: OrdersTables;
 
   readonly #senderProblem: SenderCheck;
+  readonly #catalog: Catalog;
 
-  /** @param senderProblem checks a command's sender; by default everyone is allowed */
-  constructor(state: StateStore, senderProblem: SenderCheck = () => undefined) {
+  /**
+   * @param senderProblem checks a command's sender; by default everyone is allowed
+   * @param otherMessages the wording of `senderProblem`'s refusals
+   */
+  constructor(state: StateStore, senderProblem: SenderCheck = () => undefined, otherMessages: Catalog = {}) {
+    this.#catalog = { ...otherMessages, ...MESSAGES };
     this.#senderProblem = senderProblem;
     this.tables = new OrdersTables(state);
   }
 
   apply(payload: Uint8Array, context: CommandContext): Applied {
     const command = decodeCommand(payload);
-    const outcome = this.#refusalOf(command, context)?.outcome ?? applyCommand(this.tables, command, context);
-    return { result: outcome, record: Outcome.encode(outcome).finish() };
+    const rules = rulesAt(context.level);
+    const decided =
+      this.#refusalOf(command, context)?.outcome ?? applyCommand(this.tables, command, { ...context, rules });
+    const outcome = storable(decided, rules);
+    return { result: readable(outcome, this.#catalog), record: Outcome.encode(outcome).finish() };
   }
 
   prepare(payload: Uint8Array, context: CommandContext): PrepareResult {
     const command = decodeCommand(payload);
-    const { verdict, outcome } = this.#refusalOf(command, context) ?? decideCommand(this.tables, command, context);
-    const { order, detail } = outcome;
+    const rules = rulesAt(context.level);
+    const { verdict, outcome } =
+      this.#refusalOf(command, context) ?? decideCommand(this.tables, command, { ...context, rules });
+    const { order, detail } = storable(outcome, rules);
     // The stock's history records which order took the pieces.
-    const namesOrder = verdict === "acts" && order !== undefined && context.level >= INVOICES_LEVEL;
+    const namesOrder = verdict === "acts" && order !== undefined && rules.invoices;
     return { verdict, output: namesOrder ? `order ${order.id}` : detail };
   }
 
-  #refusalOf({ author }: OrdersCommand, { steadyTime }: CommandContext): Decision | undefined {
-    const problem = author && this.#senderProblem(author, steadyTime);
+  #refusalOf({ author }: OrdersCommand, { steadyTime, level }: CommandContext): Decision | undefined {
+    const problem = author && this.#senderProblem(author, steadyTime, level);
     return problem === undefined ? undefined : refuses("unauthorized", problem);
   }
 
@@ -75,7 +87,7 @@ export class OrdersMachine implements Machine {
   }
 
   outcomeOf(_payload: Uint8Array, record: Uint8Array): Outcome {
-    return Outcome.decode(record);
+    return readable(Outcome.decode(record), this.#catalog);
   }
 }
 

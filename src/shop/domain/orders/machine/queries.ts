@@ -6,9 +6,8 @@ import { liveOrder } from "../orders.js";
 import type { OrderFilter, Page, UserFilter, Window } from "../pages.js";
 import { liveUser } from "../users.js";
 import { ALL_ORDERS, ALL_USERS, expiredHoldRange } from "./keys.js";
-import { OrderList } from "./order-list.js";
+import { OrderList, UserList } from "./lists.js";
 import type { OrdersMachine } from "./orders-machine.js";
-import { UserList } from "./user-list.js";
 
 const ROWS_PER_SCAN = 5000;
 /** The window for a search by invoice number, which matches one order unless a forced reset repeated it. */

@@ -1,8 +1,7 @@
 import { uncreditedLines } from "../credits.js";
 import { CANCELLED, hasShipped, ORDER_STATUSES } from "../orders.js";
-import { type IdPage, type OrderFilter, PageCollector, type Window } from "../pages.js";
-import type { Order } from "../state.js";
-import { GrowingColumn } from "./growing-column.js";
+import { type IdPage, type OrderFilter, PageCollector, type UserFilter, type Window } from "../pages.js";
+import type { Order, User } from "../state.js";
 
 const ALL_STATUSES: readonly string[] = ORDER_STATUSES;
 const UNKNOWN = 0;
@@ -140,4 +139,85 @@ function statusTest(status: string | undefined, deleted: boolean): (stored: numb
 
 function statusPlace(status: string): number {
   return ALL_STATUSES.indexOf(status) + 1;
+}
+
+interface Listed {
+  readonly text: string;
+  readonly active: boolean;
+  readonly deleted: boolean;
+}
+
+/** A search yields to the event loop after this many users. */
+const USERS_PER_TURN = 50_000;
+
+/** An in-memory index for listing users. */
+export class UserList {
+  /** Indexed by user id. */
+  readonly #users: (Listed | undefined)[] = [];
+
+  /** Adds or updates a user. */
+  put({ id, name, email, active, deleted }: User): void {
+    // The line break keeps a search from matching across name and address.
+    this.#users[id] = { text: plain(`${name}\n${email}`), active, deleted };
+  }
+
+  /** Adds a user from a scan, unless `put` has stored a newer state meanwhile. */
+  putOlder(user: User): void {
+    if (this.#users[user.id] === undefined) this.put(user);
+  }
+
+  async page(
+    { search = "", active, deleted = false }: UserFilter,
+    window: Window,
+    pause: () => Promise<void>,
+  ): Promise<IdPage> {
+    const wanted = plain(search);
+    const found = new PageCollector(window);
+    for (let id = this.#users.length - 1; id > 0; id--) {
+      if (id % USERS_PER_TURN === 0) await pause();
+      const user = this.#users[id];
+      if (user === undefined || user.deleted !== deleted || (active !== undefined && user.active !== active)) continue;
+      if (!user.text.includes(wanted)) continue;
+      found.add(id);
+    }
+    return found.page;
+  }
+}
+
+/** Removes case and accents, so that Soren finds Søren. */
+function plain(text: string): string {
+  const letters = text.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "");
+  return letters.replaceAll("ß", "ss").replace(/[łøđæœı]/g, (letter) => PLAIN_LETTERS[letter] ?? letter);
+}
+
+/** Letters that Unicode doesn't decompose into a base letter and an accent. */
+const PLAIN_LETTERS: Readonly<Record<string, string>> = { ł: "l", ø: "o", đ: "d", æ: "ae", œ: "oe", ı: "i" };
+
+const FIRST_CAPACITY = 1024;
+
+type Values = Uint8Array | Uint32Array | Float64Array;
+
+/** A typed array of whole numbers that grows as needed. Unset ids read as 0. */
+export class GrowingColumn<Kind extends Values> {
+  readonly #create: (length: number) => Kind;
+  #values: Kind;
+
+  constructor(create: (length: number) => Kind) {
+    this.#create = create;
+    this.#values = create(FIRST_CAPACITY);
+  }
+
+  /** The underlying array, for scans. It is valid until the next `set`, and may be longer than the highest id. */
+  get values(): Kind {
+    return this.#values;
+  }
+
+  set(id: number, value: number): void {
+    if (id >= this.#values.length) {
+      const grown = this.#create(Math.max(id + 1, this.#values.length * 2));
+      grown.set(this.#values);
+      this.#values = grown;
+    }
+    this.#values[id] = value;
+  }
 }

@@ -1,9 +1,56 @@
-import type { OpenStore, Outcome, Sale, Settle } from "../../../generated/folio/inventory/v1/inventory.js";
-import { changeShare } from "./allotments.js";
+import type { Allotment, OpenStore, Outcome, Sale, Settle } from "../../../generated/folio/inventory/v1/inventory.js";
 import { recordChange } from "./history.js";
-import { findKey, KEYED_REQUEST_LEVEL, keyProblem, requestOfSale } from "./keyed-request.js";
-import { outcomeOf, refused } from "./outcome.js";
+import { findKey, keyProblem, requestOfSale } from "./keyed-request.js";
+import { outcomeOf, refused, say } from "./outcome.js";
 import type { KnownStore, StockContext, StockState } from "./state.js";
+
+/** Sets a store's share of a product, moving the difference from or to the available stock. Idempotent. */
+export function allot(state: StockState, allotment: Allotment, context: StockContext): Outcome {
+  const { storeId, productId, quantity, force } = allotment;
+  if (storeId === "") return refused("validation_error", say("stockFieldMissing", { field: "storeId" }));
+  if (!Number.isSafeInteger(quantity) || quantity < 0) {
+    return refused("validation_error", say("stockInvalidCount", { field: "quantity" }));
+  }
+  const product = state.product(productId);
+  if (product === undefined) return refused("not_found", say("stockNoProduct", { productId }));
+  const share = state.share(storeId, productId);
+  const more = quantity - share;
+  if (more === 0) return outcomeOf(product);
+  if (more < 0 && !force) return shareInUse(storeId, share);
+  if (more > product.available) {
+    return refused("insufficient_inventory", say("stockTooFew", { available: product.available, asked: more }));
+  }
+  if (!Number.isSafeInteger(Math.max(product.setAside, state.store(storeId).setAside) + more)) {
+    return refused("validation_error", say("stockShareOverflow"));
+  }
+  const changed = {
+    ...product,
+    available: product.available - more,
+    setAside: product.setAside + more,
+    version: product.version + 1,
+    lastUpdated: context.time,
+  };
+  changeShare(state, { storeId, productId }, more);
+  const moved = { pieces: Math.abs(more), fromStore: more < 0 ? storeId : "", toStore: more > 0 ? storeId : "" };
+  recordChange(state, { kind: "set_aside", before: product, after: changed, moved }, context);
+  return outcomeOf(changed);
+}
+
+/** The refusal to lower a share without `force`: an offline store may already have sold it. */
+export function shareInUse(storeId: string, share: number): Outcome {
+  return refused("share_in_use", say("stockShareInUse", { storeId, share }));
+}
+
+interface SharePlace {
+  readonly storeId: string;
+  readonly productId: string;
+}
+
+export function changeShare(state: StockState, { storeId, productId }: SharePlace, more: number): void {
+  const { journal, setAside } = state.store(storeId);
+  state.putStore(storeId, { journal, setAside: setAside + more });
+  state.putShare(storeId, productId, state.share(storeId, productId) + more);
+}
 
 /** Whether another journal sells the store's shares. */
 export function isTaken(store: KnownStore, journal: string): boolean {
@@ -19,7 +66,7 @@ export function openStore(state: StockState, { storeId, journal, closes }: OpenS
     if (store.journal === journal) state.putStore(storeId, { ...store, journal: "" });
   } else if (store.journal !== journal) {
     if (isTaken(store, journal)) {
-      return refused("store_taken", `another node is store ${storeId}, and has stock that was set aside for it`);
+      return refused("store_taken", say("stockStoreTaken", { storeId }));
     }
     state.putStore(storeId, { ...store, journal });
   }
@@ -56,15 +103,15 @@ function settleSale(
 ): Outcome {
   const { productId, quantity, idempotencyKey } = sale;
   const { storeId, keyRetentionMs } = settlement;
-  const { steadyTime, level } = context;
-  const request = level < KEYED_REQUEST_LEVEL ? undefined : requestOfSale(sale, storeId);
+  const { steadyTime, rules } = context;
+  const request = rules.keysMatchRequests ? requestOfSale(sale, storeId) : undefined;
   const kept = findKey(state, { key: idempotencyKey, storeId, now: steadyTime });
   // The cluster may already have this sale, if the store went offline before the response. The version is ignored: a
   // store never sells anything else under a key it knows, and may not have seen the newest version.
   const isOther = request !== undefined && keyProblem(kept?.request, { ...request, version: undefined }) !== undefined;
   if (kept?.outcome.refusal === "" && !isOther) return kept.outcome;
   const product = state.product(productId);
-  if (product === undefined) return refused("product_not_found", `product not found: ${productId}`);
+  if (product === undefined) return refused("product_not_found", say("stockNoProduct", { productId }));
   // The share is only too small if an administrator has lowered it since the sale.
   const fromShare = Math.min(quantity, state.share(storeId, productId));
   const fromAvailable = Math.min(quantity - fromShare, product.available);
@@ -81,5 +128,5 @@ function settleSale(
   const outcome = outcomeOf(changed);
   state.putIdempotencyEntry(idempotencyKey, { outcome, expires: steadyTime + keyRetentionMs, request }, steadyTime);
   // The goods have left the store, so a retry of the sale must succeed.
-  return missing === 0 ? outcome : { ...outcome, detail: `${missing} of ${quantity} sold were not in stock` };
+  return missing === 0 ? outcome : { ...outcome, detail: say("stockOversold", { missing, quantity }) };
 }

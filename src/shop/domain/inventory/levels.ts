@@ -1,0 +1,36 @@
+import { defineLevels } from "../../../lib/levels.js";
+
+/**
+ * What came with which level for stock (src/raft/state-machine/feature-levels.ts). Every rule is on in a current cluster.
+ * A flag is only off while older members are left, or an old log is replayed.
+ */
+const SINCE = {
+  stock: 3,
+
+  /** An idempotency key belongs to one request, and is remembered for a day. */
+  keysMatchRequests: 4,
+  /** A deleted product is distinguished from one that never existed. */
+  remembersDeletions: 4,
+  /** A version that is sent with changed fields is checked. */
+  checksEditVersions: 4,
+
+  /** Each change records who made it and why, and stock can be counted and transferred. */
+  history: 5,
+  /** Products have a location, a supplier and a reorder level. */
+  productDetails: 5,
+  /** An order can take several products, and stock records which order took them. */
+  namesOrders: 5,
+
+  /** Counts allow for unshipped orders. Transfers are checked, and recorded with their stores. */
+  shelves: 6,
+  /** An order's changes store no idempotency keys, because the order guards against repeats itself. */
+  ordersNeedNoKeys: 6,
+
+  /** A refusal is stored as a message id and values, so its wording can change (messages.ts). */
+  messageIds: 9,
+} as const;
+
+export type Rule = keyof typeof SINCE;
+export type Rules = Readonly<Record<Rule, boolean>>;
+
+export const { rulesAt, levelFor } = defineLevels(SINCE);

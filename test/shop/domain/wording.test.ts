@@ -1,0 +1,70 @@
+import t from "tap";
+import { Batch, Group, SessionCommand } from "../../../src/generated/folio/log/v1/log.js";
+import { MESSAGES as NUMBERING } from "../../../src/sequence/messages.js";
+import { MESSAGES as STOCK } from "../../../src/shop/domain/inventory/messages.js";
+import { MESSAGES as ORDERS } from "../../../src/shop/domain/orders/messages.js";
+import {
+  findDifference,
+  type Outcome,
+  Replayer,
+  readRecording,
+  replay,
+  THIS_VERSION,
+  toText,
+} from "../../released/logs/replay.js";
+import { World } from "./inventory/world.js";
+
+const LOGS = readRecording(8).logs.filter(({ rows }) => "m2" in rows);
+
+async function reworded<Result>(run: () => Promise<Result>): Promise<Result> {
+  const catalogs = [NUMBERING, STOCK, ORDERS].map((catalog) => ({ catalog, before: { ...catalog } }));
+  for (const { catalog, before } of catalogs) {
+    Object.assign(catalog, Object.fromEntries(Object.entries(before).map(([id, text]) => [id, `Sorry: ${text}`])));
+  }
+  return run().finally(() => {
+    for (const { catalog, before } of catalogs) Object.assign(catalog, before);
+  });
+}
+
+/** Applies the recorded commands at level 9. */
+async function playAtLevel9() {
+  const payload = SessionCommand.encode({ body: { $case: "raiseLevel", value: { level: 9 } } }).finish();
+  const group = Group.encode({ session: 0, lowWater: 0, commands: [{ request: 0, machine: 0, payload }] }).finish();
+  const raise = toText(Batch.encode({ time: 0, groups: [group] }).finish());
+  const details: string[] = [];
+  const stored: Outcome[] = [];
+  for (const { entries } of LOGS) {
+    const replayer = new Replayer(THIS_VERSION);
+    for (const entry of entries.toSpliced(1, 0, raise)) {
+      const results = [...replayer.apply(entry).values()].flatMap((one) =>
+        one instanceof Map ? [...one.values()] : one,
+      );
+      details.push(...(results.flat() as { detail?: string }[]).flatMap(({ detail }) => detail || []));
+    }
+    stored.push(await replayer.finish());
+  }
+  return { details, stored };
+}
+
+t.test("rewording changes what the shop's callers read, and nothing that is stored", async (t) => {
+  const [before, after] = [await playAtLevel9(), await reworded(playAtLevel9)];
+  t.ok(new Set(before.details).size > 30, "many different refusals");
+  t.same(
+    after.details.filter((detail) => !detail.startsWith("Sorry: ")),
+    [],
+  );
+  t.equal(JSON.stringify(after.stored), JSON.stringify(before.stored));
+});
+
+t.test("below level 9, the shop stores its frozen wording", async (t) => {
+  for (const log of LOGS)
+    t.equal(findDifference(log, await reworded(() => replay(THIS_VERSION, log.entries))), undefined);
+});
+
+t.test("a sentence that starts with a product id like a stored message stays a sentence", async (t) => {
+  const world = new World(undefined, undefined, 8);
+  const productId = '\u001e{"id":"stockOverflow","values":{}}';
+  world.create(productId, 5);
+  const count = { productId, delta: 0, version: 1, idempotencyKey: "k", counted: 1, held: { pieces: 0, version: 7 } };
+  t.equal(world.update(count)?.detail, `${productId} keeps changing: retry`);
+});
