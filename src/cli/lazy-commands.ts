@@ -55,8 +55,13 @@ const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: "restore",
-    description: "create a new cluster with one node from a backup",
+    description: "create a new cluster with one node from an archive or a backup",
     load: async () => (await import("./backup/restore.js")).restoreCommand(),
+  },
+  {
+    name: "start-afresh",
+    description: "give up the numbers in an archive, so that a new cluster may count from 1",
+    load: async () => (await import("./backup/restore.js")).startAfreshCommand(),
   },
   {
     name: "recover",

@@ -7,7 +7,7 @@ import { MeasuredBackend } from "../api/observability/measured-backend.js";
 import type { Tracing } from "../api/observability/spans.js";
 import type { Replica } from "../raft/replica/replica.js";
 import type { StateStore } from "../raft/storage/state-store.js";
-import { systemClock, systemPause } from "../raft/system-clock.js";
+import { systemClock, systemPause, systemTimers } from "../raft/system-clock.js";
 import { PeerClient } from "../raft/transport/grpc/client.js";
 import type { GrpcTransport } from "../raft/transport/grpc/transport.js";
 import type { PeerAddress } from "../raft/transport/transport.js";
@@ -15,12 +15,15 @@ import { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../sequence/machine/sequence-machine.js";
 import { SEQUENCES_KEPT } from "../sequence/machine/tables/tables.js";
 import { NodeAdministration, noteMemberChange } from "./administration.js";
+import { Archiver } from "./archive/archiver.js";
+import { openTarget } from "./archive/target.js";
 import { NodeBackend } from "./backend.js";
 import { NO_INITIAL_SEQUENCES, readInitialSequences } from "./bootstrap/initial-sequences.js";
 import { logZone, Seeder, seedCommand } from "./bootstrap/seeder.js";
 import { ReplicatedKeys } from "./cluster-keys.js";
 import type { NodeConfig } from "./config/config.js";
 import { clearDirectory, writeClaim } from "./data-dir/identity.js";
+import { replacedDataObjection } from "./data-dir/known-files.js";
 import { closeStores, directoriesOf, openStores, type Stores } from "./data-dir/stores.js";
 import { reportFailedCommands } from "./failed-commands.js";
 import { joinCluster, joinOptions } from "./join/membership.js";
@@ -66,6 +69,8 @@ interface Parts extends Servers {
   readonly replica: Replica;
   readonly backend: NodeBackend;
   readonly membership: OwnMembership;
+  /** Undefined without BACKUP_TO. */
+  readonly archiver: Archiver | undefined;
   /** Undefined: tracing is off. */
   readonly tracing: Tracing | undefined;
 }
@@ -114,6 +119,7 @@ async function startOn(
   // The file only matters to a new cluster, so an invalid one must not keep an existing node from starting.
   const isDefining = isFounder && config.sequencesFile !== "" && !seed.isApplied();
   const beginning = isDefining ? await readInitialSequences(config, systemClock.wall()) : NO_INITIAL_SEQUENCES;
+  const archiver = await createArchiver(options, state);
   const transport = buildTransport(options, security.peers, log.storeId);
   const replica = buildReplica(options, {
     stores,
@@ -123,6 +129,7 @@ async function startOn(
     contacts,
     sequencesHash: beginning.hash,
     memberChangeBegun: (change) => noteMemberChange(change, inner, logger),
+    foundingObjection: () => replacedDataObjection(config.dataDir) || (archiver?.foundingObjection() ?? ""),
   });
   const tracing = await startTracing(options, { metrics, machine: sequence, replica });
   const inner = new NodeBackend({
@@ -148,13 +155,11 @@ async function startOn(
   const keys = createKeys(sequence, replica);
   const forPlugins = { mounted, stores, replica, numbers: inner };
   const servers = await buildServers(options, { ...forPlugins, backend, administration, metrics, tracing, keys });
-  const parts: Parts = { ...servers, transport, replica, backend: inner, membership, tracing };
-  try {
-    await listen(parts, options);
-  } catch (error) {
+  const parts: Parts = { ...servers, transport, replica, backend: inner, membership, archiver, tracing };
+  await listen(parts, options).catch(async (error: unknown) => {
     await stopParts(parts, 0);
     throw error;
-  }
+  });
   logListening(options, log.storeId, servers, keys);
   logSecurityWarnings(servers.safety(), config, logger);
   const founding = new Seeder({ beginning, seed, backend: inner, logger });
@@ -183,6 +188,20 @@ async function startOn(
   };
 }
 
+async function createArchiver({ config, logger }: NodeOptions, state: StateStore): Promise<Archiver | undefined> {
+  if (config.archive === undefined) return undefined;
+  return new Archiver({
+    nodeId: config.nodeId,
+    target: await openTarget(config.archive),
+    keepMs: config.archiveKeepDays * 24 * HOUR_MS,
+    state,
+    predecessors: () => [],
+    clock: systemClock,
+    timers: systemTimers,
+    notice: (level, message, details = {}) => logger[level](details, message),
+  });
+}
+
 function startNodeScrub({ config, logger, fatal }: SecuredOptions, stores: Stores, { storage }: NodeMetrics) {
   return startScrub({
     directories: () => directoriesOf(stores, config.dataDir),
@@ -194,7 +213,9 @@ function startNodeScrub({ config, logger, fatal }: SecuredOptions, stores: Store
 }
 
 /** @throws Error when a port is taken */
-async function listen({ replica, rest, grpc, workers, plugins }: Parts, { config, opens }: NodeOptions): Promise<void> {
+async function listen(parts: Parts, { config, opens }: NodeOptions): Promise<void> {
+  const { replica, archiver, rest, grpc, workers, plugins } = parts;
+  archiver?.start(replica);
   await replica.start();
   if (workers === undefined) {
     if (opens?.rest !== false) await rest.listenAt(config.host, config.port);
@@ -288,7 +309,7 @@ const POLL_MS = 10;
 
 /** @returns whether the node has left the cluster, so that its directory can be cleared */
 async function stopParts(
-  { transport, replica, backend, rest, grpc, workers, plugins, membership, tracing }: Parts,
+  { transport, replica, backend, rest, grpc, workers, plugins, membership, archiver, tracing }: Parts,
   graceMs: number,
 ): Promise<boolean> {
   const deadline = systemClock.monotonic() + graceMs;
@@ -305,6 +326,7 @@ async function stopParts(
   // A successor that does not take over in time must not use up the grace of the calls under way.
   if (replica.transferLeadership()) await until(() => !replica.isHandingOver);
   await until(() => backend.callsWaiting === 0);
+  await archiver?.stop();
   const hasLeft = mayLeave && (await membership.leave());
   // Fails the calls that outlasted the grace period, so that the servers can close.
   await replica.stop();

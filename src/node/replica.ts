@@ -78,9 +78,10 @@ export function buildReplica(
     /** The hash of the sequences that this node would create a cluster with. */
     readonly sequencesHash: string;
     readonly memberChangeBegun: (change: BegunMemberChange) => void;
+    readonly foundingObjection: () => string;
   },
 ): Replica {
-  const { stores, machines, transport, metrics, contacts, sequencesHash, memberChangeBegun } = parts;
+  const { stores, machines, transport, metrics, contacts, sequencesHash, memberChangeBegun, foundingObjection } = parts;
   const reach = (port: number) => addressAt(config.advertiseAddress, port);
   const silenceMs = config.learnerExpiryMs;
   return new Replica(
@@ -117,6 +118,7 @@ export function buildReplica(
       randomness: systemRandomness,
       observer: new ReplicaTelemetry(metrics.replica, logger),
       memberChangeBegun,
+      foundingObjection,
       fatal,
     },
   );

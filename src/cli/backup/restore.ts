@@ -1,129 +1,208 @@
-import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { Command, Option } from "commander";
-import { exitCodeHelp } from "../../admin/exit-code.js";
-import { invariant } from "../../lib/assert.js";
+import { resolve } from "node:path";
+import { Command, InvalidArgumentError, Option } from "commander";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
+import { makeDirectory } from "../../lib/atomic-file.js";
+import { retire } from "../../node/archive/layout.js";
 import { fillStores, isBare } from "../../node/data-dir/fill-stores.js";
+import { findReplacedData } from "../../node/data-dir/known-files.js";
 import { isBeingFilled } from "../../node/data-dir/markers.js";
+import type { Reach } from "../../node/recovery/issued.js";
 import { type RestoreReport, restore } from "../../node/recovery/restore.js";
-import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
-import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import { systemClock, systemRandomness } from "../../raft/system-clock.js";
 import { requireEmpty, requireUnused } from "../base/data-dir.js";
-import { asCommandFailure, explainFileError } from "../base/file-errors.js";
+import { until } from "../base/dates.js";
+import { asCommandFailure } from "../base/file-errors.js";
 import { nodeId, safetyDistance } from "../base/option-values.js";
+import { isInteractive, requireYes } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine, writeRecord } from "../output/output.js";
-import { Progress } from "../output/progress.js";
 import { writeProperties } from "../output/tables.js";
-import { mayBeStale, newestBackup } from "./backup-folder.js";
 import { clusterReport, eventsNotice, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
+import { readReplaced, replaceData } from "./replaced-data.js";
+import {
+  describeBackup,
+  inScratchFolder,
+  iso,
+  listClusters,
+  openArchive,
+  openSource,
+  type Source,
+  type SourceOptions,
+} from "./restore-source.js";
 
-interface RestoreOptions {
+/** The node that the restored cluster starts with. */
+interface FirstNode {
   readonly dataDir: string;
   readonly nodeId: number;
   readonly address: string;
-  readonly safetyDistance: number;
+}
+
+interface RestoreOptions extends Partial<FirstNode>, SourceOptions {
+  readonly safetyDistance?: number | "auto";
+  readonly replace?: true | readonly string[];
+  readonly compareWith?: readonly string[];
   readonly keepKeys?: true;
   readonly dryRun?: true;
+  readonly nextSteps: boolean;
   readonly output: OutputFormat;
 }
 
+const NODE_FLAGS = { dataDir: "--data-dir <folder>", nodeId: "--node-id <id>", address: "--address <host:port>" };
+
 export function restoreCommand(): Command {
   const command = new Command("restore")
-    .description("create a new cluster with one node from a backup")
-    .argument("<file>", "a file made by folio backup, or a folder of them for the newest; it is verified first")
-    .requiredOption("--data-dir <folder>", "the new node's folder; it must be empty or not exist")
-    .requiredOption("--node-id <id>", "the new node's id", nodeId)
-    .requiredOption("--address <host:port>", "the address of its peer port, as other nodes reach it", peerAddress)
+    .description("create a new cluster with one node from an archive or a backup")
+    .argument("<source>", "an archive (BACKUP_TO), a file made by folio backup, or a folder of them for the newest")
+    .option(NODE_FLAGS.dataDir, "the new node's folder; it must be empty or not exist, unless you add --replace")
+    .option(NODE_FLAGS.nodeId, "the new node's id", nodeId)
+    .option(NODE_FLAGS.address, "the address of its peer port, as other nodes reach it", peerAddress)
     .addOption(
       new Option(
         "--safety-distance <count>",
-        "how many numbers each counter skips: more than were drawn since the backup",
-      )
-        .argParser(safetyDistance)
-        .default(0),
+        "how many numbers each counter skips: more than were drawn since the backup, or auto for the proposal; " +
+          "required for an archive, 0 for a file if omitted",
+      ).argParser((text) => (text === "auto" ? text : safetyDistance(text))),
     )
+    .option("--until <time>", "leave out later entries of the archive; their numbers are skipped", untilTime)
+    .option("--cluster <id>", "which cluster of the archive, if it has several")
+    .option("--replace [folders...]", "move the data in --data-dir, and in these other nodes' folders, aside")
+    .option("--compare-with <folders...>", "refuse if these stopped nodes know numbers that would be issued again")
     .option("--keep-keys", "keep the backup's API keys; without it all are revoked")
-    .option("--dry-run", "only verify the backup and describe it");
+    .option("--no-next-steps", "don't explain how to start the node")
+    .option("--dry-run", "only verify the source and describe it");
   return addOutputOption(command)
     .addHelpText("after", HELP)
-    .action((source: string, options: RestoreOptions) =>
-      run(source, options).catch((error: unknown) => {
+    .action(async (text: string, options: RestoreOptions) => {
+      const node = options.dryRun ? undefined : requireNode(options, command);
+      try {
+        const source = await openSource(text, options);
+        await (node === undefined ? dryRun(source, options) : run(source, node, options)).finally(() => source.close());
+      } catch (error) {
         throw asCommandFailure(error);
-      }),
-    );
-}
-
-async function run(source: string, options: RestoreOptions): Promise<void> {
-  const isFolder = (await stat(source).catch(() => undefined))?.isDirectory() === true;
-  const file = isFolder ? await newestBackup(source) : source;
-  if (options.dryRun) return writeRecord(options.output, describeBackup(file, await verify(file)));
-  const report = await restoreFile(file, options);
-  if (options.output === "json") writeJson(formatReport(file, report, options));
-  else writeReport(file, report, options);
+      }
+    });
 }
 
 const HELP = `
 Stop the old cluster first, or both would issue the same numbers: its members are not contacted. If the command fails, the
-folder is unchanged. If it is interrupted, no node starts there until you run it again.
+folders are unchanged. If it is interrupted, no node starts a cluster there until you run it again.
+
+--replace first checks that the safety distance covers every number in the data that it replaces. It keeps that data in
+before-restore-*. A file's restore also skips the numbers in BACKUP_TO, if that is set. A dry run of an archive, and --until, build a trial copy in TMPDIR.
 
 The backup's API keys are revoked, since keys that were revoked after it was taken would work again. Start the node with
 ADMIN_API_KEYS to get in and create new ones. If none was revoked since, --keep-keys saves you that.
 
 Examples:
-  $ folio restore folio.backup --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070
-  $ folio restore /backups --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070 --safety-distance 10000
+  $ folio restore s3://backups/folio --dry-run
+  $ folio restore s3://backups/folio --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070 --safety-distance auto
+  $ folio restore folio.backup --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070 --safety-distance 10000
 ${exitCodeHelp}`;
 
-async function restoreFile(file: string, options: RestoreOptions): Promise<RestoreReport> {
-  const { dataDir, nodeId, address, safetyDistance, keepKeys = false } = options;
-  await requireFillable(dataDir);
-  await verify(file);
+function untilTime(text: string): number {
+  const time = Date.parse(until(text));
+  if (Number.isNaN(time)) throw new InvalidArgumentError("Write a time such as 2026-12-18T14:30:00Z.");
+  return time;
+}
+
+/** A dry run needs none of these options, so commander can't require them. */
+function requireNode(options: RestoreOptions, command: Command): FirstNode {
+  const missing = (name: keyof FirstNode) =>
+    command.error(`error: required option '${NODE_FLAGS[name]}' not specified`, {
+      code: "commander.missingMandatoryOptionValue",
+    });
+  const { dataDir = missing("dataDir"), nodeId = missing("nodeId"), address = missing("address") } = options;
+  return { dataDir, nodeId, address };
+}
+
+/** Restores into a folder that is deleted afterwards, unless checking a file's checksums answers all that was asked. */
+async function dryRun(source: Source, options: RestoreOptions): Promise<void> {
+  const verified = await source.verify();
+  const compared = await comparedFolders(options);
+  if (verified !== undefined && options.safetyDistance !== "auto" && compared.length === 0) {
+    return writeRecord(options.output, verified);
+  }
+  const trial = { ...options, safetyDistance: options.safetyDistance ?? "auto" };
+  const build = await prepare(source, compared, trial, { isDryRun: true });
+  const { file, report } = await inScratchFolder((dataDir) => build({ dataDir, nodeId: 1, address: "localhost:7070" }));
+  writeRecord(options.output, {
+    ...describeBackup(file, report.backup),
+    ...source.archive,
+    newest_entry_at: iso(report.time),
+    numbers_per_second: Number(report.rate.toPrecision(3)),
+    proposed_safety_distance: report.proposedDistance,
+  });
+}
+
+async function run(source: Source, node: FirstNode, options: RestoreOptions): Promise<void> {
+  if (source.archive !== undefined && options.safetyDistance === undefined) {
+    await dryRun(source, options);
+    const advice = "add --safety-distance auto to accept the proposal, or give a number";
+    throw new CommandFailure(exitCode.usage, `nothing was changed: ${advice}`);
+  }
+  const { dataDir } = node;
+  const { replace } = options;
+  await (replace === undefined ? requireFillable(dataDir) : requireUnused(dataDir));
+  await source.verify();
   // Verifying may have taken minutes.
-  await requireFillable(dataDir);
-  return fillStores({ dataDir, nodeId, notice }, (stores) =>
-    restore(stores, readSnapshotFile(readWithProgress(file, "writing the new node's data")), {
-      nodeId,
-      address,
-      clusterId: systemRandomness.id(),
-      safetyDistance,
-      now: systemClock.wall(),
-      keepsKeys: keepKeys,
-    }),
-  );
+  if (replace === undefined) await requireFillable(dataDir);
+  const build = await prepare(source, await comparedFolders(options), options, { isDryRun: false });
+  if (replace === undefined) return writeResult({ ...(await build(node)), moved: [] }, source, node, options);
+  await makeDirectory(dataDir);
+  const others = otherFolders(options);
+  const { result, moved } = await replaceData([dataDir, ...others], (staging) => build({ ...node, dataDir: staging }));
+  writeResult({ ...result, moved }, source, node, options);
+}
+
+function otherFolders({ replace, dataDir = "" }: RestoreOptions): readonly string[] {
+  const folders = new Set((typeof replace === "object" ? replace : []).map((folder) => resolve(folder)));
+  if (dataDir !== "") folders.delete(resolve(dataDir));
+  return [...folders];
+}
+
+/** @throws CommandFailure if a folder that was named doesn't exist: a typo must not turn the comparison off */
+async function comparedFolders(options: RestoreOptions): Promise<readonly string[]> {
+  const isFolder = async (path: string) => (await stat(path).catch(() => undefined))?.isDirectory() === true;
+  const { dataDir, replace, compareWith = [] } = options;
+  const folders = [...otherFolders(options), ...compareWith];
+  for (const folder of folders) {
+    if (await isFolder(folder)) continue;
+    throw new CommandFailure(exitCode.usage, `nothing was changed: there is no folder ${folder}`);
+  }
+  if (dataDir === undefined || !(await isFolder(dataDir))) return folders;
+  return replace !== undefined || findReplacedData(dataDir) !== undefined ? [dataDir, ...folders] : folders;
+}
+
+/** Reads what must not be repeated. @returns the restore itself */
+async function prepare(source: Source, compared: readonly string[], options: RestoreOptions, { isDryRun = false }) {
+  const { safetyDistance = 0, keepKeys = false } = options;
+  const replaced: { folder: string; reaches: readonly Reach[] }[] = [];
+  for (const folder of compared) replaced.push({ folder, reaches: await readReplaced(folder) });
+  const later = await source.later();
+  if (later?.isComplete === false && safetyDistance === "auto" && !isDryRun) {
+    const why = "the proposal can't cover numbers that the archive has lost";
+    throw new CommandFailure(exitCode.usage, `nothing was changed: give --safety-distance a number, because ${why}`);
+  }
+  const knowledge = { replaced, later };
+  return ({ dataDir, nodeId, address }: FirstNode) =>
+    source.load(async ({ parts, log }, file) => {
+      const cluster = { nodeId, address, clusterId: systemRandomness.id(), now: systemClock.wall() };
+      const report = await fillStores({ dataDir, nodeId, notice }, (stores) =>
+        restore(stores, parts, { ...cluster, ...knowledge, log, safetyDistance, keepsKeys: keepKeys }),
+      );
+      return { file, report };
+    });
 }
 
 /** The folder must be empty, or hold only the leftovers of an interrupted restore. */
 async function requireFillable(dataDir: string): Promise<void> {
   if (await isBeingFilled(dataDir)) await requireUnused(dataDir);
-  else if (!(await isBare(dataDir))) await requireEmpty(dataDir);
-}
-
-/** Reads the whole file. @throws CommandFailure if it is missing or damaged */
-async function verify(file: string): Promise<SnapshotHeader> {
-  let header: SnapshotHeader | undefined;
-  try {
-    for await (const part of readSnapshotFile(readWithProgress(file, "checking the backup"))) {
-      if (part.kind === "header") header = part.header;
-    }
-  } catch (error) {
-    throw explainFileError(file, error);
-  }
-  invariant(header !== undefined, "a snapshot begins with its header");
-  return header;
-}
-
-async function* readWithProgress(file: string, title: string): AsyncIterable<Uint8Array> {
-  const progress = new Progress({ title, bytesTotal: (await stat(file)).size });
-  for await (const chunk of createReadStream(file) as AsyncIterable<Uint8Array>) {
-    progress.bytes(chunk.length);
-    yield chunk;
-  }
-  progress.done({ isResult: false });
+  else if (!(await isBare(dataDir))) await requireEmpty(dataDir, ", or add --replace");
 }
 
 /** Warns about the remaining ways to issue a number twice. */
-function repeatWarning({ backup, time }: RestoreReport, isStale: boolean, { safetyDistance }: RestoreOptions): string {
+function repeatWarning({ backup, knownUntil, safetyDistance }: RestoreReport, isStale: boolean): string {
   const stale = isStale ? " The backup may be stale: its node could not confirm that it was up to date." : "";
   const missing =
     safetyDistance > 0
@@ -132,48 +211,85 @@ function repeatWarning({ backup, time }: RestoreReport, isStale: boolean, { safe
   // Not the time of the backup itself: a node that was cut off lacks draws from before then.
   return (
     `Stop the nodes of the old cluster ${backup.clusterId} before you start this one: both would issue the same numbers.` +
-    `${stale} Numbers drawn after ${iso(time)}, its newest entry, are not in the backup ${missing}.`
+    `${stale} Numbers drawn after ${iso(knownUntil)}, its newest entry, are not in the backup ${missing}.`
   );
 }
 
-function describeBackup(file: string, header: SnapshotHeader) {
-  const { clusterId, position, nodeId, version, time } = header;
-  const source = { cluster_id: clusterId, node_id: nodeId, ...position, version, taken_at: iso(time) };
-  return { file, ...source, may_be_stale: mayBeStale({ path: file, header }) };
+interface Restored {
+  readonly file: string;
+  readonly report: RestoreReport;
+  readonly moved: readonly string[];
 }
 
-function formatReport(file: string, report: RestoreReport, options: RestoreOptions) {
+function writeResult({ file, report, moved }: Restored, { archive }: Source, node: FirstNode, options: RestoreOptions) {
   const { rows, bytes, time } = report;
   const backup = { ...describeBackup(file, report.backup), newest_entry_at: iso(time), rows, bytes };
-  return { ...clusterReport(report), backup, warning: repeatWarning(report, backup.may_be_stale, options) };
-}
-
-function iso(time: number): string {
-  return new Date(time).toISOString();
-}
-
-function writeReport(file: string, report: RestoreReport, options: RestoreOptions): void {
-  const {
-    backup,
-    warning,
-    series: _,
-    revoked_keys: revoked,
-    members: __,
-    ...cluster
-  } = formatReport(file, report, options);
-  writeLine(`Restored into ${options.dataDir}, as node ${options.nodeId} of a new cluster, from this backup:`);
-  writeProperties(backup);
+  const warning = repeatWarning(report, backup.may_be_stale);
+  const cluster = { ...clusterReport(report), safety_distance: report.safetyDistance };
+  if (options.output === "json") return writeJson({ ...cluster, backup, archive, moved_aside: moved, warning });
+  writeLine(`Restored into ${node.dataDir}, as node ${node.nodeId} of a new cluster, from this backup:`);
+  writeProperties({ ...backup, ...archive });
   writeLine("The new cluster:");
-  writeProperties(cluster);
-  writeSeries(clusterReport(report));
+  const { series: _, revoked_keys: revoked, members: __, ...shown } = cluster;
+  writeProperties(shown);
+  writeSeries(cluster);
+  if (moved.length > 0) writeLine(`\nThe old data is in ${moved.join(", ")}, until you delete it.`);
   writeLine(`\n${warning}`);
   writeLine(eventsNotice(report));
   if (revoked.length > 0) writeLine(`\n${keysAdvice(revoked)}`);
-  writeLine(nextSteps(options));
+  if (options.nextSteps) writeLine(nextSteps(node));
 }
 
 function keysAdvice(names: readonly string[]): string {
   return `The API keys of ${names.join(", ")} were revoked, since any that were revoked after the backup was taken would work again.
 To get in, start the node with ADMIN_API_KEYS=KEY, a key of your choice. Then give each caller a new key:
   folio keys rotate ${names[0]} --api-key KEY`;
+}
+
+interface AfreshOptions {
+  readonly keep?: string;
+  readonly yes?: true;
+}
+
+export function startAfreshCommand(): Command {
+  return new Command("start-afresh")
+    .description("give up the numbers in an archive, so that a new cluster may count from 1")
+    .argument("[archive]", "a folder or s3://bucket/path; default: BACKUP_TO")
+    .option("--keep <cluster-id>", "give up all clusters but this one")
+    .option("--yes", "do not ask")
+    .addHelpText("after", AFRESH_HELP)
+    .action((text: string | undefined, options: AfreshOptions) =>
+      startAfresh(text ?? process.env["BACKUP_TO"] ?? "", options).catch((error: unknown) => {
+        throw asCommandFailure(error);
+      }),
+    );
+}
+
+const AFRESH_HELP = `
+Nothing is deleted, and \`folio restore --cluster ID\` can still restore what you gave up. Waiting nodes continue within seconds.
+
+Examples:
+  $ folio start-afresh s3://backups/folio
+${exitCodeHelp}`;
+
+async function startAfresh(text: string, { keep, yes }: AfreshOptions): Promise<void> {
+  if (text === "") throw new CommandFailure(exitCode.usage, "name the archive, or set BACKUP_TO");
+  if (keep !== undefined && !/^[0-9a-f]{32}$/.test(keep)) {
+    throw new CommandFailure(exitCode.usage, "--keep needs a cluster id of 32 hexadecimal digits");
+  }
+  const { target, catalog } = await openArchive(text);
+  try {
+    const clusters = catalog.clusters.filter(({ id, isRetired }) => id !== keep && !isRetired);
+    const what = clusters.length > 0 ? `cluster ${listClusters(clusters)}` : catalog.backupFile;
+    if (what === undefined) return writeLine(`${target.name} holds nothing to give up.`);
+    if (yes === undefined) {
+      const unchanged = `nothing was changed: confirm with --yes to give up ${what}`;
+      if (!isInteractive()) throw new CommandFailure(exitCode.usage, unchanged);
+      await requireYes(`The numbers of ${what} may then be issued again. Give them up?`, "nothing was changed");
+    }
+    await retire(target, catalog, keep);
+    writeLine(`Gave up ${what}. Nothing was deleted.`);
+  } finally {
+    target.close();
+  }
 }

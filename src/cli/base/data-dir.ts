@@ -20,11 +20,11 @@ async function entriesOf(folder: string): Promise<readonly string[]> {
 }
 
 /** @throws CommandFailure if the folder contains any of a node's files */
-export async function requireEmpty(dataDir: string): Promise<void> {
+export async function requireEmpty(dataDir: string, otherwise = ""): Promise<void> {
   if (ownNames(await entriesOf(dataDir)).length === 0) return;
   throw new CommandFailure(
     exitCode.conflict,
-    `${dataDir} is not empty: choose a folder that is, or does not exist yet`,
+    `${dataDir} is not empty: choose a folder that is, or does not exist yet${otherwise}`,
   );
 }
 
@@ -75,10 +75,10 @@ export function asideOrder(names: readonly string[]): readonly string[] {
  * Moves a node's files into a subfolder, which also works at the root of a volume.
  * @returns the subfolder, or undefined if there was nothing to move
  */
-export async function setAside(dataDir: string, now: Date): Promise<string | undefined> {
+export async function setAside(dataDir: string, now: Date, prefix = SET_ASIDE): Promise<string | undefined> {
   const entries = ownNames(await entriesOf(dataDir)).filter((name) => !name.startsWith(SET_ASIDE));
   if (entries.length === 0) return undefined;
-  const aside = join(dataDir, `${SET_ASIDE}${fileStamp(now)}`);
+  const aside = join(dataDir, `${prefix}${fileStamp(now)}`);
   await mkdir(aside);
   for (const name of asideOrder(entries)) await rename(join(dataDir, name), join(aside, name));
   await syncDirectory(aside);

@@ -6,12 +6,14 @@ import type { NamedKey } from "../../api/auth/caller-name.js";
 import type { TokenSettings } from "../../api/auth/jwt.js";
 import { type ShopConfig, shopSettings } from "../../shop/settings/settings.js";
 import {
+  type ArchiveLocation,
   ConfigError,
   type Founder,
   hostOf,
   type Interfaces,
   nodeIdMax,
   ownAddress,
+  parseArchive,
   parseJoin,
   parseKeys,
   parsePeers,
@@ -216,6 +218,9 @@ export interface Config extends ShopConfig {
   readonly holdLevel: boolean;
   /** 0: never. */
   readonly scrubIntervalHours: number;
+  /** undefined: no continuous backup. */
+  readonly archive: ArchiveLocation | undefined;
+  readonly archiveKeepDays: number;
   readonly autoCreate: boolean;
   /** The default for sequences without a time zone; "": none was chosen, so UTC. */
   readonly timeZone: string;
@@ -289,6 +294,14 @@ const environmentSchema = Type.Object({
   // two snapshots and two backups at once would come too close to that.
   SNAPSHOT_BYTES_PER_SECOND: integer(mebibyte, 2 ** 40, 32 * mebibyte),
   SCRUB_INTERVAL_HOURS: integer(0, 500, 24),
+  BACKUP_TO: optional("\\S", "a folder, or s3://bucket/path"),
+  BACKUP_KEEP_DAYS: integer(1, 36_600, 7),
+  // Other programs read these too, so they are only checked if BACKUP_TO needs them.
+  AWS_ACCESS_KEY_ID: optional("", "an access key's id"),
+  AWS_SECRET_ACCESS_KEY: optional("", "an access key"),
+  AWS_SESSION_TOKEN: optional("", "a session token"),
+  AWS_REGION: optional("", "a region"),
+  AWS_ENDPOINT_URL: optional("", "a URL"),
   HOLD_LEVEL: flag(false),
   AUTO_CREATE: flag(true),
   TIME_ZONE: described(
@@ -491,12 +504,15 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     snapshotBytesPerSecond: variables.SNAPSHOT_BYTES_PER_SECOND,
     holdLevel: variables.HOLD_LEVEL,
     scrubIntervalHours: variables.SCRUB_INTERVAL_HOURS,
+    archive: variables.BACKUP_TO === undefined ? undefined : parseArchive("BACKUP_TO", variables.BACKUP_TO, env),
+    archiveKeepDays: variables.BACKUP_KEEP_DAYS,
     autoCreate: variables.AUTO_CREATE,
     timeZone: variables.TIME_ZONE,
     idempotencyRetentionHours: variables.IDEMPOTENCY_RETENTION_HOURS,
     idempotencyKeysMax: variables.IDEMPOTENCY_KEYS_MAX,
     ...shopSettings.read(variables),
-    ...{ tokens: tokenConfig(variables), tokenSecret: variables.TOKEN_SECRET },
+    tokens: tokenConfig(variables),
+    tokenSecret: variables.TOKEN_SECRET,
   };
   if (config.join.length > 0) checkJoiner(config, variables);
   else checkFounder(config, variables, env);

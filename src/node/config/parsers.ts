@@ -182,3 +182,61 @@ export function plainEnvironment(env: NodeJS.ProcessEnv, names: readonly string[
   });
   return { ...env, ...Object.fromEntries(given) };
 }
+
+/** Where an archive is. S3 settings that are undefined are left to the AWS SDK. */
+export type ArchiveLocation =
+  | { readonly kind: "folder"; readonly path: string }
+  | {
+      readonly kind: "s3";
+      readonly bucket: string;
+      /** Without slashes at either end; "": the whole bucket. */
+      readonly path: string;
+      readonly region: string | undefined;
+      readonly endpoint: string | undefined;
+      readonly credentials: S3Credentials | undefined;
+    };
+
+interface S3Credentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+}
+
+const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9._-]{1,254})((?:\/[^/\s?#]+)*)\/?$/;
+
+/** Whether the text names a URL of any scheme rather than a path. A Windows drive has one letter. */
+export function isUrl(text: string): boolean {
+  return /^[a-z][a-z0-9+.-]+:\//i.test(text);
+}
+
+/** @param name what the text is called in an error @throws ConfigError */
+export function parseArchive(name: string, text: string, env: NodeJS.ProcessEnv): ArchiveLocation {
+  if (!isUrl(text)) return { kind: "folder", path: text };
+  const [, bucket, path = ""] = S3_URL.exec(text) ?? [];
+  if (bucket === undefined) {
+    // Not the text itself: a URL may hold a password.
+    throw new ConfigError(name, `${name} is not a valid location; expected a folder, or s3://bucket/path.`);
+  }
+  const first = (...names: string[]) => names.map((each) => env[each]).find((value) => Boolean(value));
+  const endpoint = first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+  if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint))) {
+    throw new ConfigError(
+      "AWS_ENDPOINT_URL",
+      "AWS_ENDPOINT_URL is not a URL; expected one such as https://s3.example.",
+    );
+  }
+  // Stores other than AWS have no regions, but signatures need one.
+  const region = first("AWS_REGION", "AWS_DEFAULT_REGION") ?? (endpoint === undefined ? undefined : "us-east-1");
+  return { kind: "s3", bucket, path: path.slice(1), region, endpoint, credentials: parseCredentials(env) };
+}
+
+function parseCredentials(env: NodeJS.ProcessEnv): S3Credentials | undefined {
+  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, AWS_SESSION_TOKEN: token } = env;
+  if (accessKeyId && secretAccessKey) return { accessKeyId, secretAccessKey, ...(token && { sessionToken: token }) };
+  if (!accessKeyId && !secretAccessKey) return undefined;
+  const missing = accessKeyId ? "AWS_SECRET_ACCESS_KEY" : "AWS_ACCESS_KEY_ID";
+  throw new ConfigError(
+    missing,
+    `${missing} is empty; expected both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither.`,
+  );
+}

@@ -3,7 +3,9 @@ import { variableNames } from "./config.js";
 import { ConfigError, plainText, quoted } from "./parsers.js";
 
 /** Variables that hold secrets. Selected by name, so that new ones are covered too. */
-export const secretVariables: readonly string[] = variableNames.filter((name) => /(KEYS?|SECRET|PASSWORD)$/.test(name));
+export const secretVariables: readonly string[] = variableNames.filter((name) =>
+  /(KEYS?|SECRET|PASSWORD|TOKEN)$/.test(name),
+);
 
 const BYTES_MAX = 65_536;
 

@@ -1,8 +1,30 @@
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { CLAIM, isStoreName } from "./identity.js";
 import { MARKS } from "./markers.js";
 
 /** The prefix of the folders in which a repair keeps old data. Nodes ignore them. */
 export const SET_ASIDE = "set-aside-";
+/** The prefix of the folders in which a restore keeps the data that it replaced. */
+export const BEFORE_RESTORE = "before-restore-";
+
+/** The newest folder of replaced data; undefined if there is none. */
+export function findReplacedData(dataDir: string): string | undefined {
+  const name = readdirSync(dataDir)
+    .sort()
+    .findLast((each) => each.startsWith(BEFORE_RESTORE));
+  return name && join(dataDir, name);
+}
+
+/** Why an empty node must not create a cluster in this directory, as a clause; "" if it may. */
+export function replacedDataObjection(dataDir: string): string {
+  const folder = findReplacedData(dataDir);
+  if (folder === undefined) return "";
+  return (
+    `${folder} holds data from before a restore, so this node waits for the restored cluster instead of creating one. ` +
+    "If the restore didn't finish, run it again. To count from 1 on purpose, move that folder away"
+  );
+}
 
 /**
  * Filters the names in a data directory to those that Folio created. Anything else, such as a volume's lost+found, may

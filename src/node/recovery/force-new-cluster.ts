@@ -10,6 +10,7 @@ import { readHeader } from "../../raft/state-machine/header.js";
 import type { Provenance } from "../../sequence/command.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
 import { type Survey, survey } from "./inspect.js";
+import type { Reach } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { OfflineNode } from "./offline-node.js";
 import { continued, type PlanKeeper, type RecoveryPlan } from "./plan.js";
@@ -106,6 +107,8 @@ interface Beginning extends RecoveryPlan {
   readonly term: number;
   /** The new base of the log, after a restore. */
   readonly base?: LogCut;
+  /** Numbers that the stores lack, but that are known to have been issued. */
+  readonly known?: readonly Reach[];
   readonly by: "recover" | "restore";
   readonly reason: string;
   /** The surviving data can't show which keys were revoked since. */
@@ -116,7 +119,7 @@ interface Beginning extends RecoveryPlan {
 export async function continueAlone(
   stores: Stores,
   cluster: NewCluster,
-  { knownUntil, safetyDistance, end, term, base, by, reason, revokesKeys }: Beginning,
+  { knownUntil, safetyDistance, known = [], end, term, base, by, reason, revokesKeys }: Beginning,
 ): Promise<Omit<RecoveryReport, "before">> {
   const { nodeId, address, clusterId, now } = cluster;
   const { log, state } = stores;
@@ -131,8 +134,7 @@ export async function continueAlone(
   await node.lead(configuration, term, base);
   const provenance: Provenance = { principal: by, clientId: "", generatedBy: "", correlationId: "", requestId: "" };
   const window = { from: knownUntil, to: Math.max(node.time, now), now };
-  const series =
-    safetyDistance === 0 ? [] : await skipAhead(node, state, { distance: safetyDistance, provenance, reason, window });
+  const series = await skipAhead(node, state, { distance: safetyDistance, known, provenance, reason, window });
   const revoked = revokesKeys ? await revokeKeys(node, provenance, window.to) : [];
   await node.checkpoint();
   const lastCursor = await new EventCursors(state).lastUpTo(end.index);

@@ -49,11 +49,13 @@ export async function* definitionsOf(state: StateStore): AsyncGenerator<Definiti
 /**
  * Yields every series of the sequence that has a row, in any period and scope, and for each known scope the periods
  * that started in the window.
+ * @param others series that are known to exist in the lost data
  */
 export async function candidateSeries(
   state: StateStore,
   definition: Definition,
   window: Window,
+  others: readonly SeriesName[] = [],
 ): Promise<readonly CandidateSeries[]> {
   const { prefix, scope } = definition;
   const candidates: CandidateSeries[] = [];
@@ -68,6 +70,12 @@ export async function candidateSeries(
       scopeKeys.add(scopeKey);
       known.add(nameOf(period, scopeKey));
     }
+  }
+  for (const { period, scopeKey } of others) {
+    if (known.has(nameOf(period, scopeKey)) || !reaches(definition, period, scopeKey)) continue;
+    candidates.push({ prefix, period, scopeKey, isKnown: false, isReachable: true });
+    scopeKeys.add(scopeKey);
+    known.add(nameOf(period, scopeKey));
   }
   for (const period of periodsIn(definition, window)) {
     for (const scopeKey of scopeKeys) {
@@ -87,7 +95,8 @@ export function assertPlausible({ from, to }: Pick<Window, "from" | "to">): void
   );
 }
 
-function reaches(definition: Definition, period: string, scopeKey: string): boolean {
+/** Whether the definition has a series with this period and scope. */
+export function reaches(definition: Definition, period: string, scopeKey: string): boolean {
   const isPeriod =
     definition.resetRule === "never" ? period === "" : period !== "" && dayOfPeriod(period, definition) !== undefined;
   return isPeriod && scopeValuesOf(definition.scope, scopeKey) !== undefined;

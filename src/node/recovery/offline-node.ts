@@ -10,7 +10,7 @@ import { mountMachines } from "../state-machines.js";
 import { checkpoint, type Stores, writeLog } from "./stores.js";
 
 const ENTRIES_PER_READ = 256;
-const CHECKPOINT_BYTES = 8 * 1024 * 1024;
+export const CHECKPOINT_BYTES = 8 * 1024 * 1024;
 
 /**
  * Appends entries to a stopped node's log and applies them, as the cluster's only member. It leaves the log, state,
@@ -63,7 +63,7 @@ export class OfflineNode {
     const hardState = { term, votedFor: this.#nodeId };
     await writeLog(this.#stores.log, { hardState, ...(base === undefined ? {} : { base }), entries: [entry] });
     this.#end = { index: entry.index, term: entry.term };
-    await this.#applyLog();
+    await this.applyLog();
   }
 
   /** Applies the commands as one entry with this timestamp, and returns their results. */
@@ -106,11 +106,11 @@ export class OfflineNode {
     const entry: Entry = { index: this.#end.index + 1, term: this.#end.term, body };
     await writeLog(this.#stores.log, { entries: [entry] });
     this.#end = { index: entry.index, term: entry.term };
-    await this.#applyLog();
+    await this.applyLog();
   }
 
   /** Applies the entries that the state doesn't have yet. */
-  async #applyLog(): Promise<void> {
+  async applyLog(): Promise<void> {
     const { log, state } = this.#stores;
     while (this.#replicated.applied.index < this.#end.index) {
       const first = this.#replicated.applied.index + 1;

@@ -1,24 +1,78 @@
+import { Batch } from "../../generated/folio/log/v1/log.js";
+import type { Entry, Position } from "../../raft/core/types.js";
 import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
-import { ReplicatedState } from "../../raft/state-machine/replicated-state.js";
+import { journalLink } from "../../raft/state-machine/journal.js";
+import { type OwnOutcomes, ReplicatedState } from "../../raft/state-machine/replicated-state.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import type { SnapshotPart } from "../../raft/storage/snapshot/stream.js";
 import type { StateBuilder, StateRow, StateStore } from "../../raft/storage/state-store.js";
 import { mountMachines } from "../state-machines.js";
 import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
+import { DISTANCE_MAX, proposeDistance, type Reach, readReaches, recentRate, seriesId } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
-import { RecoveryRefused, rowsOf, type Stores } from "./stores.js";
+import { CHECKPOINT_BYTES } from "./offline-node.js";
+import { checkpoint, RecoveryRefused, rowsOf, type Stores } from "./stores.js";
 
 export interface RestoreReport extends Omit<RecoveryReport, "before"> {
   readonly backup: SnapshotHeader;
-  /** The cluster time of the backup's newest entry, in ms since the epoch. */
+  /** The cluster time of the newest restored entry, in ms since the epoch. */
   readonly time: number;
+  /** Up to this time, every number is either restored or skipped. */
+  readonly knownUntil: number;
   readonly rows: number;
   readonly bytes: number;
+  /** Numbers per second of the busiest sequence, shortly before `knownUntil`. */
+  readonly rate: number;
+  readonly proposedDistance: number;
+  readonly safetyDistance: number;
 }
 
-export interface RestoredCluster extends NewCluster {
+/** Consecutive entries of an archive. */
+export interface ArchivedEntries {
+  readonly entries: readonly Entry[];
+  /** The block that the journal must have afterwards, and the object that says so. */
+  readonly expected?: { readonly index: number; readonly journalHash: string; readonly place: string };
+  /** The replay ends before the first entry after this time. */
+  readonly until?: number;
+}
+
+export interface RestoreSource {
+  /** A backup's parts in order, as from readSnapshotFile. */
+  readonly parts: AsyncIterable<SnapshotPart>;
+  /** The entries after the backup. */
+  readonly log?: AsyncIterable<ArchivedEntries> | undefined;
+}
+
+/** What happened after the point that is restored. */
+export interface LaterHistory {
+  readonly clusters: readonly string[];
+  readonly reaches: readonly Reach[];
+  /** Of its newest entry, in ms since the epoch. */
+  readonly time: number;
+  readonly rate: number;
+}
+
+export interface RestoredCluster extends Omit<NewCluster, "safetyDistance">, Pick<RestoreSource, "log"> {
+  /** auto: the proposal. */
+  readonly safetyDistance: number | "auto";
   /** By default all keys are revoked, because one that was revoked after the backup would work again. */
   readonly keepsKeys?: boolean;
+  /** Its numbers are skipped, and the safety distance comes on top. */
+  readonly later?: LaterHistory | undefined;
+  /** The data of stopped nodes. The restore is refused if it would issue one of their numbers again. */
+  readonly replaced?: readonly { readonly folder: string; readonly reaches: readonly Reach[] }[];
+}
+
+/** A replay computed other results than the cluster that wrote the archive. */
+export class DigestMismatch extends Error {
+  override readonly name = "DigestMismatch";
+  /** @param soundUntil the time of the last entry whose digest matched, in ms since the epoch */
+  constructor(
+    message: string,
+    readonly soundUntil: number,
+  ) {
+    super(message);
+  }
 }
 
 /** Greater than every key of the state. */
@@ -32,39 +86,126 @@ const AFTER_ALL_KEYS = "\x7f";
  * interrupted, so the caller must remove them, or mark them until this returns.
  *
  * @param stores new and empty
- * @param parts the backup's parts in order, as from readSnapshotFile
- * @throws RecoveryRefused, SnapshotDamaged and errors of `parts`; StorageFailure if a store fails
+ * @throws RecoveryRefused, and what `loadState` throws
  */
 export async function restore(
   stores: Stores,
-  parts: AsyncIterable<SnapshotPart>,
+  parts: RestoreSource["parts"],
   cluster: RestoredCluster,
 ): Promise<RestoreReport> {
   const { log, state } = stores;
   if (!log.recovery.empty || !(await isEmpty(state))) {
     throw new RecoveryRefused("This directory is not empty: a backup can only be restored into a new one.");
   }
+  const { header, position, configuration, time, rows, bytes } = await loadState(state, { parts, log: cluster.log });
+  const { later, now } = cluster;
+  const knownUntil = Math.max(time, later?.time ?? 0);
+  const rate = Math.max(recentRate(state, { index: position.index, time }), later?.rate ?? 0);
+  const restored = await readReaches(state);
+  const known = beyond(later?.reaches ?? [], restored);
+  const shortfall = findShortfall(state, cluster.replaced ?? [], [...restored, ...known]);
+  const proposedDistance = Math.min(DISTANCE_MAX, (shortfall?.slots ?? 0) + proposeDistance(rate, now - knownUntil));
+  const safetyDistance = cluster.safetyDistance === "auto" ? proposedDistance : cluster.safetyDistance;
+  if (shortfall !== undefined && shortfall.slots > safetyDistance) throw refusalOf(shortfall);
+  if (safetyDistance > 0) assertPlausible({ from: time, to: now });
+  const when = new Date(time).toISOString();
+  const done = await continueAlone(
+    stores,
+    { ...cluster, safetyDistance },
+    {
+      knownUntil: time,
+      safetyDistance,
+      known,
+      end: position,
+      term: Math.max(position.term, header.currentTerm) + 1,
+      base: { position, configuration, keepsTail: false, stateGeneration: state.generation },
+      by: "restore",
+      revokesKeys: cluster.keepsKeys !== true,
+      reason: `restored from the backup of cluster ${header.clusterId} as of entry ${position.index} of ${when}`,
+    },
+  );
+  return { backup: header, time, knownUntil, rows, bytes, rate, proposedDistance, safetyDistance, ...done };
+}
+
+/** The series that have come further than in the restored state, or have drawn since. */
+function beyond(reaches: readonly Reach[], restored: readonly Reach[]): readonly Reach[] {
+  const highest = new Map(restored.map((reach) => [seriesId(reach), reach.highest]));
+  return reaches.filter((reach) => reach.hasDrawn || reach.highest > (highest.get(seriesId(reach)) ?? -1));
+}
+
+interface Shortfall {
+  readonly folder: string;
+  readonly reach: Reach;
+  /** The safety distance that would cover it. */
+  readonly slots: number;
+}
+
+/** Finds the series of the replaced data that is furthest ahead of what the restore knows. */
+function findShortfall(
+  state: StateStore,
+  replaced: NonNullable<RestoredCluster["replaced"]>,
+  known: readonly Reach[],
+): Shortfall | undefined {
+  const { tables } = mountMachines(state).sequence;
+  const highest = new Map<string, number>();
+  for (const reach of known) highest.set(seriesId(reach), Math.max(reach.highest, highest.get(seriesId(reach)) ?? 0));
+  let worst: Shortfall | undefined;
+  for (const { folder, reaches } of replaced) {
+    for (const reach of reaches) {
+      const definition = tables.sequence(reach.prefix)?.definition;
+      const from = highest.get(seriesId(reach)) ?? (definition && definition.start - definition.step);
+      const slots = from === undefined ? reach.slots : Math.ceil((reach.highest - from) / (definition?.step ?? 1));
+      if (slots > (worst?.slots ?? 0)) worst = { folder, reach, slots };
+    }
+  }
+  return worst;
+}
+
+function refusalOf({ folder, reach: { prefix, period, scopeKey, highest }, slots }: Shortfall): RecoveryRefused {
+  const series = [prefix, period, scopeKey].filter((part) => part !== "").join(" ");
+  return new RecoveryRefused(
+    `Nothing was changed: in ${folder}, ${series} has reached ${highest}, and this restore would issue some of those numbers again. ` +
+      `Give --safety-distance at least ${slots}, or auto.`,
+  );
+}
+
+/**
+ * Fills an empty state from a backup and the entries after it, and checkpoints it.
+ * @throws RecoveryRefused, SnapshotDamaged, DigestMismatch and errors of the source; StorageFailure if the store fails
+ */
+export async function loadState(state: StateStore, { parts, log }: RestoreSource) {
   const builder = await beginBuild(state);
   const { header, ...size } = await build(builder, parts).catch(async (error: unknown) => {
     await new Promise<void>((resolve) => builder.abandon(resolve));
     throw error;
   });
   state.adopt(builder);
-  const time = checkedTime(state, header);
-  if (cluster.safetyDistance > 0) assertPlausible({ from: time, to: cluster.now });
-  const { position, configuration, currentTerm } = header;
-  const when = new Date(time).toISOString();
-  const done = await continueAlone(stores, cluster, {
-    knownUntil: time,
-    safetyDistance: cluster.safetyDistance,
-    end: position,
-    term: Math.max(position.term, currentTerm) + 1,
-    base: { position, configuration, keepsTail: false, stateGeneration: builder.generation },
-    by: "restore",
-    revokesKeys: cluster.keepsKeys !== true,
-    reason: `restored from the backup of cluster ${header.clusterId} as of entry ${position.index} of ${when}`,
-  });
-  return { backup: header, time, ...size, ...done };
+  const replicated = new ReplicatedState(state, Object.values(mountMachines(state)));
+  requireAt(replicated.applied, header);
+  if (log !== undefined) await replay(state, replicated, log);
+  const { applied: position, time, configuration = header.configuration } = replicated;
+  return { header, position, configuration, time, ...size };
+}
+
+const NO_SESSION: OwnOutcomes = { session: -1, nonce: "", registered: () => undefined, settled: () => undefined };
+
+async function replay(state: StateStore, replicated: ReplicatedState, log: AsyncIterable<ArchivedEntries>) {
+  const save = () => {
+    replicated.flush();
+    return checkpoint(state);
+  };
+  for await (const { entries, expected, until } of log) {
+    const soundUntil = replicated.time;
+    for (const entry of entries) {
+      if (until !== undefined && entry.body.kind === "command" && Batch.decode(entry.body.payload).time > until) break;
+      replicated.apply(entry, NO_SESSION);
+      if (state.overlayBytes >= CHECKPOINT_BYTES) await save();
+    }
+    if (expected === undefined || journalLink(state, expected.index)?.startsWith(expected.journalHash)) continue;
+    const message = `the digest at entry ${expected.index} differs from the one that ${expected.place} records`;
+    throw new DigestMismatch(message, soundUntil);
+  }
+  await save();
 }
 
 async function isEmpty(state: StateStore): Promise<boolean> {
@@ -115,10 +256,9 @@ function add(builder: StateBuilder, rows: readonly StateRow[]): Promise<void> {
   });
 }
 
-/** Checks that the rows belong to the entry that the header names, and returns that entry's time. */
-function checkedTime(state: StateStore, { position }: SnapshotHeader): number {
-  const { applied, time } = new ReplicatedState(state, Object.values(mountMachines(state)));
-  if (applied.index === position.index && applied.term === position.term) return time;
+/** Checks that the rows belong to the entry that the header names. */
+function requireAt(applied: Position, { position }: SnapshotHeader): void {
+  if (applied.index === position.index && applied.term === position.term) return;
   throw new RecoveryRefused(
     `The backup says that it is of entry ${position.index} of term ${position.term}, but its rows are of entry ${applied.index} of term ` +
       `${applied.term}.`,

@@ -6,9 +6,17 @@ import { localDate } from "../../sequence/definition/time-zone.js";
 import type { SequenceTables } from "../../sequence/machine/tables/tables.js";
 import type { CommandResult, NumberRange, RefusalCode } from "../../sequence/result.js";
 import { floorFor } from "../../sequence/state/ledger.js";
-import { nextCounter, roomFrom } from "../../sequence/state/series.js";
+import { NO_FLOOR, nextCounter, roomFrom } from "../../sequence/state/series.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
-import { type CandidateSeries, candidateSeries, definitionsOf, type SeriesName, type Window } from "./known-series.js";
+import { type Reach, seriesId } from "./issued.js";
+import {
+  type CandidateSeries,
+  candidateSeries,
+  definitionsOf,
+  reaches,
+  type SeriesName,
+  type Window,
+} from "./known-series.js";
 import type { OfflineNode } from "./offline-node.js";
 
 /** The outcome of skipping one series. */
@@ -26,8 +34,10 @@ export interface SkippedSeries extends SeriesName {
 }
 
 export interface SkipOptions {
-  /** Slots per series, 1 or more. */
+  /** Slots per series. */
   readonly distance: number;
+  /** Numbers that were issued although the state lacks them. The distance starts after them. */
+  readonly known?: readonly Reach[];
   readonly provenance: Provenance;
   /** The reason for the audit trail. */
   readonly reason: string;
@@ -37,7 +47,7 @@ export interface SkipOptions {
 /** A reset that skips, and its entry in the report if it succeeds. */
 interface Plan {
   readonly reset: Reset;
-  readonly done: SkippedSeries;
+  readonly done: SkippedSeries | undefined;
 }
 
 const RESETS_PER_ENTRY = 500;
@@ -51,13 +61,22 @@ export async function skipAhead(
   state: StateStore,
   options: SkipOptions,
 ): Promise<readonly SkippedSeries[]> {
+  const { distance, known = [] } = options;
+  if (distance === 0 && known.length === 0) return [];
   // Series are found by scanning rows, which needs a checkpoint.
   await node.checkpoint();
   const report: SkippedSeries[] = [];
   for await (const definition of definitionsOf(state)) {
     const plans: Plan[] = [];
-    for (const candidate of await candidateSeries(state, definition, options.window)) {
-      const plan = planOf(node.machine.tables, candidate, options);
+    const own = known.filter(({ prefix }) => prefix === definition.prefix);
+    const highest = new Map(own.map((reach) => [seriesId(reach), reach.highest]));
+    // Series of a later reset rule or scope may have produced the same texts as any series here.
+    const foreign = own.filter(({ period, scopeKey }) => !reaches(definition, period, scopeKey));
+    const floor = foreign.reduce((most, reach) => Math.max(most, reach.highest), NO_FLOOR);
+    for (const candidate of await candidateSeries(state, definition, options.window, own)) {
+      const issued = Math.max(floor, highest.get(seriesId(candidate)) ?? NO_FLOOR);
+      if (distance === 0 && issued === NO_FLOOR) continue;
+      const plan = planOf(node.machine.tables, candidate, issued, options);
       if ("reset" in plan) plans.push(plan);
       else report.push(plan);
     }
@@ -69,7 +88,13 @@ export async function skipAhead(
   return report;
 }
 
-function planOf(tables: SequenceTables, candidate: CandidateSeries, options: SkipOptions): Plan | SkippedSeries {
+/** @param issued the highest counter that is known to have been issued since */
+function planOf(
+  tables: SequenceTables,
+  candidate: CandidateSeries,
+  issued: number,
+  options: SkipOptions,
+): Plan | SkippedSeries {
   const { prefix, period, scopeKey, isKnown, isReachable } = candidate;
   const name = { prefix, period, scopeKey, isKnown };
   if (!isReachable) return { ...name, outcome: { kind: "unreachable" } };
@@ -94,8 +119,10 @@ function planOf(tables: SequenceTables, candidate: CandidateSeries, options: Ski
     return { reset: resetTo(Math.max(series.current, floor)), done: exhausted };
   }
   const room = roomFrom(definition, first);
-  const slots = Math.min(options.distance, room);
+  const slots = Math.min(Math.max(0, Math.floor((issued - first) / definition.step) + 1) + options.distance, room);
   const last = first + (slots - 1) * definition.step;
+  // Only released numbers were drawn again, and the reset withholds them.
+  if (slots === 0) return { reset: resetTo(Math.max(0, last)), done: undefined };
   return {
     reset: resetTo(last),
     done: { ...name, outcome: { kind: "skipped", range: { first, last }, slots, isLast: slots === room } },
@@ -107,7 +134,7 @@ async function carryOut(node: OfflineNode, plans: readonly Plan[], time: number)
     plans.map(({ reset }) => reset),
     time,
   );
-  return plans.map(({ done }, place) => judged(done, results[place]));
+  return plans.flatMap(({ done }, place) => (done === undefined ? [] : [judged(done, results[place])]));
 }
 
 function judged(done: SkippedSeries, result: CommandResult | undefined): SkippedSeries {

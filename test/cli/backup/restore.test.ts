@@ -83,7 +83,7 @@ t.test("a folder that is not empty is refused, and stays as it is", async (t) =>
   const { code, stdout, stderr } = await folio(line);
   t.equal(code, 4);
   t.equal(stdout, "");
-  t.match(stderr, /^folio: .*old is not empty: choose a folder that is, or does not exist yet\n$/);
+  t.match(stderr, /^folio: .*old is not empty: choose a folder that is, or does not exist yet, or add --replace\n$/);
   t.same(readdirSync(dataDir), before);
 });
 

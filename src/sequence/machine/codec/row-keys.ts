@@ -99,6 +99,8 @@ export function seriesKey(series: SeriesPlace): string {
   return `m1/s/${seriesPath(series)}`;
 }
 
+export const ALL_SERIES: RowRange = { gte: "m1/s/", lt: "m1/s0" };
+
 export function seriesRange(prefix: string): RowRange {
   return { gte: `m1/s/${prefix}/`, lt: `m1/s/${prefix}0` };
 }

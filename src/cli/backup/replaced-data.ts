@@ -1,0 +1,84 @@
+import { readdir, rename, rm, rmdir } from "node:fs/promises";
+import { join } from "node:path";
+import { InvariantViolation } from "../../lib/assert.js";
+import { syncDirectory } from "../../lib/atomic-file.js";
+import { storesIn } from "../../node/data-dir/identity.js";
+import { BEFORE_RESTORE, findReplacedData } from "../../node/data-dir/known-files.js";
+import { onMirror } from "../../node/data-dir/mirror.js";
+import { openToRecover, runOn } from "../../node/data-dir/stores.js";
+import { type Reach, readReaches } from "../../node/recovery/issued.js";
+import { OfflineNode } from "../../node/recovery/offline-node.js";
+import { endOf } from "../../node/recovery/stores.js";
+import { StorageFailure } from "../../raft/storage/log-store.js";
+import { asideOrder, requireUnused, setAside } from "../base/data-dir.js";
+import { ownerOf } from "./lost-member.js";
+import { notice } from "./new-cluster.js";
+
+// The nodes' data that `folio restore --replace` takes the place of.
+
+/** The restored data is built here, inside the data folder, so that nothing is moved until it is complete. */
+const STAGING = "restore-in-progress";
+
+/**
+ * Reads how far each series has come in a stopped node's folder. If an earlier restore has emptied the folder, it reads
+ * the data that was moved aside. Data that can't be read is reported and left out: damage is a reason to restore.
+ */
+export async function readReplaced(dataDir: string): Promise<readonly Reach[]> {
+  await requireUnused(dataDir);
+  const reaches = await readNode(dataDir);
+  const earlier = reaches.length === 0 ? findReplacedData(dataDir) : undefined;
+  return earlier === undefined ? reaches : readNode(earlier);
+}
+
+async function readNode(dataDir: string): Promise<readonly Reach[]> {
+  if ((await storesIn(dataDir)).length === 0) return [];
+  try {
+    return await onMirror(dataDir, async (mirror) => {
+      const nodeId = await ownerOf(mirror, await readdir(mirror));
+      if (nodeId === undefined) throw new StorageFailure("DAMAGED", "its stores can't be opened");
+      return runOn(await openToRecover({ dataDir: mirror, nodeId, notice: () => undefined }), async (stores) => {
+        // Entries that hadn't committed count too: skipping their numbers does no harm.
+        const node = new OfflineNode(stores, { nodeId, nonce: "", end: endOf(stores.log.recovery) });
+        await node.applyLog();
+        await node.checkpoint();
+        return readReaches(stores.state);
+      });
+    });
+  } catch (error) {
+    if (!(error instanceof StorageFailure || error instanceof InvariantViolation)) throw error;
+    notice(`${dataDir} can't be read, so the safety distance isn't checked against it: ${error.message}`);
+    return [];
+  }
+}
+
+/**
+ * Builds new data, moves every folder's old data aside, and puts the new data into the first folder. Nothing changes if
+ * the build fails. After an interruption, no node creates a cluster beside the old data, and another run completes it.
+ * @returns the folders that now hold old data
+ */
+export async function replaceData<Result>(
+  [dataDir, ...others]: readonly [string, ...string[]],
+  build: (staging: string) => Promise<Result>,
+): Promise<{ readonly result: Result; readonly moved: readonly string[] }> {
+  const staging = join(dataDir, STAGING);
+  await requireUnused(staging);
+  await rm(staging, { recursive: true, force: true });
+  const result = await build(staging);
+  try {
+    // A node may have been started during the build.
+    for (const folder of [dataDir, ...others]) await requireUnused(folder);
+  } catch (error) {
+    await rm(staging, { recursive: true });
+    throw error;
+  }
+  const now = new Date();
+  const moved: string[] = [];
+  for (const folder of [...others, dataDir]) {
+    const aside = await setAside(folder, now, BEFORE_RESTORE);
+    if (aside !== undefined) moved.push(aside);
+  }
+  for (const name of asideOrder(await readdir(staging))) await rename(join(staging, name), join(dataDir, name));
+  await rmdir(staging);
+  await syncDirectory(dataDir);
+  return { result, moved: moved.sort() };
+}

@@ -1,0 +1,266 @@
+import { createReadStream } from "node:fs";
+import { mkdtemp, rm, stat } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
+import { invariant } from "../../lib/assert.js";
+import {
+  ArchiveDamaged,
+  type ArchivedCluster,
+  type ArchiveTarget,
+  type Catalog,
+  currentClusters,
+  describeFailure,
+  readCatalog,
+} from "../../node/archive/layout.js";
+import { ArchiveBroken, loadArchived } from "../../node/archive/replay.js";
+import { openTarget } from "../../node/archive/target.js";
+import { nodeEnvironment } from "../../node/config/config.js";
+import { ConfigError, isUrl, parseArchive } from "../../node/config/parsers.js";
+import { withSecretFiles } from "../../node/config/secret-files.js";
+import { fillStores } from "../../node/data-dir/fill-stores.js";
+import { readReaches, recentRate } from "../../node/recovery/issued.js";
+import { DigestMismatch, type LaterHistory, loadState, type RestoreSource } from "../../node/recovery/restore.js";
+import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
+import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
+import { explainFileError } from "../base/file-errors.js";
+import { Progress } from "../output/progress.js";
+import { mayBeStale, newestBackup } from "./backup-folder.js";
+import { notice } from "./new-cluster.js";
+
+// What `folio restore` reads: a backup file, or an archive.
+
+export interface Source {
+  /** Verifies the source as far as that takes no disk space. @returns a file's description; undefined for an archive */
+  verify(): Promise<BackupFacts | undefined>;
+  /** Runs a restore, and again on an earlier full backup if the newest turns out to be damaged. */
+  load<Result>(run: (source: RestoreSource, file: string) => Promise<Result>): Promise<Result>;
+  /** What an archive holds; undefined for a file. */
+  readonly archive: ReturnType<typeof describeArchive> | undefined;
+  /** What an archive knows after the point that is restored; undefined if nothing. For a file, that is BACKUP_TO. */
+  later(): Promise<(LaterHistory & { readonly isComplete: boolean }) | undefined>;
+  close(): void;
+}
+
+export interface SourceOptions {
+  /** In ms since the epoch. */
+  readonly until?: number;
+  readonly cluster?: string;
+}
+
+export type BackupFacts = ReturnType<typeof describeBackup>;
+
+export function iso(time: number): string {
+  return new Date(time).toISOString();
+}
+
+export function describeBackup(file: string, header: SnapshotHeader) {
+  const { clusterId, position, nodeId, version, time } = header;
+  const source = { cluster_id: clusterId, node_id: nodeId, ...position, version, taken_at: iso(time) };
+  return { file, ...source, may_be_stale: mayBeStale({ path: file, header }) };
+}
+
+/** Opens an archive with the environment's S3 settings, and reads its catalog. The caller closes the target. */
+export async function openArchive(
+  text: string,
+): Promise<{ readonly target: ArchiveTarget; readonly catalog: Catalog }> {
+  let target: ArchiveTarget | undefined;
+  try {
+    target = await openTarget(parseArchive("The archive", text, withSecretFiles(nodeEnvironment(process.env))));
+    return { target, catalog: await readCatalog(target) };
+  } catch (error) {
+    target?.close();
+    if (error instanceof ConfigError) throw new CommandFailure(exitCode.usage, error.message);
+    const code = isUrl(text) ? exitCode.unexpected : exitCode.usage;
+    throw new CommandFailure(code, `the archive ${text} can't be read: ${describeFailure(error)}`);
+  }
+}
+
+/** A folder that holds both an archive and backup files is read as an archive, unless the files are newer. */
+export async function openSource(text: string, options: SourceOptions): Promise<Source> {
+  const isFolder = (await stat(text).catch(() => undefined))?.isDirectory() === true;
+  if (isFolder || isUrl(text)) {
+    const { target, catalog } = await openArchive(text);
+    const hasOnlyFiles = currentClusters(catalog).length === 0 && catalog.backupFile !== undefined;
+    const isArchive = !isFolder || options.cluster !== undefined || (catalog.clusters.length > 0 && !hasOnlyFiles);
+    try {
+      if (isArchive) return archiveSource(target, catalog, options);
+    } catch (error) {
+      target.close();
+      throw error;
+    }
+  }
+  if (options.until !== undefined || options.cluster !== undefined) {
+    throw new CommandFailure(
+      exitCode.usage,
+      `--until and --cluster need an archive (BACKUP_TO), and ${text} is not one`,
+    );
+  }
+  return fileSource(isFolder ? await newestBackup(text) : text);
+}
+
+function fileSource(file: string): Source {
+  let header: SnapshotHeader | undefined;
+  return {
+    archive: undefined,
+    verify: async () => {
+      header = await verifyFile(file);
+      return describeBackup(file, header);
+    },
+    load: (run) => run({ parts: readSnapshotFile(readWithProgress(file, "writing the new node's data")) }, file),
+    later: async () => readAfterFile(header ?? (await verifyFile(file))),
+    close: () => undefined,
+  };
+}
+
+/** The archive of a file's cluster has probably seen more numbers than the file. */
+async function readAfterFile({ clusterId, time }: SnapshotHeader) {
+  const location = nodeEnvironment(process.env)["BACKUP_TO"] ?? "";
+  if (location === "") return undefined;
+  const { target, catalog } = await openArchive(location).catch((error: CommandFailure) => {
+    throw new CommandFailure(error.exitCode, `${error.message}. To restore the file without it, unset BACKUP_TO`);
+  });
+  try {
+    const current = currentClusters(catalog);
+    const newest = current.find(({ id, predecessors }) => id === clusterId || predecessors.includes(clusterId));
+    if (newest !== undefined) return await readLater(target, newest, time);
+    if (current.length > 0)
+      notice(`${target.name} holds cluster ${listClusters(current)}, which this file is not from`);
+    return undefined;
+  } finally {
+    target.close();
+  }
+}
+
+/** Reads the whole file. @throws CommandFailure if it is missing or damaged */
+async function verifyFile(file: string): Promise<SnapshotHeader> {
+  let header: SnapshotHeader | undefined;
+  try {
+    for await (const part of readSnapshotFile(readWithProgress(file, "checking the backup"))) {
+      if (part.kind === "header") header = part.header;
+    }
+  } catch (error) {
+    throw explainFileError(file, error);
+  }
+  invariant(header !== undefined, "a snapshot begins with its header");
+  return header;
+}
+
+async function* readWithProgress(file: string, title: string): AsyncIterable<Uint8Array> {
+  const progress = new Progress({ title, bytesTotal: (await stat(file)).size });
+  for await (const chunk of createReadStream(file) as AsyncIterable<Uint8Array>) {
+    progress.bytes(chunk.length);
+    yield chunk;
+  }
+  progress.done({ isResult: false });
+}
+
+export function listClusters(clusters: readonly ArchivedCluster[]): string {
+  return clusters.map(({ id, end }) => `${id} (up to ${iso(end.time)})`).join(", ");
+}
+
+function archiveSource(target: ArchiveTarget, catalog: Catalog, { until, cluster: named }: SourceOptions): Source {
+  const asked = chooseCluster(target, catalog, named);
+  const earlier = catalog.clusters.filter(({ id }) => asked.predecessors.includes(id));
+  const line = [asked, ...earlier.sort((a, b) => b.predecessors.length - a.predecessors.length)];
+  const restored = until === undefined ? asked : line.find(({ fulls }) => fulls.some(({ mark }) => mark.time <= until));
+  const archive = describeArchive(target, asked, line);
+  if (restored === undefined) {
+    const start = archive.restorable_from ?? "no full backup";
+    throw new CommandFailure(exitCode.usage, `--until ${iso(until ?? 0)} is before the archive's start: ${start}`);
+  }
+  // Whatever is restored, the numbers of the newest cluster in that line must not be repeated.
+  const newest = currentClusters(catalog).find(({ predecessors }) => predecessors.includes(asked.id)) ?? asked;
+  const isEnd = restored === newest && (until === undefined || until >= newest.end.time);
+  return {
+    archive,
+    verify: async () => undefined,
+    load: (run) =>
+      loadArchived(target, restored, { until, warn: notice }, (source, { key }) =>
+        run(source, `${target.name}/${key}`),
+      ).catch((error: unknown) => {
+        throw explainArchiveError(error);
+      }),
+    later: async () => (isEnd ? undefined : readLater(target, newest, until ?? restored.end.time)),
+    close: () => target.close(),
+  };
+}
+
+/** A backup file is reported to its cluster, so an archive that works never ends much earlier than that. */
+const FILE_LEAD_MAX_MS = 60_000;
+
+function chooseCluster(target: ArchiveTarget, catalog: Catalog, named: string | undefined): ArchivedCluster {
+  const usage = (message: string) => new CommandFailure(exitCode.usage, message);
+  if (catalog.clusters.length === 0) throw usage(`${target.name} holds no archive`);
+  const fitting = named === undefined ? currentClusters(catalog) : catalog.clusters.filter(({ id }) => id === named);
+  const [only] = fitting;
+  if (only === undefined || fitting.length > 1) {
+    const found = named === undefined ? `${fitting.length} current clusters` : `no cluster ${named}`;
+    throw usage(`${target.name} has ${found}. Choose one with --cluster: ${listClusters(catalog.clusters)}`);
+  }
+  const stamp = catalog.backupFile?.replace(/^folio-(....)(..)(..)T(..)(..)(..)Z.*/, "$1-$2-$3T$4:$5:$6Z");
+  if (named === undefined && Date.parse(stamp ?? "") > only.end.time + FILE_LEAD_MAX_MS) {
+    throw usage(
+      `the archive in ${target.name} ends at ${iso(only.end.time)}, and ${catalog.backupFile} beside it is newer. ` +
+        `Name that file, or add --cluster ${only.id} for the archive`,
+    );
+  }
+  return only;
+}
+
+function describeArchive(target: ArchiveTarget, { id, end }: ArchivedCluster, line: readonly ArchivedCluster[]) {
+  const times = line.flatMap(({ fulls }) => fulls.map(({ mark }) => mark.time));
+  return {
+    location: target.name,
+    cluster_id: id,
+    full_backups: times.length,
+    restorable_from: times.length === 0 ? null : iso(times.reduce((a, b) => Math.min(a, b))),
+    ends_at: iso(end.time),
+    last_index: end.index,
+  };
+}
+
+function explainArchiveError(error: unknown): unknown {
+  if (error instanceof ArchiveBroken || error instanceof DigestMismatch) {
+    const advice = `To restore what comes before that, add --until ${iso(error.soundUntil)}`;
+    return new CommandFailure(exitCode.unexpected, `nothing was restored: ${error.message}. ${advice}`);
+  }
+  return error instanceof ArchiveDamaged ? new CommandFailure(exitCode.unexpected, error.message) : error;
+}
+
+/** Runs a function on a data folder that is deleted afterwards. */
+export async function inScratchFolder<Result>(run: (dataDir: string) => Promise<Result>): Promise<Result> {
+  const folder = await mkdtemp(join(tmpdir(), "folio-restore-"));
+  try {
+    return await run(folder);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** Replays a cluster as far as it can be, to learn the numbers that it issued after a time. */
+async function readLater(target: ArchiveTarget, cluster: ArchivedCluster, after: number) {
+  const clusters = [cluster.id, ...cluster.predecessors];
+  const replay = (until: number | undefined) =>
+    loadArchived(target, cluster, { until, warn: () => undefined }, (source) =>
+      inScratchFolder((dataDir) =>
+        fillStores({ dataDir, nodeId: 1, notice }, async ({ state }) => {
+          const { position, time } = await loadState(state, source);
+          const reaches = await readReaches(state, { after, last: position.index });
+          return { clusters, reaches, time, rate: recentRate(state, { index: position.index, time }) };
+        }),
+      ),
+    );
+  try {
+    return { ...(await replay(undefined)), isComplete: true };
+  } catch (error) {
+    const isBroken = error instanceof ArchiveBroken || error instanceof DigestMismatch;
+    if (!isBroken && !(error instanceof ArchiveDamaged)) throw error;
+    notice(
+      `some numbers that the archive holds are unknown, and only the safety distance skips them: ${error.message}`,
+    );
+    const known = isBroken ? await replay(error.soundUntil) : { clusters, reaches: [], time: after, rate: 0 };
+    return { ...known, isComplete: false };
+  }
+}

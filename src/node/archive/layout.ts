@@ -1,0 +1,327 @@
+import { createHash, hash } from "node:crypto";
+import { JournalBlock } from "../../generated/folio/log/v1/log.js";
+import type { Entry, LogIndex } from "../../raft/core/types.js";
+import { indexKey, journalKey } from "../../raft/state-machine/journal.js";
+import { checkRecord, encodeRecord, entryOf } from "../../raft/storage/log/record.js";
+import type { StateStore } from "../../raft/storage/state-store.js";
+
+// The names and formats of the archive's objects: README.md in this folder.
+
+export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
+/** The names directly inside a folder, sorted. */
+export interface Listing {
+  readonly files: readonly string[];
+  readonly folders: readonly string[];
+}
+
+/** A store of objects. Keys use "/", and "" is the root folder. Every call rejects if the store can't be reached. */
+export interface ArchiveTarget {
+  /** The folder or URL, for messages. */
+  readonly name: string;
+  /** A folder below the root that doesn't exist is empty. */
+  list(folder: string): Promise<Listing>;
+  size(key: string): Promise<number>;
+  read(key: string): AsyncIterable<Uint8Array>;
+  /** The object appears whole and durable, or not at all. */
+  write(key: string, bytes: Bytes): Promise<void>;
+  remove(folder: string, names: readonly string[]): Promise<void>;
+  close(): void;
+}
+
+/** An object isn't what was written, or one is missing. The message names it. */
+export class ArchiveDamaged extends Error {
+  override readonly name = "ArchiveDamaged";
+}
+
+/** Identifies a block of the journal, and with it the whole history up to there. */
+export interface JournalMark {
+  readonly index: LogIndex;
+  /** The block's time, in ms since the epoch. */
+  readonly time: number;
+  /** The start of the block's hash, which covers every earlier command and its result. */
+  readonly journalHash: string;
+  /** The start of the hash of the block's log entry alone. */
+  readonly entryHash: string;
+}
+
+/** A copy of the whole state, in the format of `folio backup`. */
+export interface FullBackup {
+  readonly key: string;
+  /** The last entry that it reflects. */
+  readonly index: LogIndex;
+  /** By its writer's clock, in ms since the epoch. */
+  readonly takenAt: number;
+  readonly mark: JournalMark;
+}
+
+/** Consecutive committed entries, up to the one that the mark names. */
+export interface Segment {
+  readonly key: string;
+  readonly first: LogIndex;
+  /** The segments before this one have every entry after this index. */
+  readonly base: LogIndex;
+  readonly mark: JournalMark;
+}
+
+/** What the archive has of one cluster. */
+export interface ArchivedCluster {
+  readonly id: string;
+  /** The clusters that it was restored or recovered from. */
+  readonly predecessors: readonly string[];
+  /** Oldest first. */
+  readonly fulls: readonly FullBackup[];
+  readonly lastSegment: Segment | undefined;
+  /** The newest block that any of its objects covers. */
+  readonly end: JournalMark;
+  /** An operator gave it up, and it has archived nothing since. */
+  readonly isRetired: boolean;
+}
+
+export interface Catalog {
+  readonly clusters: readonly ArchivedCluster[];
+  /** The newest file of `folio backup` in the root folder, unless an operator gave it up. */
+  readonly backupFile: string | undefined;
+}
+
+const CLUSTER_ID = /^[0-9a-f]{32}$/;
+const MARK = String.raw`(\d{1,16})-(\d{1,16})-([0-9a-f]{32})-([0-9a-f]{16})`;
+const FULL_NAME = new RegExp(String.raw`^(\d{16})-(\d{1,16})-\d{1,5}-${MARK}\.backup$`);
+const SEGMENT_NAME = new RegExp(String.raw`^${MARK}-(\d{1,16})-(\d{1,16})\.log$`);
+const CONTINUES = "continues-";
+const RETIRED = "retired-";
+const BACKUP_FILE = /^folio-\d{8}T\d{6}Z(\.stale)?\.backup$/;
+const DAY_MS = 86_400_000;
+
+/** The mark of the block at exactly this index; undefined if that entry left none. */
+export function markAt(state: Pick<StateStore, "get">, index: LogIndex): JournalMark | undefined {
+  const bytes = state.get(journalKey(index));
+  if (bytes === undefined) return undefined;
+  const { time, payload } = JournalBlock.decode(bytes);
+  const journalHash = hash("sha256", bytes, "hex").slice(0, 32);
+  return { index, time, journalHash, entryHash: hash("sha256", payload, "hex").slice(0, 16) };
+}
+
+/** The mark of the newest block up to `index`. Only elections and membership changes leave no block. */
+export function markUpTo(state: Pick<StateStore, "get">, index: LogIndex): JournalMark | undefined {
+  for (let at = index; at > 0; at--) {
+    const mark = markAt(state, at);
+    if (mark !== undefined) return mark;
+  }
+  return undefined;
+}
+
+function formatMark({ index, time, journalHash, entryHash }: JournalMark): string {
+  return `${indexKey(index)}-${time}-${journalHash}-${entryHash}`;
+}
+
+function parseMark([index, time, journalHash = "", entryHash = ""]: readonly (string | undefined)[]): JournalMark {
+  return { index: Number(index), time: Number(time), journalHash, entryHash };
+}
+
+export function nameFull(clusterId: string, nodeId: number, full: Omit<FullBackup, "key">): FullBackup {
+  const name = `${indexKey(full.index)}-${full.takenAt}-${nodeId}-${formatMark(full.mark)}.backup`;
+  return { ...full, key: `${clusterId}/full/${name}` };
+}
+
+/** Two levels of folders keep every listing short: one per million entries, and one per thousand. */
+export function nameSegment(clusterId: string, segment: Omit<Segment, "key">): Segment {
+  const { mark, first, base } = segment;
+  const digits = indexKey(mark.index);
+  const folder = `${clusterId}/log/${digits.slice(0, 10)}/${digits.slice(10, 13)}`;
+  return { ...segment, key: `${folder}/${formatMark(mark)}-${first}-${base}.log` };
+}
+
+async function listFulls(target: ArchiveTarget, clusterId: string): Promise<readonly FullBackup[]> {
+  const { files } = await target.list(`${clusterId}/full`);
+  return files.flatMap((name) => {
+    const [, index, takenAt, ...mark] = FULL_NAME.exec(name) ?? [];
+    if (index === undefined) return [];
+    return [
+      { key: `${clusterId}/full/${name}`, index: Number(index), takenAt: Number(takenAt), mark: parseMark(mark) },
+    ];
+  });
+}
+
+async function listSegmentsIn(target: ArchiveTarget, folder: string): Promise<Segment[]> {
+  const { files } = await target.list(folder);
+  return files.flatMap((name) => {
+    const [, ...fields] = SEGMENT_NAME.exec(name) ?? [];
+    if (fields.length === 0) return [];
+    return [{ key: `${folder}/${name}`, first: Number(fields[4]), base: Number(fields[5]), mark: parseMark(fields) }];
+  });
+}
+
+/** Yields the folders that may hold segments ending after `after`, each with the highest index that it could hold. */
+async function* segmentFolders(
+  target: ArchiveTarget,
+  clusterId: string,
+  { after, isReversed }: { readonly after: LogIndex; readonly isReversed: boolean },
+): AsyncGenerator<{ readonly folder: string; readonly highest: LogIndex }> {
+  const numbered = async (folder: string) => {
+    const names = (await target.list(folder)).folders.filter((name) => /^\d+$/.test(name));
+    return isReversed ? names.reverse() : names;
+  };
+  for (const millions of await numbered(`${clusterId}/log`)) {
+    if (Number(`${millions}999999`) <= after) continue;
+    for (const thousands of await numbered(`${clusterId}/log/${millions}`)) {
+      const highest = Number(`${millions}${thousands}999`);
+      if (highest > after) yield { folder: `${clusterId}/log/${millions}/${thousands}`, highest };
+    }
+  }
+}
+
+/** The segments that end after this index, ordered by their ends. They may overlap. */
+export async function listSegments(target: ArchiveTarget, clusterId: string, after: LogIndex): Promise<Segment[]> {
+  const segments: Segment[] = [];
+  for await (const { folder } of segmentFolders(target, clusterId, { after, isReversed: false })) {
+    segments.push(...(await listSegmentsIn(target, folder)).filter(({ mark }) => mark.index > after));
+  }
+  return segments;
+}
+
+async function findLastSegment(target: ArchiveTarget, clusterId: string): Promise<Segment | undefined> {
+  for await (const { folder } of segmentFolders(target, clusterId, { after: 0, isReversed: true })) {
+    const last = (await listSegmentsIn(target, folder)).at(-1);
+    if (last !== undefined) return last;
+  }
+  return undefined;
+}
+
+/** Finds out which clusters the archive has and where each ends, from names alone. */
+export async function readCatalog(target: ArchiveTarget): Promise<Catalog> {
+  const root = await target.list("");
+  const clusters = await Promise.all(
+    root.folders.filter((name) => CLUSTER_ID.test(name)).map((id) => readCluster(target, id)),
+  );
+  const newest = root.files.findLast((name) => BACKUP_FILE.test(name));
+  return {
+    clusters: clusters.filter((cluster) => cluster !== undefined),
+    backupFile: root.files.includes(`${RETIRED}${newest}`) ? undefined : newest,
+  };
+}
+
+async function readCluster(target: ArchiveTarget, id: string): Promise<ArchivedCluster | undefined> {
+  const [{ files }, fulls, lastSegment] = await Promise.all([
+    target.list(id),
+    listFulls(target, id),
+    findLastSegment(target, id),
+  ]);
+  const ofFull = fulls.at(-1)?.mark;
+  const end = (lastSegment?.mark.index ?? 0) > (ofFull?.index ?? 0) ? lastSegment?.mark : ofFull;
+  if (end === undefined) return undefined;
+  const predecessors = files
+    .filter((name) => name.startsWith(CONTINUES))
+    .map((name) => name.slice(CONTINUES.length))
+    .filter((name) => CLUSTER_ID.test(name));
+  return { id, predecessors, fulls, lastSegment, end, isRetired: files.includes(`${RETIRED}${end.index}`) };
+}
+
+/** The cluster that took over from this one, unless an operator gave it up. */
+export function successorOf({ clusters }: Catalog, clusterId: string): ArchivedCluster | undefined {
+  return clusters.find(({ isRetired, predecessors }) => !isRetired && predecessors.includes(clusterId));
+}
+
+/** The clusters whose numbers must be continued: neither replaced nor given up. Normally there is at most one. */
+export function currentClusters(catalog: Catalog): readonly ArchivedCluster[] {
+  return catalog.clusters.filter(({ id, isRetired }) => !isRetired && successorOf(catalog, id) === undefined);
+}
+
+const note = (text: string) => [Buffer.from(`${text}\n`)];
+
+export function markContinued(target: ArchiveTarget, clusterId: string, predecessor: string): Promise<void> {
+  return target.write(`${clusterId}/${CONTINUES}${predecessor}`, note(`Restored or recovered from ${predecessor}.`));
+}
+
+/** Gives up every cluster but `kept`, and the backup files. Nothing is deleted. */
+export async function retire(target: ArchiveTarget, catalog: Catalog, kept = ""): Promise<void> {
+  const text = note("Given up with `folio start-afresh`.");
+  const others = catalog.clusters.filter(({ id, isRetired }) => id !== kept && !isRetired);
+  // Oldest first, so that an interrupted run leaves the newest cluster in force.
+  others.sort((a, b) => a.predecessors.length - b.predecessors.length);
+  for (const { id, end } of others) await target.write(`${id}/${RETIRED}${end.index}`, text);
+  if (catalog.backupFile !== undefined) await target.write(`${RETIRED}${catalog.backupFile}`, text);
+}
+
+/**
+ * Deletes what no restore to a time after `cutoff` needs: everything before the newest full backup that is older.
+ * Also deletes what interrupted full backups left behind.
+ */
+export async function prune(target: ArchiveTarget, { id, fulls }: ArchivedCluster, cutoff: number): Promise<void> {
+  const oldestKept = fulls.findLast(({ takenAt }) => takenAt <= cutoff);
+  const newestTime = fulls.at(-1)?.takenAt ?? 0;
+  const outdated = (await target.list(`${id}/full`)).files.filter((name) => {
+    const [index, takenAt] = name.split("-", 2).map(Number) as [number, number];
+    if (name.endsWith(".partial")) return takenAt < newestTime - DAY_MS;
+    return FULL_NAME.test(name) && index < (oldestKept?.index ?? 0);
+  });
+  // Full backups go first, so that each one that remains still has its log.
+  if (outdated.length > 0) await target.remove(`${id}/full`, outdated);
+  if (oldestKept === undefined) return;
+  for await (const { folder, highest } of segmentFolders(target, id, { after: 0, isReversed: false })) {
+    const { files } = await target.list(folder);
+    // The segment that ends with the backup stays, since a leader may continue from it.
+    const covered = files.filter((name) => Number.parseInt(name, 10) < oldestKept.mark.index);
+    if (covered.length > 0) await target.remove(folder, covered);
+    if (highest >= oldestKept.index) return;
+  }
+}
+
+const TITLE = Buffer.from("folio log 1\n");
+const LENGTH_BYTES = 4;
+const CHECKSUM_BYTES = 32;
+/** A segment holds a few megabytes, or one larger entry. */
+const SEGMENT_BYTES_MAX = 64 * 1_048_576;
+
+/** The checksum covers the key, so a segment that was renamed or copied over another one fails it. */
+function checksum(key: string, body: Uint8Array): Buffer {
+  return createHash("sha256").update(key).update(body).digest();
+}
+
+/** A title line, each entry as a log record prefixed with its length, and a SHA-256. */
+export function encodeSegment(key: string, entries: readonly Entry[]): Buffer {
+  const parts: Buffer[] = [TITLE];
+  for (const entry of entries) {
+    const record = encodeRecord(entry, 0);
+    const length = Buffer.allocUnsafe(LENGTH_BYTES);
+    length.writeUInt32BE(record.length);
+    parts.push(length, record);
+  }
+  const bytes = Buffer.concat([...parts, Buffer.alloc(CHECKSUM_BYTES)]);
+  checksum(key, bytes.subarray(0, -CHECKSUM_BYTES)).copy(bytes, bytes.length - CHECKSUM_BYTES);
+  return bytes;
+}
+
+/** @throws ArchiveDamaged, or the target's error */
+export async function readSegment(target: ArchiveTarget, { key, first, mark }: Segment): Promise<Entry[]> {
+  const place = `${target.name}/${key}`;
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of target.read(key)) {
+    length += chunk.length;
+    if (length > SEGMENT_BYTES_MAX) throw new ArchiveDamaged(`${place} is damaged: it is larger than any segment`);
+    chunks.push(chunk);
+  }
+  const bytes = Buffer.concat(chunks);
+  const body = bytes.subarray(0, -CHECKSUM_BYTES);
+  if (!checksum(key, body).equals(bytes.subarray(-CHECKSUM_BYTES))) {
+    throw new ArchiveDamaged(`${place} is damaged: its checksum doesn't match`);
+  }
+  if (!body.subarray(0, TITLE.length).equals(TITLE)) {
+    throw new ArchiveDamaged(`${place} has a format that this version of Folio can't read`);
+  }
+  const entries: Entry[] = [];
+  for (let at = TITLE.length; at < body.length; ) {
+    const end = at + LENGTH_BYTES + body.readUInt32BE(at);
+    entries.push(entryOf(checkRecord(body.subarray(at + LENGTH_BYTES, end), first + entries.length, place), place));
+    at = end;
+  }
+  if (entries.at(-1)?.index !== mark.index) throw new ArchiveDamaged(`${place} doesn't end at entry ${mark.index}`);
+  return entries;
+}
+
+/** Describes a target's error. Node's error for a host with several addresses has no message. */
+export function describeFailure(error: unknown): string {
+  const { message, code, name } = Object(error) as NodeJS.ErrnoException;
+  return (message || code || name || String(error)).replace(/\.$/, "");
+}

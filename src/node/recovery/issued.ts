@@ -1,0 +1,110 @@
+import { type JournalEntry, readJournal } from "../../raft/state-machine/journal.js";
+import type { StateStore } from "../../raft/storage/state-store.js";
+import { ALL_SERIES } from "../../sequence/machine/codec/row-keys.js";
+import { seriesOfRow } from "../../sequence/machine/codec/rows.js";
+import { SequenceMachine } from "../../sequence/machine/sequence-machine.js";
+import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import type { SeriesName } from "./known-series.js";
+import { rowsOf } from "./stores.js";
+
+// What a state says about the numbers that were issued, for a restore that must not repeat them.
+
+/** How far one series has come. */
+export interface Reach extends SeriesName {
+  /** The highest counter that was or may have been issued. */
+  readonly highest: number;
+  /** How many slots that is from the sequence's start. */
+  readonly slots: number;
+  /** It drew after the point that is restored, perhaps only numbers that had been released. */
+  readonly hasDrawn: boolean;
+}
+
+export function seriesId({ prefix, period, scopeKey }: SeriesName): string {
+  return `${prefix}/${period}/${scopeKey}`;
+}
+
+/**
+ * Reads every series of a checkpointed state, including those of deleted sequences.
+ * @param journal draws after this time count even if a forced reset or a deletion has since made the state forget them
+ */
+export async function readReaches(
+  state: StateStore,
+  journal?: { readonly after: number; readonly last: number },
+): Promise<readonly Reach[]> {
+  const machine = new SequenceMachine(state);
+  const reaches = new Map<string, Reach>();
+  const note = (name: SeriesName, counter: number, hasDrawn: boolean) => {
+    const { prefix, period, scopeKey } = name;
+    const { start = 1, step = 1 } = machine.tables.sequence(prefix)?.definition ?? {};
+    const highest = Math.max(counter, reaches.get(seriesId(name))?.highest ?? counter);
+    const slots = Math.max(1, Math.ceil((highest - start) / step) + 1);
+    reaches.set(seriesId(name), { prefix, period, scopeKey, highest, slots, hasDrawn });
+  };
+  for await (const rows of rowsOf(state, ALL_SERIES)) {
+    for (const series of rows.map(seriesOfRow)) if (series.guard >= 0) note(series, series.guard, false);
+  }
+  for (const entry of newestFirst(state, journal?.last ?? 0)) {
+    if (entry.time <= (journal?.after ?? 0)) break;
+    for (const { prefix, period, definition, scope, ranges } of drawsOf(machine, entry)) {
+      const name = { prefix, period, scopeKey: scopeKeyOf(definition.scope, scope) };
+      for (const { last } of ranges) note(name, last, true);
+    }
+  }
+  return [...reaches.values()];
+}
+
+function* newestFirst(state: StateStore, last: number): Generator<JournalEntry> {
+  for (let index = last; index > 0; index--) {
+    const entry = readJournal(state, index);
+    if (entry !== undefined) yield entry;
+  }
+}
+
+/** The entry's draws and reservations, without retries. */
+function drawsOf(machine: SequenceMachine, { index, time, commands }: JournalEntry) {
+  return commands.flatMap(({ machine: id, payload, record, ordinal }) => {
+    if (id !== machine.id || record.length === 0) return [];
+    const result = machine.outcomeOf(payload, record, { index, ordinal, time });
+    return (result.kind === "drawn" || result.kind === "reserved") && !result.replayed ? [result] : [];
+  });
+}
+
+/** The rate is the highest average over the last minute, hour and day. */
+const WINDOWS_MS = [60_000, 3_600_000, 86_400_000];
+/** A young cluster's first draws aren't a rate yet. */
+const SPAN_MIN_MS = 10_000;
+const COMMANDS_READ_MAX = 100_000;
+
+/** Numbers per second of the busiest sequence, shortly before the state's newest entry. */
+export function recentRate(state: StateStore, newest: { readonly index: number; readonly time: number }): number {
+  const windows = WINDOWS_MS.map((ms) => ({ ms, counts: new Map<string, number>() }));
+  const machine = new SequenceMachine(state);
+  let age = 0;
+  let read = 0;
+  for (const entry of newestFirst(state, newest.index)) {
+    age = Math.max(age, newest.time - entry.time);
+    const within = windows.filter(({ ms }) => age <= ms);
+    if (within.length === 0 || read > COMMANDS_READ_MAX) break;
+    read += entry.commands.length;
+    for (const { prefix, count } of drawsOf(machine, entry)) {
+      for (const { counts } of within) counts.set(prefix, (counts.get(prefix) ?? 0) + count);
+    }
+  }
+  const rates = windows.map(({ ms, counts }) => {
+    const most = [...counts.values()].reduce((a, b) => Math.max(a, b), 0);
+    return (1000 * most) / Math.max(SPAN_MIN_MS, Math.min(ms, age));
+  });
+  return Math.max(...rates);
+}
+
+const DISTANCE_MIN = 100;
+export const DISTANCE_MAX = 1_000_000_000;
+/** Covers the draws between a disaster and a restore that follows at once, and a clock that is a little behind. */
+const MARGIN_MS = 10_000;
+
+/** Twice what the rate would have drawn since the newest entry, rounded up to two digits. */
+export function proposeDistance(numbersPerSecond: number, elapsedMs: number): number {
+  const estimate = Math.max(DISTANCE_MIN, (2 * numbersPerSecond * (Math.max(0, elapsedMs) + MARGIN_MS)) / 1000);
+  const unit = 10 ** (Math.floor(Math.log10(estimate)) - 1);
+  return Math.min(DISTANCE_MAX, Math.ceil(estimate / unit) * unit);
+}

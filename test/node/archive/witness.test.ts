@@ -1,0 +1,92 @@
+import { cp, mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import t from "tap";
+import { folio } from "../../cli/harness/command-line.js";
+import { until } from "../../cluster/harness/wait.js";
+import { archiveWorld, drawAndStop } from "./archived-node.js";
+
+const STATUS = { kind: "definition", prefix: "INV" } as const;
+
+t.test("an empty node waits beside an archive until an operator starts afresh", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "lost", 5);
+  const before = await world.objects();
+  const empty = await world.start("empty", { REQUEST_DEADLINE_MS: "2000" });
+  await empty.waitsWith(/holds the numbers of cluster .* `folio restore .* `folio start-afresh /);
+  await t.rejects(empty.draw("INV"), { code: "NOT_EXECUTED" });
+  t.same(await world.objects(), before, "it archives nothing");
+
+  t.match(await folio(["start-afresh", world.archive]), { code: 2, stderr: /nothing was changed: confirm with --yes/ });
+  t.match(await folio(["start-afresh", "--yes"], { BACKUP_TO: world.archive }), {
+    code: 0,
+    stdout: /^Gave up cluster/,
+  });
+  await until(() => empty.backend.cluster().ready);
+  t.equal(await empty.draw("INV"), 1);
+  await empty.stop();
+  const kept = await world.objects();
+  t.ok(
+    before.every((name) => kept.includes(name)),
+    "nothing was deleted",
+  );
+  await (await world.start("third")).waitsWith(/holds the numbers of cluster/);
+});
+
+t.test("a rolled-back disk issues nothing, even once its log is as long as the archive", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "node", 5);
+  await cp(world.path("node"), world.path("snapshot"), { recursive: true });
+  await drawAndStop(world, "node", 5);
+  const before = await world.objects();
+
+  // The restart writes an entry with the index and term at which the archive ends.
+  await drawAndStop(world, "snapshot", 1, { BACKUP_TO: "" });
+  const node = await world.start("snapshot");
+  await node.waitsWith(/differs from the one in the archive .*rolled back.*`folio restore /);
+  await t.rejects(node.draw("INV"), { code: "NOT_EXECUTED" });
+  await t.rejects(node.backend.query(STATUS, "linearizable"), { code: "NOT_EXECUTED" });
+  await t.resolves(node.backend.query(STATUS, "local"));
+  await node.stop();
+  t.same(await world.objects(), before);
+});
+
+t.test("without an answer from the archive, a node with data warns and an empty one waits", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "node", 5);
+  await rename(world.archive, world.path("unmounted"));
+  const [node, empty] = [await world.start("node"), await world.start("empty")];
+  t.equal(await node.draw("INV"), 6);
+  await until(() => node.log.some((line) => /can't be read \(the folder doesn't exist\)/.test(line)));
+  await empty.waitsWith(/can't be read \(the folder doesn't exist\)/);
+  await empty.stop();
+
+  await rename(world.path("unmounted"), world.archive);
+  await until(() => node.log.some((line) => line.includes("is over")));
+  await node.stop();
+  t.match(await world.restore(world.archive, "restored", "--safety-distance", "0"), { code: 0 });
+  t.equal(await drawAndStop(world, "restored", 1), 7, "the archive has caught up");
+});
+
+t.test("a cluster can't use another one's archive, unless that one is given up", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "first", 5);
+  await drawAndStop(world, "second", 1, { BACKUP_TO: "" });
+  const second = await world.start("second");
+  await second.waitsWith(/doesn't continue/);
+  await folio(["start-afresh", world.archive, "--keep", second.backend.cluster().clusterId, "--yes"]);
+  await until(() => second.backend.cluster().ready);
+  t.equal(await second.draw("INV"), 2);
+});
+
+t.test("no cluster is created beside backup files, or beside data that a restore moved aside", async (t) => {
+  const world = await archiveWorld(t);
+  await writeFile(join(world.archive, "folio-20260101T000000Z.backup"), "");
+  await (await world.start("beside-files")).waitsWith(/holds folio-20260101T000000Z.backup/);
+
+  const aside = join(world.path("node"), "before-restore-20260101T000000Z");
+  await mkdir(aside, { recursive: true });
+  const node = await world.start("node", { BACKUP_TO: "" });
+  await node.waitsWith(/before-restore-20260101T000000Z holds data from before a restore/);
+  await rm(aside, { recursive: true });
+  t.equal(await node.draw("INV"), 1);
+});
