@@ -26,8 +26,7 @@ t.test("the printed report can be read without the screen", { skip: noBrowser },
   t.match(stdout, /unknown \(unnamed login \w{8}\).*An unnamed login doesn't say who used it/s);
 
   const page = await (await openBrowser(t)).newPage({ viewport: { width: 672, height: 1000 } });
-  await page.goto(`${server}/console/#/sequences?key=${await make("maria", "administrator")}`);
-  await page.goto(`${server}/console/#/sequences/DN/2026-11`);
+  await page.goto(`${server}/console/#/sequences/DN/2026-11?key=${await make("maria", "administrator")}`);
   await page.getByRole("heading", { name: "Gaps" }).waitFor();
   await page.emulateMedia({ media: "print" });
   const printed = await page.evaluate<{ lines: number[]; overflow: number; footer: string }>(`(() => {
