@@ -56,7 +56,9 @@ function listenGrpc(): Promise<number> {
   const streamNext: UntypedHandleCall = (call: ServerDuplexStream<StreamNextRequest, StreamNextResponse>) => {
     call.on("data", ({ draws }: StreamNextRequest) => {
       const answers = draws.map(({ requestId, request }) => ({
-        ...{ requestId, number: grpcAnswerTo(request?.prefix ?? ""), failure: undefined },
+        requestId,
+        number: grpcAnswerTo(request?.prefix ?? ""),
+        failure: undefined,
       }));
       call.write({ answers });
     });

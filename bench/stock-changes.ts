@@ -50,7 +50,10 @@ function answered<Answer>(call: (done: (error: ServiceError | null, answer: Answ
 
 async function createProducts(client: StockServiceClient): Promise<void> {
   const products = Array.from({ length: PRODUCTS }, (_, place) => ({
-    ...{ productId: productId(place), name: "Lamp", available: 1_000_000_000n, price: 1 },
+    productId: productId(place),
+    name: "Lamp",
+    available: 1_000_000_000n,
+    price: 1,
   }));
   const request: CreateProductsRequest = { products };
   const metadata = new Metadata();

@@ -60,8 +60,22 @@ function readArguments(parameters: readonly string[]) {
   const text = { type: "string" } as const;
   const flag = { type: "boolean" } as const;
   const options = {
-    ...{ seconds: text, nodes: text, clients: text, rate: text, seed: text, faults: text, target: text, orders: text },
-    ...{ against: text, compose: flag, image: text, page: text, json: text, history: text, plant: text, help: flag },
+    seconds: text,
+    nodes: text,
+    clients: text,
+    rate: text,
+    seed: text,
+    faults: text,
+    target: text,
+    orders: text,
+    against: text,
+    compose: flag,
+    image: text,
+    page: text,
+    json: text,
+    history: text,
+    plant: text,
+    help: flag,
   } as const;
   try {
     return parseArgs({ args: [...parameters], options }).values;

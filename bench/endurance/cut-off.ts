@@ -69,7 +69,8 @@ async function found({ cluster, ports: ask, folder }: ScenarioContext): Promise<
     nodes: FOUNDERS,
     ports,
     env: (id) => ({
-      ...{ HOST: "0.0.0.0", PEERS: founders.join(",") },
+      HOST: "0.0.0.0",
+      PEERS: founders.join(","),
       ...(id === 1 ? { INVENTORY_PORT: String(stockPort) } : {}),
     }),
   });
@@ -79,8 +80,15 @@ async function found({ cluster, ports: ask, folder }: ScenarioContext): Promise<
     stdio: ["ignore", log, log],
     env: {
       ...foreignEnvironment(),
-      ...{ NODE_ID: "auto", VOTER: "false", HOST: "0.0.0.0", ADVERTISE_ADDRESS: CLUSTER.there },
-      ...{ PORT: "8080", GRPC_PORT: String(grpc), PEER_PORT: String(peer), STORE_ID: "s1", STORE_PORT: String(rest) },
+      NODE_ID: "auto",
+      VOTER: "false",
+      HOST: "0.0.0.0",
+      ADVERTISE_ADDRESS: CLUSTER.there,
+      PORT: "8080",
+      GRPC_PORT: String(grpc),
+      PEER_PORT: String(peer),
+      STORE_ID: "s1",
+      STORE_PORT: String(rest),
       JOIN: founders.map((founder) => founder.slice(2)).join(","),
       DATA_DIR: join(folder, "store-s1"),
     },

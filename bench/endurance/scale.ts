@@ -77,12 +77,17 @@ async function changeStock(origin: string): Promise<number> {
   // Each list has its own products, because another list's changes would outdate its versions.
   const productId = (list: number, place: number) => `SKU-${list}-${place % PRODUCTS}`;
   const products = Array.from({ length: LISTS * PRODUCTS }, (_, place) => ({
-    ...{ productId: productId(Math.floor(place / PRODUCTS), place), name: "Lamp", available: 1_000_000, price: 1 },
+    productId: productId(Math.floor(place / PRODUCTS), place),
+    name: "Lamp",
+    available: 1_000_000,
+    price: 1,
   }));
   await change("POST", `${origin}/v1/admin/products/create`, { products });
   const lists = Array.from({ length: LISTS }, (_, list) => {
     const updates = Array.from({ length: UPDATES_PER_LIST }, (_, place) => ({
-      ...{ productId: productId(list, place), delta: -1, idempotencyKey: `${list}-${place}` },
+      productId: productId(list, place),
+      delta: -1,
+      idempotencyKey: `${list}-${place}`,
       version: 1 + Math.floor(place / PRODUCTS),
     }));
     const body = { storeId: "s1", updates };

@@ -105,7 +105,11 @@ async function found({ parameters, folder, ports: ask, cluster: startCluster, sa
     env: (id) => (id === 1 ? { INVENTORY_PORT: String(centre) } : {}),
   });
   const stores = new LocalStores({
-    ...{ count, dataDir: folder, ports: portsOf, restarts: true, say },
+    count,
+    dataDir: folder,
+    ports: portsOf,
+    restarts: true,
+    say,
     env: { LOG_LEVEL: "info" },
     contacts: () => cluster.ids.map((id) => `${HOST}:${ports(id).peer}`),
   });
@@ -119,12 +123,17 @@ async function found({ parameters, folder, ports: ask, cluster: startCluster, sa
     ),
   );
   const allotments = Array.from({ length: count }, (_, place) => ({
-    ...{ storeId: `s${place + 1}`, productId: PRODUCT, quantity: SHARE },
+    storeId: `s${place + 1}`,
+    productId: PRODUCT,
+    quantity: SHARE,
   }));
   await call("PUT", "/v1/admin/allotments/set", { allotments });
   const buyers = allotments.map((_, place) => new Buyers(portsOf(place + 1).store, Math.ceil(clients / count)));
   return {
-    ...{ cluster, stores, buyers, call },
+    cluster,
+    stores,
+    buyers,
+    call,
     standing: (place) => callAt(portsOf(place).store, "GET", "/v1/store/sync/status") as ReturnType<Town["standing"]>,
   };
 }

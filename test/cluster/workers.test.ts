@@ -22,8 +22,14 @@ async function nodeWithWorkers(t: Test) {
     id: 1,
     command: [cliEntry, "node"],
     env: {
-      ...{ PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer), PEERS: `1=${HOST}:${peer}` },
-      ...{ DATA_DIR: join(folder, "node-1"), FRONT_PROCESSES: "2", LOG_REQUESTS: "true", ...KEYS },
+      PORT: String(rest),
+      GRPC_PORT: String(grpc),
+      PEER_PORT: String(peer),
+      PEERS: `1=${HOST}:${peer}`,
+      DATA_DIR: join(folder, "node-1"),
+      FRONT_PROCESSES: "2",
+      LOG_REQUESTS: "true",
+      ...KEYS,
     },
     logPath: join(folder, "log"),
   });

@@ -76,8 +76,11 @@ async function buy(t: Test, cwd: string, shop: string): Promise<void> {
     fetch(`${shop}/orders`, {
       method: "POST",
       body: new URLSearchParams({
-        ...{ key: own, "buy TEAPOT": quantity, "buy LAMP": "1" },
-        ...{ name: "<b>Grace</b>", email: "g@example.com" },
+        key: own,
+        "buy TEAPOT": quantity,
+        "buy LAMP": "1",
+        name: "<b>Grace</b>",
+        email: "g@example.com",
       }),
     });
   const step = async (url: string, name: string) => (await fetch(`${url}/${name}`, { method: "POST" })).text();

@@ -188,8 +188,22 @@ t.test("long draws are kept for the holes that nothing else fits into, though ot
 t.test("hundreds of short draws are not tried for what only long ones can make up (seed 40019533)", (t) => {
   const draws: UnknownDraw[] = [];
   const sizes: Readonly<Record<number, number>> = {
-    ...{ 1: 340, 2: 6, 3: 11, 4: 3, 5: 4, 6: 3, 7: 7, 8: 3, 9: 5 },
-    ...{ 1694: 1, 2078: 1, 2256: 1, 3609: 2, 4513: 3, 4619: 4, 4730: 2 },
+    1: 340,
+    2: 6,
+    3: 11,
+    4: 3,
+    5: 4,
+    6: 3,
+    7: 7,
+    8: 3,
+    9: 5,
+    1694: 1,
+    2078: 1,
+    2256: 1,
+    3609: 2,
+    4513: 3,
+    4619: 4,
+    4730: 2,
   };
   for (const [size, times] of Object.entries(sizes)) {
     for (let time = 0; time < times; time++) draws.push({ id: `u${draws.length}`, count: Number(size), invoked: 1 });

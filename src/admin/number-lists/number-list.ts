@@ -1,7 +1,6 @@
-import { withoutDatevHeader } from "../spreadsheet/datev.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
 import { ListError, placeIn } from "../spreadsheet/errors.js";
-import { type FileOptions, openSheets } from "../spreadsheet/open-sheets.js";
+import { type FileOptions, openSheets, withoutDatevHeader } from "../spreadsheet/open-sheets.js";
 import { abridge, type Line, type Sheet } from "../spreadsheet/rows.js";
 import { type ColumnRole, namesUtc, plainName } from "./column-names.js";
 import { DateColumn } from "./date-column.js";

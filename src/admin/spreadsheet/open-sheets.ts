@@ -1,8 +1,7 @@
 import { csvRows, SEPARATORS } from "./csv.js";
 import { decodeText } from "./encoding.js";
 import { ListError } from "./errors.js";
-import { jsonRows } from "./json.js";
-import type { Sheet } from "./rows.js";
+import { COLUMNS_MAX, ROWS_MAX, type Rows, type Sheet } from "./rows.js";
 
 export interface FileOptions {
   readonly encoding?: string | undefined;
@@ -48,4 +47,119 @@ function parseSeparator(name: string): string {
   const separator = name === "tab" ? "\t" : name;
   if (separator.length === 1 && separator !== '"') return separator;
   throw new ListError(`${name} is not a separator; expected tab or one character, such as ${SEPARATORS[0]}`);
+}
+
+const NEWLINE = 0x0a;
+/** The line ending of classic Mac OS. */
+const RETURN = 0x0d;
+
+interface Item {
+  readonly value: unknown;
+  readonly line: number;
+}
+
+/** Reads NDJSON or an array of objects. @param text in UTF-8 */
+function jsonRows(text: Buffer): Rows {
+  const items = () =>
+    text.subarray(0, 100).toString("latin1").trimStart().startsWith("[") ? listed(text) : lines(text);
+  const columnNames = namesIn(items());
+  return {
+    columnNames,
+    each: (visit, most = ROWS_MAX) => {
+      let rows = 0;
+      for (const item of items()) {
+        if (rows === most) {
+          if (most < ROWS_MAX) return;
+          throw new ListError(`it has more than ${ROWS_MAX} rows: split it`);
+        }
+        const fields = fieldsOf(item);
+        const cells = columnNames.map((name) => cellText(fields[name]));
+        if (cells.some((cell) => cell !== "")) visit(cells, item.line);
+        rows += 1;
+      }
+    },
+  };
+}
+
+function namesIn(items: Iterable<Item>): readonly string[] {
+  const names = new Set<string>();
+  for (const item of items) {
+    for (const name of Object.keys(fieldsOf(item))) names.add(name);
+    if (names.size > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} names`, item.line);
+  }
+  return [...names];
+}
+
+function fieldsOf({ value, line }: Item): Readonly<Record<string, unknown>> {
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) return { ...value };
+  throw new ListError('expected an object such as {"full_number": "INV2025-0001"}', line);
+}
+
+function cellText(field: unknown): string {
+  // Folio's own exports have arrays, which their CSV also holds as JSON.
+  if (Array.isArray(field)) return JSON.stringify(field);
+  return field === undefined || field === null || typeof field === "object" ? "" : String(field).trim();
+}
+
+function* lines(text: Buffer): Iterable<Item> {
+  const end = text.includes(NEWLINE) ? NEWLINE : RETURN;
+  let begin = 0;
+  for (let line = 1; begin < text.length; line++) {
+    const newline = text.indexOf(end, begin);
+    const stop = newline === -1 ? text.length : newline;
+    const json = text.toString("utf8", begin, stop).trim();
+    begin = stop + 1;
+    if (json !== "") yield { value: parsed(json, line), line };
+  }
+}
+
+function* listed(text: Buffer): Iterable<Item> {
+  const list = parsed(text.toString("utf8"), undefined);
+  // Line numbers mean little in an array, so count the objects instead.
+  if (Array.isArray(list)) for (const [place, value] of list.entries()) yield { value, line: place + 1 };
+}
+
+function parsed(json: string, line: number | undefined): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    throw new ListError(line === undefined ? "it is not valid JSON" : "expected one JSON object a line", line);
+  }
+}
+
+const MARKS = ["EXTF", "DTVF"];
+/** The field of the first line that has the start of the fiscal year, as YYYYMMDD. */
+const FISCAL_YEAR_START_PLACE = 12;
+
+/**
+ * DATEV's first line describes the batch, and its dates are DDMM within the fiscal year that this line names.
+ * Any other sheet is returned as it is.
+ */
+export function withoutDatevHeader(sheet: Sheet): Sheet {
+  const top: (readonly string[])[] = [];
+  sheet.each((cells) => top.push(cells), 2);
+  const [batch = [], names = []] = top;
+  if (!MARKS.includes(batch[0] ?? "")) return sheet;
+  const datePlace = names.indexOf("Belegdatum");
+  return {
+    ...sheet,
+    each: (visit, most) => {
+      let yearStart = "";
+      sheet.each((cells, line) => {
+        if (MARKS.includes(cells[0] ?? "")) yearStart = cells[FISCAL_YEAR_START_PLACE] ?? "";
+        else
+          visit(
+            cells.map((text, place) => (place === datePlace ? withYear(text, yearStart) : text)),
+            line,
+          );
+      }, most);
+    },
+  };
+}
+
+function withYear(text: string, yearStart: string): string {
+  if (!/^\d{3,4}$/.test(text) || !/^\d{8}$/.test(yearStart)) return text;
+  const [day, month] = [text.slice(0, -2).padStart(2, "0"), text.slice(-2)];
+  const year = Number(yearStart.slice(0, 4)) + (month + day < yearStart.slice(4) ? 1 : 0);
+  return `${year}-${month}-${day}`;
 }

@@ -1,7 +1,7 @@
 import { type UnzipFileInfo, unzipSync } from "fflate";
-import { type CellFormat, cellFormat } from "./cell-format.js";
+import { Parser } from "saxen";
+import { civilFromDays, formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { ListError } from "./errors.js";
-import { readXml } from "./xml.js";
 
 /** The limit for one unzipped file. Workbooks compress about tenfold, but a zip bomb can claim terabytes. */
 const PART_BYTES_MAX = 512 * 1024 * 1024;
@@ -167,4 +167,100 @@ function formatsIn(xml: Uint8Array, countsFrom1904: boolean): readonly (CellForm
     },
   });
   return formats;
+}
+
+/** Returns an element's raw attributes. `decoded` resolves their entities. */
+type Attributes = () => Readonly<Record<string, string>>;
+
+/** Callbacks for readXml(). Element names have no namespace prefix. */
+export interface XmlVisitor {
+  readonly open?: (name: string, attributes: Attributes, decoded: (text: string) => string) => void;
+  readonly close?: (name: string) => void;
+  readonly text?: (text: string) => void;
+  /** Polled after each chunk; true stops the parsing. */
+  readonly isDone?: () => boolean;
+}
+
+const CHUNK_BYTES = 65_536;
+/** The limit for chunks without any tag. The parser rescans them with each new chunk, which takes quadratic time. */
+const SILENT_CHUNKS_MAX = 100;
+
+/** Streams through a document of any length. @throws Error for malformed XML */
+export function readXml(xml: Uint8Array, { open, close, text, isDone }: XmlVisitor): void {
+  const parser = new Parser();
+  const decoder = new TextDecoder();
+  let silentChunks = 0;
+  parser.on("openTag", (name, attributes, decoded) => {
+    silentChunks = 0;
+    open?.(localName(name), attributes, decoded);
+  });
+  parser.on("closeTag", (name) => {
+    silentChunks = 0;
+    close?.(localName(name));
+  });
+  if (text !== undefined) parser.on("text", (value, decoded) => text(decoded(value))).on("cdata", text);
+  for (let from = 0; from < xml.length; from += CHUNK_BYTES) {
+    parser.write(decoder.decode(xml.subarray(from, from + CHUNK_BYTES), { stream: true }));
+    if (isDone?.() === true) return;
+    silentChunks += 1;
+    if (silentChunks > SILENT_CHUNKS_MAX) throw new Error("an element has no end");
+  }
+  parser.end();
+}
+
+function localName(name: string): string {
+  return name.slice(name.indexOf(":") + 1);
+}
+
+/** Formats a number the way the spreadsheet displays it. */
+export type CellFormat = (value: number) => string | undefined;
+
+/** The ids of Excel's built-in date formats. */
+const BUILT_IN_DATES = new Set([14, 15, 16, 17, 22, 27, 28, 29, 30, 31, 36, 50, 51, 52, 53, 54, 55, 56, 57, 58]);
+/** The literal parts of a format code: "text", \x, [Red], _x and *x. */
+const LITERALS = /"[^"]*"|\\.|\[[^\]]*\]|[_*]./g;
+/** Zeros, with fixed text around them: "INV-"0000 */
+const ZEROS = /^((?:"[^"]*"|\\.|[-/(): ])*)(0+)((?:"[^"]*"|\\.|[-/(): ])*)$/;
+
+/** Days from 1899-12-30 to 1970-01-01. */
+const DAYS_BEFORE_1970 = 25_569;
+const DAYS_FROM_1900_TO_1904 = 1462;
+/** Excel wrongly counts 29 February 1900, so serial dates before this one are off by one. */
+const FIRST_CORRECT_SERIAL = 60;
+/** Times are stored as fractions of a day, so midnight can be off by a rounding error. */
+const EPSILON = 1e-8;
+const DAY_MS = 86_400_000;
+
+/**
+ * @param code the workbook's format code; undefined for a built-in format
+ * @returns undefined if the plain number is good enough
+ */
+function cellFormat(id: number, code: string | undefined, countsFrom1904: boolean): CellFormat | undefined {
+  if (code === undefined ? BUILT_IN_DATES.has(id) : isDate(code)) return (value) => formatDay(value, countsFrom1904);
+  const [, before = "", zeros = "", after = ""] = ZEROS.exec(code?.split(";")[0] ?? "") ?? [];
+  if (zeros.length + before.length + after.length <= 1) return undefined;
+  const [begin, end] = [before, after].map((text) => text.replace(/"([^"]*)"|\\(.)/g, "$1$2"));
+  return (value) => {
+    return Number.isSafeInteger(value) && value >= 0
+      ? `${begin}${String(value).padStart(zeros.length, "0")}${end}`
+      : undefined;
+  };
+}
+
+function isDate(code: string): boolean {
+  return !/^(general|standard)$/i.test(code) && /[yd]|m{3}/i.test(code.replace(LITERALS, ""));
+}
+
+function formatDay(value: number, countsFrom1904: boolean): string | undefined {
+  const counted = Math.floor(value + EPSILON);
+  const days = countsFrom1904
+    ? counted + DAYS_FROM_1900_TO_1904
+    : counted < FIRST_CORRECT_SERIAL
+      ? counted + 1
+      : counted;
+  const date = civilFromDays(days - DAYS_BEFORE_1970);
+  if (!(date.year >= 1900 && date.year <= 9999)) return undefined;
+  // Keep the time: in a UTC column it decides the local day.
+  const time = new Date((value + EPSILON - counted) * DAY_MS).toISOString().slice(11, 16);
+  return time === "00:00" ? formatCivilDate(date) : `${formatCivilDate(date)} ${time}`;
 }

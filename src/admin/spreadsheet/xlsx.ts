@@ -1,9 +1,8 @@
 import { formulaText } from "../../lib/spreadsheet-formula.js";
-import type { CellFormat } from "./cell-format.js";
 import { ListError } from "./errors.js";
 import { COLUMNS_MAX, ROWS_MAX, type Sheet, type VisitRow } from "./rows.js";
-import { CellText, openWorkbook, type Workbook } from "./xlsx-package.js";
-import { readXml } from "./xml.js";
+import type { CellFormat } from "./xlsx-package.js";
+import { CellText, openWorkbook, readXml, type Workbook } from "./xlsx-package.js";
 
 const EXACT_DIGITS = 15;
 

@@ -126,9 +126,23 @@ export class MemoryNode implements Backend {
   cluster(): ClusterView {
     const { appliedIndex, level } = this.#memory;
     return {
-      ...{ clusterId: STORE_ID, nodeId: ID, leaderId: ID, term: 1, level, nodes: [] },
-      ...{ commitIndex: appliedIndex, appliedIndex, logEntries: 0, logBytes: 0, timeAheadMs: 0 },
-      ...{ healthy: true, ready: true, reason: "", warning: "", timeZone: "", lastBackup: undefined },
+      clusterId: STORE_ID,
+      nodeId: ID,
+      leaderId: ID,
+      term: 1,
+      level,
+      nodes: [],
+      commitIndex: appliedIndex,
+      appliedIndex,
+      logEntries: 0,
+      logBytes: 0,
+      timeAheadMs: 0,
+      healthy: true,
+      ready: true,
+      reason: "",
+      warning: "",
+      timeZone: "",
+      lastBackup: undefined,
     };
   }
 }

@@ -121,8 +121,11 @@ function historyCommand(): Command {
     const client = connectToStock(options);
     await writePages(options, CHANGES, async ({ limit = 20, after: cursor }) => {
       const query = {
-        ...{ product_id: productId, from: options.from, to: options.to },
-        ...{ page_size: Math.min(100, limit), cursor },
+        product_id: productId,
+        from: options.from,
+        to: options.to,
+        page_size: Math.min(100, limit),
+        cursor,
       };
       const call = { method: "GET", path: "/stock/changes", query, repeatability: "read" } as const;
       const { data: changes, meta } = await callList(client, call);

@@ -93,8 +93,12 @@ function loginOf(variables: Static<typeof together>): LoginSettings | undefined 
     throw new ConfigError("AUTH_JWT_SECRET", `AUTH_JWT_SECRET is too short; ${expected}.`);
   }
   return {
-    ...{ secret, clientSecret, issuer: variables.AUTH_JWT_ISSUER, audience: variables.AUTH_JWT_AUDIENCE },
-    ...{ lifetimeMinutes: variables.AUTH_TOKEN_TTL_MINUTES, clientId: variables.AUTH_CLIENT_ID },
+    secret,
+    clientSecret,
+    issuer: variables.AUTH_JWT_ISSUER,
+    audience: variables.AUTH_JWT_AUDIENCE,
+    lifetimeMinutes: variables.AUTH_TOKEN_TTL_MINUTES,
+    clientId: variables.AUTH_CLIENT_ID,
     clientRoles: listed(variables.AUTH_CLIENT_ROLES),
     serviceSubject: variables.AUTH_SERVICE_SUBJECT,
     serviceRoles: listed(variables.AUTH_SERVICE_ROLES),

@@ -121,8 +121,12 @@ t.test("who may not make a change has a line that says who, what and why; who ma
       detail: "this call needs the role operator, and erp has the role drawer",
     },
     {
-      ...{ ...line, role: "administrator", url: "/api/v1/keys/erp", code: "UNAUTHENTICATED" },
-      ...{ principal: undefined, detail: /not known here/ },
+      ...line,
+      role: "administrator",
+      url: "/api/v1/keys/erp",
+      code: "UNAUTHENTICATED",
+      principal: undefined,
+      detail: /not known here/,
     },
     { ...line, role: "drawer", url: "/api/v1/next", principal: "anonymous", detail: /needs a key/ },
   ]);

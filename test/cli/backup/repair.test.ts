@@ -14,7 +14,12 @@ const lost: Member = { id: 4, kind: "voter", storeId: "s4", address: "10.0.0.4:7
 /** A cluster of which one member answers, and knows these. */
 function callsTo(members: readonly Member[]): PeerCalls {
   const answer: Description = {
-    ...{ nodeId: 1, storeId: "s1", clusterId: "c", empty: false, version: "1", level: 1 },
+    nodeId: 1,
+    storeId: "s1",
+    clusterId: "c",
+    empty: false,
+    version: "1",
+    level: 1,
     configuration: { clusterId: "c", members },
   };
   return {

@@ -11,9 +11,15 @@ function adapted(written: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 
 t.test("a setting counts with or without FOLIO_, and an empty one never turns the other off", async (t) => {
   const env = adapted({
-    ...{ FOLIO_TIME_ZONE: "Europe/Berlin", AUTO_CREATE: "false", FOLIO_OTEL_SERVICE_NAME: "numbers" },
-    ...{ API_KEYS: "", FOLIO_API_KEYS: "one", ADMIN_API_KEYS: "two", FOLIO_ADMIN_API_KEYS: '""' },
-    ...{ LOG_LEVEL: "info", FOLIO_LOG_LEVEL: "warn" },
+    FOLIO_TIME_ZONE: "Europe/Berlin",
+    AUTO_CREATE: "false",
+    FOLIO_OTEL_SERVICE_NAME: "numbers",
+    API_KEYS: "",
+    FOLIO_API_KEYS: "one",
+    ADMIN_API_KEYS: "two",
+    FOLIO_ADMIN_API_KEYS: '""',
+    LOG_LEVEL: "info",
+    FOLIO_LOG_LEVEL: "warn",
   });
   t.match(loadConfig(env), {
     timeZone: "Europe/Berlin",

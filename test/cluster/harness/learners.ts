@@ -46,7 +46,9 @@ export async function scale(t: Test): Promise<Scale> {
       id: 0,
       command: [cliEntry, "node"],
       env: {
-        ...{ NODE_ID, VOTER, LEAVE },
+        NODE_ID,
+        VOTER,
+        LEAVE,
         ADVERTISE_ADDRESS: "127.0.0.1",
         JOIN: cluster.ids.map((id) => `127.0.0.1:${ports(id).peer}`).join(","),
         PORT: String(rest),

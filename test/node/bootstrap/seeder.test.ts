@@ -34,8 +34,12 @@ async function configOf(t: Test, content: string, env: NodeJS.ProcessEnv = {}): 
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const config = loadConfig({
     PEERS: `1=${HOST}:${peer}`,
-    ...{ PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) },
-    ...{ DATA_DIR: join(folder, "data"), ELECTION_TIMEOUT_MS: "50", HEARTBEAT_MS: "10" },
+    PORT: String(rest),
+    GRPC_PORT: String(grpc),
+    PEER_PORT: String(peer),
+    DATA_DIR: join(folder, "data"),
+    ELECTION_TIMEOUT_MS: "50",
+    HEARTBEAT_MS: "10",
     SEQUENCES_FILE: file,
     ...env,
   });

@@ -106,7 +106,8 @@ t.test("names that are nearly a variable's are told, and those of common environ
     FOLIO_PORT: "tcp://10.0.0.1:8080",
     FOLIO_PEER_PORT: "tcp://10.0.0.1:7070",
     PEERS_PORT: "tcp://10.0.0.1:1",
-    ...{ USER_SERVICE_HOST: "10.0.0.1", USER_SERVICE_PORT: "8081" },
+    USER_SERVICE_HOST: "10.0.0.1",
+    USER_SERVICE_PORT: "8081",
   };
   t.strictSame(
     misspelt(links),

@@ -9,7 +9,9 @@ function witness(): { readonly machine: Machine; readonly levels: number[] } {
   const levels: number[] = [];
   const record = Uint8Array.of(1);
   const machine: Machine = {
-    ...{ id: 8, name: "witness", localRanges: [] },
+    id: 8,
+    name: "witness",
+    localRanges: [],
     apply: (_payload, { level }) => {
       levels.push(level);
       return { result: undefined, record };

@@ -184,11 +184,9 @@ t.test("every call of stock and orders", async (t) => {
     const [method, path = ""] = route.split(" ") as ["GET" | "POST", string];
     const parameters = new URLSearchParams(Object({ ...query, ...(method === "GET" && body) }));
     const answer = await routes.get(route)?.inject({
-      ...{
-        method,
-        url: `${path.replace("{id}", "1")}?${parameters}`,
-        ...(method !== "GET" && { payload: { ...body } }),
-      },
+      method,
+      url: `${path.replace("{id}", "1")}?${parameters}`,
+      ...(method !== "GET" && { payload: { ...body } }),
       headers: { "x-api-key": /admin|^P.*products/.test(route) ? "admin-demo" : "demo" },
     });
     const sent = commands

@@ -100,7 +100,12 @@ export async function openStore(
     error: (...parts: unknown[]) => t.fail(String(parts)),
   };
   const backend = new StoreBackend({
-    ...{ storeId, journal, stock, replica: line, clock: line.clock, logger: silent },
+    storeId,
+    journal,
+    stock,
+    replica: line,
+    clock: line.clock,
+    logger: silent,
     storedBytes: () => Promise.resolve(7),
   });
   const app = await buildStoreApp({
@@ -119,7 +124,11 @@ export async function openStore(
     return { status: response.statusCode, headers: response.headers, body: response.json() };
   };
   return {
-    ...{ app, line, backend, journal, call },
+    app,
+    line,
+    backend,
+    journal,
+    call,
     sell: (quantity, version, key) =>
       call("POST", "/v1/store/inventory/updates", { productId: "A", delta: -quantity, version, idempotencyKey: key }),
     stop: async () => {

@@ -29,7 +29,10 @@ t.test("a long list goes into the log in parts, and each item has its outcome", 
   t.equal(created.filter(({ refusal }) => refusal === "").length, PRODUCTS.length);
   t.equal(sizes.length, 3, "no entry holds up a node for long");
   const changes = PRODUCTS.map((productId, place) => ({
-    ...{ productId, delta: place === 120 ? -6 : -1, version: 1, idempotencyKey: `key-${place}` },
+    productId,
+    delta: place === 120 ? -6 : -1,
+    version: 1,
+    idempotencyKey: `key-${place}`,
   }));
   const value = { changes, keyRetentionMs: 1000 };
   const outcomes = await stock.change({ author, body: { $case: "update", value } });

@@ -23,7 +23,10 @@ t.test("at a store a key stands for one sale, whether the line is whole, broken 
   t.match(await store.sell(1, 3, "2"), { status: 200, body: { newQuantity: 3 } });
   t.match(await store.sell(2, 4, "2"), TAKEN, "of what it sold itself");
   const updates = ["3", "3"].map((idempotencyKey, place) => ({
-    ...{ productId: "A", delta: -1, version: 4 + place, idempotencyKey },
+    productId: "A",
+    delta: -1,
+    version: 4 + place,
+    idempotencyKey,
   }));
   t.match(await store.call("POST", "/v1/store/inventory/batch-updates", { updates }), {
     body: { successCount: 1, results: [{ applied: true }, { applied: false, errorMessage: /above/ }] },

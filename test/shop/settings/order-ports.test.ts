@@ -3,8 +3,10 @@ import { loadConfig } from "../../../src/node/config/config.js";
 
 t.test("users and orders have ports of their own, with limits under the old names", (t) => {
   const { orders } = loadConfig({
-    ...{ USERS_PORT: "8081", ORDERS_PORT: "8082", ORDERS_INVOICE_SEQUENCE: "RE" },
-    ...{ USER_SERVICE_RATE_LIMIT: "7" },
+    USERS_PORT: "8081",
+    ORDERS_PORT: "8082",
+    ORDERS_INVOICE_SEQUENCE: "RE",
+    USER_SERVICE_RATE_LIMIT: "7",
   });
   t.strictSame(orders, {
     atRest: true,

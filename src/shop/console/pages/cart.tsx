@@ -122,9 +122,11 @@ function CartCard({ cart, user, onQuantity, onCart }: CartCardProps) {
     event.preventDefault();
     if (user === undefined) return;
     const body = {
-      ...{ user_id: user.id, currency: new FormData(event.currentTarget as HTMLFormElement).get("currency") },
+      user_id: user.id,
+      currency: new FormData(event.currentTarget as HTMLFormElement).get("currency"),
       // The prices come from stock, and include tax.
-      ...{ taxes_included: true, total_price: sumOf(lines) },
+      taxes_included: true,
+      total_price: sumOf(lines),
       lines: lines.map(({ product, quantity }) => ({ product_id: product.product_id, quantity })),
     };
     setOrdering(true);

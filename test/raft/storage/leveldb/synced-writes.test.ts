@@ -22,7 +22,9 @@ t.test("a write is answered when it is on the disk itself: a power cut takes not
 
   const identity = { nodeId: 1, storeId: STORE_ID };
   const state = await openLevelStateStore({
-    ...{ directory: join(folder, "state"), generation: 0, notice: noNotice },
+    directory: join(folder, "state"),
+    generation: 0,
+    notice: noNotice,
     ...identity,
   });
   writes();

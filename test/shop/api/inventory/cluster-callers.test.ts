@@ -26,7 +26,12 @@ async function start(test: Test) {
   const logger = pino({ level: "warn" }, { write: (line) => lines.push(JSON.parse(line)) });
   const edge = await startStockServer(test, { callers: new ClusterCallers(access), refusals: new DenialLog(logger) });
   const holder = (name: string, limits: object) => ({
-    ...{ name, role: "drawer", limits: { ...NO_LIMITS, ...limits }, formerNames: [], changedAt: 1, changedBy: "boss" },
+    name,
+    role: "drawer",
+    limits: { ...NO_LIMITS, ...limits },
+    formerNames: [],
+    changedAt: 1,
+    changedBy: "boss",
     keys: [{ digest: createHash("sha256").update(name).digest("hex"), madeAt: 1 }],
   });
   ring = new KeyRing(

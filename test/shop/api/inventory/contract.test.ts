@@ -78,7 +78,10 @@ t.test("the old system's load script meets what it hoped for", async (t) => {
   t.same([...new Set(same.map(({ status, text }) => `${status} ${text}`))].length, 1, "one key, one change");
   t.match(same[0], { status: 200, body: { newQuantity: 6, newVersion: 2 } });
   const updates = ["SKU-001", "SKU-002", "SKU-003"].map((productId, place) => ({
-    ...{ productId, delta: 1, version: productId === "SKU-001" ? 2 : 1, idempotencyKey: `batch ${place}` },
+    productId,
+    delta: 1,
+    version: productId === "SKU-001" ? 2 : 1,
+    idempotencyKey: `batch ${place}`,
   }));
   for (const { body } of await times(50, () => ({ updates })))
     t.same(body["summary"], { total: 3, succeeded: 3, failed: 0 });

@@ -143,7 +143,7 @@ t.test("programs speak to it by the package's client", async (t) => {
 t.test("whose key may not draw invoices places no order", async (t) => {
   const { client, backend, replica } = await start(t);
   await client("POST", "users", USER);
-  const order = { ...{ userId: 1, productId: "P", quantity: 1, totalPrice: 5 }, reference: "r" };
+  const order = { userId: 1, productId: "P", quantity: 1, totalPrice: 5, reference: "r" };
   const author = { principal: "shop", requestId: "r", keyId: "ended" };
   const outcome = await backend.place({ ...order, foreignUser: false, uncheckedUser: false }, author);
   t.match(outcome, { refusal: "forbidden", order: undefined });

@@ -84,14 +84,16 @@ t.test("an invoice stays as it was, whoever is renamed, deleted or types markup"
   const first = await orders("GET", "/api/v1/orders/1/invoice");
   t.match(first.body, {
     data: {
-      ...{ number: "INV000001", order_id: 1, seller: /^Lamps & More/, customer: { name: "<b>Ada</b>" }, void: false },
-      ...{
-        total_price: 99.8,
-        taxes: [
-          { tax_rate: 7, net: 18.69, tax: 1.31 },
-          { tax_rate: 19, net: 67.06, tax: 12.74 },
-        ],
-      },
+      number: "INV000001",
+      order_id: 1,
+      seller: /^Lamps & More/,
+      customer: { name: "<b>Ada</b>" },
+      void: false,
+      total_price: 99.8,
+      taxes: [
+        { tax_rate: 7, net: 18.69, tax: 1.31 },
+        { tax_rate: 19, net: 67.06, tax: 12.74 },
+      ],
     },
   });
   const older = await orders("GET", "/api/v1/orders/2/invoice");

@@ -79,9 +79,15 @@ t.test("fields that nobody knows pass, and a new record's empty ones", async (t)
 t.test("where callers log in, an order's status is the record's, and order_status says how it stands", async (t) => {
   const tokens = new LoginTokens(
     {
-      ...{ secret: "0123456789abcdef0123456789abcdef", issuer: "folio", audience: "folio", lifetimeMinutes: 60 },
-      ...{ clientId: "admin", clientSecret: "s3cret", clientRoles: ["admin"] },
-      ...{ serviceSubject: "order-service", serviceRoles: ["service"] },
+      secret: "0123456789abcdef0123456789abcdef",
+      issuer: "folio",
+      audience: "folio",
+      lifetimeMinutes: 60,
+      clientId: "admin",
+      clientSecret: "s3cret",
+      clientRoles: ["admin"],
+      serviceSubject: "order-service",
+      serviceRoles: ["service"],
     },
     () => Date.UTC(2026, 10, 20, 8),
   );

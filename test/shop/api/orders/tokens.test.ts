@@ -9,9 +9,15 @@ const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
 const ORDER = { user_id: 1, product_id: "PROD-001", quantity: 2, total_price: 99.98 };
 const TIME = "2026-11-20T08:00:00.000Z";
 const SETTINGS: LoginSettings = {
-  ...{ secret: "0123456789abcdef0123456789abcdef", issuer: "folio", audience: "folio", lifetimeMinutes: 60 },
-  ...{ clientId: "admin", clientSecret: "s3cret", clientRoles: ["admin", "user"] },
-  ...{ serviceSubject: "order-service", serviceRoles: ["service"] },
+  secret: "0123456789abcdef0123456789abcdef",
+  issuer: "folio",
+  audience: "folio",
+  lifetimeMinutes: 60,
+  clientId: "admin",
+  clientSecret: "s3cret",
+  clientRoles: ["admin", "user"],
+  serviceSubject: "order-service",
+  serviceRoles: ["service"],
 };
 const CREDENTIALS = { client_id: "admin", client_secret: "s3cret" };
 
@@ -120,8 +126,13 @@ t.test("records have the newer fields, and tell who made them", async (t) => {
   const user = { id: 1, ...USER, status: "active" };
   t.strictSame((await users("POST", "/api/v1/users", USER)).body.data, { ...user, ...told });
   t.strictSame((await orders("POST", "/api/v1/orders", ORDER)).body.data, {
-    ...{ id: 1, ...ORDER, order_status: "pending", status: "active", ...told },
-    ...{ invoice_number: "INV000001", user },
+    id: 1,
+    ...ORDER,
+    order_status: "pending",
+    status: "active",
+    ...told,
+    invoice_number: "INV000001",
+    user,
   });
   const shipped = { order_status: "shipped", status: "active" };
   t.match((await orders("PUT", "/api/v1/orders/1", { order_status: "shipped" })).body.data, shipped);

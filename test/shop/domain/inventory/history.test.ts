@@ -155,7 +155,12 @@ t.test("the history tells who, for what and why, newest first, by product and ti
   const first = await pageOf({ productId: "A" });
   t.strictSame([first.orders, first.next], [["order 5", "order 4"], 5]);
   t.match(first.changes[0]?.movement, {
-    ...{ kind: "changed", available: -1, principal: "till", storeId: "s1", reason: "sold", generatedBy: "Ada" },
+    kind: "changed",
+    available: -1,
+    principal: "till",
+    storeId: "s1",
+    reason: "sold",
+    generatedBy: "Ada",
   });
   t.strictSame((await pageOf({ productId: "A", before: first.next })).orders, ["order 2", "order 1"]);
   t.match(await pageOf({ before: 1 }), { orders: [""], next: undefined });

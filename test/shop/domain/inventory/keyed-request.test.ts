@@ -65,7 +65,8 @@ t.test("each change of a list has its own key", async (t) => {
 t.test("a number that is refused takes nothing from the request that has the key", async (t) => {
   const stock = world();
   const command = (change: Change) => ({
-    ...{ author: undefined, body: { $case: "update" as const, value: { changes: [change], keyRetentionMs: 1000 } } },
+    author: undefined,
+    body: { $case: "update" as const, value: { changes: [change], keyRetentionMs: 1000 } },
   });
   stock.run(command(taking({})));
   t.match(stock.abort(command(taking({ numberSequence: "none" })), "no number is left"), [{ refusal: TAKEN }]);

@@ -326,7 +326,11 @@ t.test("what is set aside and versions stay numbers that can be read back", asyn
     { refusal: "validation_error" },
   ]);
   const created = [most, 2 ** 52 + 1, 2 ** 52].map((version) => ({
-    ...{ productId: `C${version}`, name: "C", available: 1, price: 1, version },
+    productId: `C${version}`,
+    name: "C",
+    available: 1,
+    price: 1,
+    version,
   }));
   t.strictSame(world.run({ author: undefined, body: { $case: "create", value: { products: created } } }).map(told), [
     "validation_error",
