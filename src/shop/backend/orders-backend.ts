@@ -229,7 +229,7 @@ export class OrdersBackend implements OrdersPort {
       const value = { id, revision, reason, reference, lines: [...credited], restocks };
       const order = orderPart({ $case: "creditOrder", value }, author);
       const back = credited.flatMap(({ line, quantity }) => {
-        const sold = seen.cart?.lines[line - 1];
+        const sold = (seen.cart?.lines ?? [seen])[line - 1];
         return sold?.takesStock === true ? { productId: sold.productId, quantity } : [];
       });
       const isNew = known === undefined;

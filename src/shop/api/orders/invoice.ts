@@ -47,9 +47,8 @@ function allOf({ lines }: Cart): Pieces {
 
 /** Builds an order's invoice. @param customer used for orders from before level 5, which don't store one */
 export function invoiceDocument(order: Order, customer: DocumentResponse["customer"]) {
-  const { cart, invoiceNumber, invoicedAt = order.createdAt, productId, quantity, totalPrice } = order;
-  const only = { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };
-  const whole = { taxes: [], total_price: totalPrice, lines: [only] };
+  const { cart, invoiceNumber, invoicedAt = order.createdAt } = order;
+  const whole = { taxes: [], total_price: order.totalPrice, lines: [onlyLine(order)] };
   return {
     number: invoiceNumber,
     issued_at: instantText(invoicedAt),
@@ -68,11 +67,16 @@ export function creditDocument(order: Order, note: CreditNote, customer: Documen
     number: note.number,
     issued_at: instantText(note.createdAt),
     ...partiesOf(order, customer),
-    lines: cart === undefined ? [] : lineResponses(cart, note.lines, creditedBefore(order, note)),
+    lines: cart === undefined ? [onlyLine(order)] : lineResponses(cart, note.lines, creditedBefore(order, note)),
     ...totalOfNote(order, note),
     invoice_number: order.invoiceNumber,
     reason: note.reason,
   };
+}
+
+/** The line of an order that was placed without lines. */
+function onlyLine({ productId, quantity, totalPrice }: Order): LineResponse {
+  return { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };
 }
 
 function partiesOf({ id, seller = "", cart, customer: then }: Order, customer: DocumentResponse["customer"]) {
@@ -94,7 +98,7 @@ function creditedBefore({ creditNotes }: Order, note: CreditNote): Pieces {
 
 function totalOfNote(order: Order, note: CreditNote) {
   const { cart } = order;
-  if (cart === undefined) return { taxes: [], total_price: 0 };
+  if (cart === undefined) return { taxes: [], total_price: order.totalPrice };
   return shownTotals(creditTotals(cart, { before: creditedBefore(order, note), credited: note.lines }), cart);
 }
 

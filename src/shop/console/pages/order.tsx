@@ -18,7 +18,7 @@ const CHANGES_MAX = 50;
 /** The page of one order, with its number's history and the remaining stock. */
 export function OrderPage({ id }: { readonly id: string }) {
   const { connection, withKey, showToast } = useShared();
-  const [isEnding, setEnding] = useState(false);
+  const [ending, setEnding] = useState<"cancel" | "credit">();
   const path = `api/v1/orders/${encodeURIComponent(id)}`;
   const { value, error, reload } = useLoaded(
     (signal) => connection.versioned<One<Order>>(path, { signal }),
@@ -62,6 +62,7 @@ export function OrderPage({ id }: { readonly id: string }) {
   };
   // Once the customer has the invoice, the order is credited instead of cancelled.
   const isCredited = order.lines !== undefined && (order.status === "delivered" || order.credit_notes !== undefined);
+  const isOpen = order.status !== "cancelled" && order.fully_credited !== true;
   return (
     <>
       <div class="title">
@@ -77,9 +78,14 @@ export function OrderPage({ id }: { readonly id: string }) {
             Save credit note {note.number}
           </button>
         ))}
-        {order.status !== "cancelled" && order.fully_credited !== true && (
-          <button type="button" onClick={() => setEnding(true)}>
-            {isCredited ? "Credit the rest" : "Cancel the order"}
+        {isOpen && !isCredited && (
+          <button type="button" onClick={() => setEnding("cancel")}>
+            Cancel the order
+          </button>
+        )}
+        {isOpen && order.invoice_number !== "" && (
+          <button type="button" onClick={() => setEnding("credit")}>
+            {isCredited ? "Credit the rest" : "Issue a credit note"}
           </button>
         )}
         {next !== undefined && (
@@ -96,12 +102,12 @@ export function OrderPage({ id }: { readonly id: string }) {
         {order.invoice_number !== "" && <NumberHistory order={order} />}
         <Stock order={order} />
       </div>
-      {isEnding && isCredited && (
+      {ending === "credit" && (
         <FormDialog
           title={`Credit order ${order.id}`}
           action="Credit it"
           save={credit}
-          onClose={() => setEnding(false)}
+          onClose={() => setEnding(undefined)}
         >
           <label>
             Reason
@@ -116,14 +122,14 @@ export function OrderPage({ id }: { readonly id: string }) {
           </label>
         </FormDialog>
       )}
-      {isEnding && !isCredited && (
+      {ending === "cancel" && (
         <FormDialog
           title={`Cancel order ${order.id}`}
           action="Cancel the order"
           isDangerous
           dismissal="Keep the order"
           save={cancel}
-          onClose={() => setEnding(false)}
+          onClose={() => setEnding(undefined)}
         >
           <p>
             {order.invoice_number !== "" && `${order.invoice_number} becomes void for good, with your reason. `}

@@ -1,4 +1,5 @@
 import type { CreditOrder, Order } from "../../../generated/folio/orders/v1/orders.js";
+import type { Rules } from "./levels.js";
 import { creditedPieces } from "./money.js";
 import { changedMeanwhile, liveOrder, noOrder } from "./orders.js";
 import { acts, type Decision, refuses, say } from "./outcome.js";
@@ -19,7 +20,7 @@ export function planCreditOrder(state: OrdersState, credit: CreditOrder, context
     return { verdict: "repeats", outcome: { refusal: "", detail: "", user: undefined, order } };
   }
   if (order.revision !== revision) return changedMeanwhile(id);
-  const problem = creditProblem(order, lines);
+  const problem = creditProblem(order, lines, context.rules);
   if (problem !== undefined) return refuses("conflict", problem);
   const { time, by, earlierOutputs } = context;
   const note = {
@@ -36,8 +37,8 @@ export function planCreditOrder(state: OrdersState, credit: CreditOrder, context
 }
 
 /** The pieces of each line that have not been credited yet. */
-export function uncreditedLines({ cart, creditNotes }: Order): CreditOrder["lines"] {
-  if (cart === undefined) return [];
+export function uncreditedLines({ cart, creditNotes, quantity: ordered }: Order): CreditOrder["lines"] {
+  if (cart === undefined) return creditNotes.length === 0 ? [{ line: 1, quantity: ordered }] : [];
   const pieces = creditedPieces(
     cart,
     creditNotes.flatMap((note) => note.lines),
@@ -49,10 +50,12 @@ export function uncreditedLines({ cart, creditNotes }: Order): CreditOrder["line
   return left.filter(({ quantity }) => quantity > 0);
 }
 
-function creditProblem({ id, cart, status, invoiceNumber, creditNotes }: Order, lines: CreditOrder["lines"]) {
-  if (cart === undefined) return say("creditNeedsLines", { id });
+function creditProblem(order: Order, lines: CreditOrder["lines"], rules: Rules) {
+  const { id, cart, status, invoiceNumber, creditNotes } = order;
+  if (cart === undefined && !rules.creditsWithoutLines) return say("creditNeedsLines", { id });
   if (status === "cancelled") return say("creditOfCancelled", { id });
   if (invoiceNumber === "") return say("creditNeedsInvoice", { id });
+  if (cart === undefined) return fullCreditProblem(order, lines);
   if (creditNotes.length >= CREDIT_NOTES_MAX) return say("creditLimit", { id, max: CREDIT_NOTES_MAX });
   // Line numbers are checked first, because they are used as indexes below.
   const unknown = lines.find(({ line }) => cart.lines[line - 1] === undefined);
@@ -65,4 +68,11 @@ function creditProblem({ id, cart, status, invoiceNumber, creditNotes }: Order, 
     return say("creditTooMany", { id, line: over + 1, left });
   }
   return lines.length === 0 ? say("creditNothingLeft", { id }) : undefined;
+}
+
+/** An order without lines has no currency or unit price, so the amount for some of its pieces is unknown. */
+function fullCreditProblem({ id, quantity, creditNotes }: Order, lines: CreditOrder["lines"]) {
+  if (creditNotes.length > 0) return say("creditNothingLeft", { id });
+  const isFull = lines.length === 1 && lines[0]?.line === 1 && lines[0].quantity === quantity;
+  return isFull ? undefined : say("creditOnlyInFull", { id });
 }

@@ -24,6 +24,8 @@ const SINCE = {
 
   /** A refusal is stored as a message id and values, so its wording can change (messages.ts). */
   messageIds: 9,
+  /** An order without lines can be credited in full, which is the only way to undo it in a hard-closed period. */
+  creditsWithoutLines: 9,
 } as const;
 
 export type Rule = keyof typeof SINCE;

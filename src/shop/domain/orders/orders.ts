@@ -120,11 +120,13 @@ function isHeld(status: string): boolean {
   return status === "pending";
 }
 
-/** Explains why the status can't change. Orders without lines may change to any status. */
+/** Explains why the status can't change. Orders without lines may change to any status, unless they were credited. */
 function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steadyTime, rules }: OrdersContext) {
   const { id, cart, hold, creditNotes } = order;
   if (endsHold === true && (hold === undefined || hold.freeAt > steadyTime)) return say("orderHoldNotExpired", { id });
-  if (cart === undefined || status === order.status) return undefined;
+  if (cart === undefined)
+    return status === CANCELLED && creditNotes.length > 0 ? say("orderFullyCredited", { id }) : undefined;
+  if (status === order.status) return undefined;
   // Payment providers repeat their messages, even after a refund.
   if (order.status === CANCELLED && order.invoiceNumber !== "" && rules.cancellations) {
     return say("orderCancelled", { id, invoiceNumber: order.invoiceNumber });

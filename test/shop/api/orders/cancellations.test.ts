@@ -69,9 +69,9 @@ t.test("below level 6 a cancelled invoice can be reopened, and the order keeps n
   t.strictSame([(await setStatus(1, "cancelled")).status, lamps()], [200, 10]);
 });
 
-t.test("an order of a hard-closed month can't be cancelled, and the error names the credit note", async (t) => {
-  const { place, setStatus, lamps, operate, numbers } = await openShop(t);
-  await place(SINGLE);
+t.test("an order of a hard-closed month is credited instead of cancelled, even without lines", async (t) => {
+  const { place, setStatus, lamps, operate, numbers, orders, replica } = await openShop(t);
+  await place({ ...SINGLE, quantity: 3, total_price: 29.97 });
   const before = lamps();
   const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, 0);
   operate({
@@ -85,4 +85,35 @@ t.test("an order of a hard-closed month can't be cancelled, and the error names 
     body: { error: { message: /INV000001 can't be voided.*credit note/ } },
   });
   t.equal(lamps(), before);
+
+  replica.time += 86_400_000;
+  const credit = (body: object) => orders("POST", "/api/v1/orders/1/credit-notes", body);
+  t.match(await credit({ lines: [{ line: 1, quantity: 1 }] }), {
+    status: 409,
+    body: { error: { message: /in full/ } },
+  });
+  const note = {
+    number: "INV000002",
+    invoice_number: "INV000001",
+    total_price: 29.97,
+    lines: [{ quantity: 3, amount: 29.97 }],
+  };
+  for (const attempt of ["first", "retry"]) {
+    t.match(await credit({ restock: true, idempotency_key: "k" }), { status: 201, body: { data: note } }, attempt);
+  }
+  t.match(await credit({}), { status: 409, body: { error: { message: /was credited/ } } });
+  t.match((await orders("GET", "/api/v1/orders/1")).body, { data: { fully_credited: true } });
+  t.equal(lamps(), 10);
+});
+
+t.test("a credited order without lines can't be cancelled too, which would return its pieces twice", async (t) => {
+  const { place, setStatus, lamps, orders } = await openShop(t);
+  await place(SINGLE);
+  await orders("POST", "/api/v1/orders/1/credit-notes", { restock: true });
+  t.match(await setStatus(1, "cancelled"), { status: 409, body: { error: { message: /credited in full/ } } });
+  t.equal(lamps(), 10);
+
+  const older = await openShop(t, { level: 8 });
+  await older.place(SINGLE);
+  t.match(await older.orders("POST", "/api/v1/orders/1/credit-notes", {}), { status: 409 }, "below level 9");
 });

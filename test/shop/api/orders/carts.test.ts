@@ -153,7 +153,9 @@ t.test("after delivery an order is credited, line by line and never by more than
   });
   t.match((await orders("GET", `${notes}/2`)).body, { data: { number: "INV000003" } });
   await orders("POST", "/api/v1/orders", { user_id: 1, product_id: "LAMP", quantity: 1, total_price: 1 });
-  t.match((await orders("POST", "/api/v1/orders/2/credit-notes", {})).body, { error: { message: /without lines/ } });
+  t.match((await orders("POST", "/api/v1/orders/2/credit-notes", { lines: [{ line: 1, quantity: 2 }] })).body, {
+    error: { message: /without lines.*in full/ },
+  });
 });
 
 t.test("a credit note rejects every field that it doesn't read, instead of crediting everything", async (t) => {
