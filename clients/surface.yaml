@@ -53,7 +53,7 @@ records:
     always: config
   Reservation: { of: ReserveResponse, later: created }
   SettledNumbers: { of: SettledResponse, later: note }
-  Gap: { of: Gap }
+  Gap: { of: Gap, later: epoch }
   GapPage: { of: ListGapsResponse }
   UnconfirmedNumbers: { of: UnconfirmedNumbers }
   UnconfirmedPage: { of: ListUnconfirmedResponse }
@@ -64,7 +64,7 @@ records:
   Closing: { of: Closing }
   ClosedPeriod: { of: ClosePeriodResponse, extends: Closing, fields: message period }
   ExplainedRecords: { of: ExplainResponse }
-  CorrectedDate: { of: CorrectDateResponse }
+  CorrectedDate: { of: CorrectDateResponse, later: warnings }
   ImportedSeries: { of: ImportedSeries }
   ImportedNumbers: { of: ImportNumbersResponse, fields: taken_over repeated series }
   Checkpoint: { of: Checkpoint }
@@ -122,7 +122,7 @@ options:
   CheckpointOptions: { of: ListCheckpointsRequest, fields: prefix after limit, in: typescript python }
   DeleteOptions: { of: DeleteSequenceRequest, fields: reason! force expected_version who }
   ExplainOptions: { of: ExplainRequest, fields: reason! document_ref who }
-  CorrectDateOptions: { of: CorrectDateRequest, fields: reason! full_number document_ref who }
+  CorrectDateOptions: { of: CorrectDateRequest, fields: reason! full_number document_ref who dry_run }
   ClosingOptions: { of: ClosePeriodRequest, fields: mode! reason! who }
   OldNumber:
     { of: OldNumber, fields: full_number! count document_ref document_date, in: typescript python, plain: true }

@@ -170,6 +170,8 @@ type CorrectDateOptions struct {
 	ClientID      string
 	CorrelationID string
 	GeneratedBy   string
+	// Change nothing, and only return the warnings.
+	DryRun bool
 }
 
 // ClosingOptions are all optional but Mode and Reason. See Ptr.

@@ -255,6 +255,7 @@ func correctDateRequest(prefix string, documentDate string, options CorrectDateO
 		ClientId:      options.ClientID,
 		CorrelationId: options.CorrelationID,
 		GeneratedBy:   options.GeneratedBy,
+		DryRun:        options.DryRun,
 	}
 }
 

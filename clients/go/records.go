@@ -304,6 +304,8 @@ type Gap struct {
 	DocumentRef string
 	// YYYY-MM-DD: until when an authority has to hear that they were not used; empty: it need not.
 	DeclareBy string
+	// How often the counter had started again.
+	Epoch int64
 }
 
 func gapOf(message *sequentialid.Gap) Gap {
@@ -324,6 +326,7 @@ func gapOf(message *sequentialid.Gap) Gap {
 		GeneratedBy:     message.GetGeneratedBy(),
 		DocumentRef:     message.GetDocumentRef(),
 		DeclareBy:       message.GetDeclareBy(),
+		Epoch:           message.GetEpoch(),
 	}
 }
 
@@ -525,6 +528,8 @@ type CorrectedDate struct {
 	DocumentDate    string
 	// False if the document had that date already.
 	Changed bool
+	// Why the new date looks wrong, although it is allowed.
+	Warnings []string
 }
 
 func correctedDateOf(message *sequentialid.CorrectDateResponse) CorrectedDate {
@@ -533,6 +538,7 @@ func correctedDateOf(message *sequentialid.CorrectDateResponse) CorrectedDate {
 		OldDocumentDate: message.GetOldDocumentDate(),
 		DocumentDate:    message.GetDocumentDate(),
 		Changed:         message.GetChanged(),
+		Warnings:        append([]string{}, message.GetWarnings()...),
 	}
 }
 

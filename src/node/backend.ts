@@ -19,7 +19,14 @@ import { caughtUp, propose } from "./replica-calls.js";
 /** A node reads its journal for one caller at a time. Any more waiting than this would time out anyway. */
 const LONG_READS_MAX = 64;
 /** Queries that read much of the journal, or many rows. */
-const LONG_READS: ReadonlySet<Query["kind"]> = new Set(["audit", "export", "gaps", "validation", "periodReport"]);
+const LONG_READS: ReadonlySet<Query["kind"]> = new Set([
+  "audit",
+  "export",
+  "gaps",
+  "validation",
+  "periodReport",
+  "overlaps",
+]);
 const SEEDING = "The sequences that this cluster begins with are not defined yet.";
 const DISK_FULL = "The node's disk is almost full, and the node stops once it can't write.";
 

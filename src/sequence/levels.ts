@@ -86,6 +86,12 @@ const SINCE = {
 
   /** A refusal is stored as a message id and values, so its wording can change (messages.ts). */
   messageIds: 9,
+  /** In a format that it hasn't used, a counter can start again without force. A command names its number's epoch. */
+  newSeries: 9,
+  /** A sequence records that an overlap was allowed, and definitions that race are compared with each other. */
+  overlapRecords: 9,
+  /** A corrected date can't be centuries back, and a mistyped one no longer holds a chronological series up. */
+  correctionChecks: 9,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -79,6 +79,7 @@ export const MESSAGES = {
   isConfirmed: "{number} is confirmed: it is in use for good, and may only be declared void",
   isReleased: "{number} is released: it belongs to nobody",
   isVoid: "{number} is void: it stays a gap for good",
+  forgottenNumber: "{name} can no longer be changed: {prefix} was reset by force or deleted after it was issued",
 
   // Imports
   importPastMaximum: "the numbers of {prefix} end at {maximum}",
@@ -146,6 +147,7 @@ export const MESSAGES = {
   tooManyTransitions: "a zone has at most {max} transitions",
   unorderedTransitions: "transitions are whole milliseconds in ascending order",
   invalidOffset: "an offset is a whole number of seconds within a day",
+  formatRace: "another format was defined at the same time, and may overlap this one: send the request again",
 
   // Templates
   theCounter: "the counter",

@@ -1,8 +1,10 @@
 import type { AuditKind, AuditRecord } from "./audit-trail.js";
 import type { Checkpoint } from "./checkpoint-text.js";
 import type { Configure, Configured } from "./commands/configure.js";
+import type { CorrectDate, DateCorrected } from "./commands/correct-date.js";
 import type { TakenOver, TakeOver } from "./commands/import.js";
 import type { CivilDate } from "./definition/civil-date.js";
+import { formatCivilDate } from "./definition/civil-date.js";
 import type { Closing, Days } from "./definition/closed-periods.js";
 import type { Definition } from "./definition/definition.js";
 import type { SharedNumber } from "./definition/overlap-index.js";
@@ -28,6 +30,9 @@ export type Query =
   | { readonly kind: "preview"; readonly prefix: string; readonly scope: ScopeValues; readonly count: number }
   | DryRunQuery
   | SharedNumbersQuery
+  | OverlapsQuery
+  | OtherTextQuery
+  | CorrectionQuery
   | ImportDryRunQuery
   /** The numbers that a document has. */
   | { readonly kind: "document"; readonly prefix: string; readonly documentRef: string }
@@ -95,6 +100,26 @@ export interface DryRunQuery {
 export interface SharedNumbersQuery {
   readonly kind: "sharedNumbers";
   readonly definitions: readonly Definition[];
+}
+
+/** The pairs of sequences that could produce the same number, and that no caller has allowed to. */
+export interface OverlapsQuery {
+  readonly kind: "overlaps";
+  readonly limit: number;
+}
+
+/** The first listed number whose slot was issued with another text, or has another one earlier in the list. */
+export interface OtherTextQuery {
+  readonly kind: "otherText";
+  readonly prefix: string;
+  readonly commands: readonly TakeOver[];
+}
+
+/** A dry run of a date correction, and what would look wrong after it. */
+export interface CorrectionQuery {
+  readonly kind: "correction";
+  readonly prefix: string;
+  readonly command: CorrectDate;
 }
 
 /** A dry run of an import. */
@@ -235,6 +260,12 @@ export interface FoundNumber extends NumberSlot {
   readonly changes: readonly AuditRecord[];
 }
 
+/** Names exactly this draw of a number in a command, whatever is drawn or reset before the command is applied. */
+export function toNumberRef({ period, scopeKey, counter, fullNumber, date, draw }: FoundNumber) {
+  const { prefix, messageId, epoch = 0 } = draw;
+  return { prefix, period, scopeKey, epoch, counter, fullNumber, messageId, date: formatCivilDate(date) };
+}
+
 export interface NumberAnswer {
   readonly kind: "number";
   /** Oldest first within a sequence; several where it was released and drawn again, sequences write the same text, or a forced reset repeated it. */
@@ -317,6 +348,45 @@ export interface SharedNumbersAnswer {
   readonly kind: "sharedNumbers";
   /** One per definition; undefined if it has no overlap or its format is unchanged. */
   readonly shared: readonly (SharedNumber | undefined)[];
+  /** How many formats had been defined before the check. */
+  readonly formatChanges: number;
+}
+
+export interface Overlap {
+  readonly prefixes: readonly [string, string];
+  /** A text that both could produce. */
+  readonly fullNumber: string;
+}
+
+export interface OverlapsAnswer {
+  readonly kind: "overlaps";
+  readonly overlaps: readonly Overlap[];
+  /** false: there may be more. */
+  readonly isComplete: boolean;
+}
+
+/** Two texts for one slot. */
+export interface OtherText {
+  /** The index of the command that lists the number. */
+  readonly command: number;
+  readonly listed: string;
+  readonly other: string;
+  /** What tells the texts apart, although the counter doesn't. */
+  readonly differsIn: "date" | "scope" | "format";
+}
+
+export interface OtherTextAnswer {
+  readonly kind: "otherText";
+  readonly found: OtherText | undefined;
+}
+
+export interface CorrectionAnswer {
+  readonly kind: "correction";
+  readonly result: DateCorrected | Refused;
+  /** The text that the number would have had on the new date, if that is another. */
+  readonly textOnDate: string | undefined;
+  /** In a chronological sequence: the neighbours whose dates the new one passes. */
+  readonly passed: readonly FoundNumber[];
 }
 
 export interface ImportDryRunAnswer {
@@ -343,6 +413,9 @@ export type QueryAnswer =
   | PreviewAnswer
   | DryRunAnswer
   | SharedNumbersAnswer
+  | OverlapsAnswer
+  | OtherTextAnswer
+  | CorrectionAnswer
   | ImportDryRunAnswer
   | DocumentAnswer
   | NumberAnswer
@@ -391,6 +464,6 @@ export interface PeriodReportAnswer {
   readonly firstRecordTime: number;
   /** The query's calendars, cut down to the time of those records. */
   readonly calendars: Calendar[];
-  /** The previous month that has records, YYYY-MM, if it isn't closed. */
+  /** The latest earlier month that has records and isn't closed, YYYY-MM. */
   readonly previousOpenMonth: string | undefined;
 }

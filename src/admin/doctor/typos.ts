@@ -1,5 +1,6 @@
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, type Typo, typosAmong } from "../../sequence/prefix-typos.js";
-import { allSequences, type Reader } from "../audit-reader.js";
+import { allSequences, get, type Reader } from "../audit-reader.js";
+import type { Finding } from "./diagnose.js";
 
 /** @param planned a prefix to check as if a draw had just created it */
 export async function readTypos(reader: Reader, planned?: string): Promise<readonly Typo[]> {
@@ -9,4 +10,17 @@ export async function readTypos(reader: Reader, planned?: string): Promise<reado
   }
   if (planned === undefined) return typosAmong(inUse, inUse);
   return typosAmong([{ prefix: planned, explicit: false, createdAt: Number.POSITIVE_INFINITY }], inUse);
+}
+
+/** Finds the sequences that could issue each other's numbers, unless that was allowed. */
+export async function readOverlaps(reader: Reader): Promise<readonly Finding[]> {
+  const { overlaps, complete } = await get<"listOverlaps">(reader, "/overlaps");
+  const findings = overlaps.map(({ prefixes: [first, second], full_number: fullNumber }) => ({
+    about: `sequences ${first} and ${second}`,
+    problem: `both could issue numbers such as ${fullNumber}`,
+    remedy: `change the format of one, or accept it with folio config set ${second} --allow-overlap`,
+  }));
+  if (complete) return findings;
+  const problem = "too many sequences start alike to list every overlap";
+  return [...findings, { about: "the cluster", problem, remedy: "resolve those that are listed, and check again" }];
 }

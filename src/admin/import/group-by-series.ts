@@ -40,14 +40,15 @@ export function groupBySeries(numbers: readonly PlacedNumber[], step: number): r
 }
 
 function seriesList(listed: readonly PlacedNumber[], step: number): SeriesList {
-  const sorted = [...listed].sort((one, other) => one.counter - other.counter);
+  const sorted = [...listed].sort((a, b) => a.counter - b.counter || compareTexts(a.fullNumber, b.fullNumber));
   const numbers: PlacedNumber[] = [];
   const repeated: Record<"twice" | Clash, Repeated[]> = { twice: [], disputed: [], dateConflicts: [] };
   const missingCounters: number[] = [];
   let missing = 0;
   for (let begin = 0, end = 0; begin < sorted.length; begin = end) {
     const first = sorted[begin] as PlacedNumber;
-    while (sorted[end]?.counter === first.counter) end++;
+    // Two texts with one counter stay two numbers, so that the node rejects the list instead of dropping one.
+    while (sorted[end]?.fullNumber === first.fullNumber) end++;
     const rows = sorted.slice(begin, end);
     const { number, clash } = mergeRows(first, rows);
     if (rows.length > 1)
@@ -61,6 +62,10 @@ function seriesList(listed: readonly PlacedNumber[], step: number): SeriesList {
   }
   const { period = "", scopeKey = "" } = numbers[0]?.place ?? {};
   return { period, scopeKey, numbers, ...repeated, missing, missingCounters };
+}
+
+function compareTexts(a: string, b: string): number {
+  return a === b ? 0 : a < b ? -1 : 1;
 }
 
 type Clash = "disputed" | "dateConflicts";

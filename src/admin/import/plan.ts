@@ -1,4 +1,5 @@
 import type { Definition } from "../../sequence/definition/definition.js";
+import { isSameScope } from "../../sequence/definition/template/template.js";
 import { plainName } from "../number-lists/column-names.js";
 import type { NumberList } from "../number-lists/number-list.js";
 import { abridge, type Line } from "../spreadsheet/rows.js";
@@ -101,7 +102,8 @@ function toRuns({ numbers }: SeriesList, step: number): readonly ImportRun[] {
       before.counter + step === counter &&
       before.documentRef === documentRef &&
       before.documentDate === documentDate &&
-      before.place.date === place.date;
+      before.place.date === place.date &&
+      isSameScope(before.place.scope, place.scope);
     if (run !== undefined && isNext) run.count += 1;
     else runs.push({ fullNumber, count: 1, documentRef, documentDate });
     before = number;

@@ -1,8 +1,13 @@
-import { includesDay } from "../../sequence/definition/closed-periods.js";
+import type { Days } from "../../sequence/definition/closed-periods.js";
+import { dayText, includesDay } from "../../sequence/definition/closed-periods.js";
 import { dayStart } from "../../sequence/definition/time-zone.js";
-import type { ExportQuery } from "../../sequence/query.js";
+import type { AuditQuery, ExportQuery } from "../../sequence/query.js";
 import { RecordDays } from "../../sequence/report/calendar.js";
 import { NumbersByDate } from "../../sequence/report/numbers-by-date.js";
+import { compareMessageIds, readRanges, seriesId } from "../../sequence/report/records.js";
+import { hasSlot } from "../../sequence/slots/slots.js";
+import type { NumberRange } from "../../sequence/state/series.js";
+import { indexFrom } from "../../sequence/state/slot-ranges.js";
 import type { Backend, Consistency, ProposeOptions } from "../backend.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { Problem } from "../schema/problem.js";
@@ -127,8 +132,39 @@ export async function timesOfPeriod(backend: Backend, prefix: string, period: st
 }
 
 /** Returns a filter for the lines of an export, oldest first. It passes the records about the numbers of a period's documents. */
-export function documentFilter({ calendars, days }: ResolvedPeriod): (line: string) => boolean {
+export async function documentFilter(
+  backend: Backend,
+  { definition: { prefix }, calendars, days }: ResolvedPeriod,
+  options: ProposeOptions,
+): Promise<(line: string) => boolean> {
   const dates = new RecordDays(calendars);
   const numbers = new NumbersByDate((record) => (includesDay(days, dates.documentDay(record)) ? "inside" : undefined));
-  return (line) => numbers.read(JSON.parse(line)).length > 0;
+  const moved = await movedInto(backend, prefix, days, options);
+  return (line) => {
+    const record = JSON.parse(line);
+    const later = moved.get(seriesId(record)) ?? [];
+    const leadsThere = readRanges(record).some((range) =>
+      later
+        .slice(indexFrom(later, range.first), indexFrom(later, range.last + 1))
+        .some(({ first, messageId }) => hasSlot(range, first) && compareMessageIds(record.message_id, messageId) < 0),
+    );
+    return numbers.read(record).length > 0 || leadsThere;
+  };
+}
+
+/** The numbers whose dates were corrected into these days, by series and ascending. Their draws have other dates. */
+async function movedInto(backend: Backend, prefix: string, days: Days, options: ProposeOptions) {
+  const moved = new Map<string, (NumberRange & { readonly messageId: string })[]>();
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const query: AuditQuery = { kind: "audit", prefix, after, limit: 1000, filter: { kinds: ["dateCorrected"] } };
+    const page = expectAnswer((await backend.query(query, "local", options)).answer, "audit", prefix);
+    for (const { period, scopeKey, epoch, ranges: [range] = [], documentDate = "", messageId } of page.records) {
+      if (range === undefined || documentDate < dayText(days.first) || documentDate > dayText(days.last)) continue;
+      const id = seriesId({ period, scope_key: scopeKey, epoch });
+      if (moved.get(id)?.push({ ...range, messageId }) === undefined) moved.set(id, [{ ...range, messageId }]);
+    }
+    after = page.next;
+  }
+  for (const numbers of moved.values()) numbers.sort((a, b) => a.first - b.first);
+  return moved;
 }

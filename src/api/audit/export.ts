@@ -145,12 +145,17 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
         throw invalidField("document_period", "left out where period, from or to is given");
       }
       const filter = period === undefined ? auditFilter(times) : await timesOfPeriod(backend, prefix, period);
+      const reading = abortOnDisconnect(reply);
       const isAsked =
         documentPeriod === undefined
           ? () => true
-          : documentFilter(await resolvePeriod(backend, prefix, documentPeriod, "document_period"));
+          : await documentFilter(
+              backend,
+              await resolvePeriod(backend, prefix, documentPeriod, "document_period"),
+              reading,
+            );
       const write = await exportWriter(format);
-      const pages = exports.pages({ prefix, ...filter }, abortOnDisconnect(reply), ({ lines, next }) =>
+      const pages = exports.pages({ prefix, ...filter }, reading, ({ lines, next }) =>
         write({ lines: lines.filter(isAsked), next }),
       );
       const chunks = await primeStream(pages, (error) => {

@@ -24,6 +24,7 @@ const gapSchema = Type.Object({
   state: Type.String(),
   period: Type.String(),
   scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
+  epoch: Type.Integer({ description: "How often the counter had started again" }),
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
   count: Type.Integer(),
@@ -118,7 +119,7 @@ export const LIST_UNCONFIRMED = defineEndpoint({
       prefix,
     );
     const numbers = gaps.map((gap) => {
-      const { state, since: time, reason, declare_by, ...entry } = gapOf({ ...gap, changes: [] }, undefined);
+      const { state, since: time, reason, declare_by, epoch, ...entry } = gapOf({ ...gap, changes: [] }, undefined);
       const { first = "", last = "" } = gap.numbers ?? {};
       return { ...entry, first_full_number: first, last_full_number: last, generated_at: time ?? "" };
     });
@@ -144,7 +145,7 @@ function gapPlaceOf(text: string): GapPlace {
 }
 
 function gapOf({ numbers, draw, changes, ...gap }: Gap, definition: Definition | undefined): Static<typeof gapSchema> {
-  const { period, scopeKey, first, last, count, state } = gap;
+  const { period, scopeKey, epoch, first, last, count, state } = gap;
   const record = changes.at(-1) ?? draw;
   // The reservation expired, so there is no release record.
   const hasRunOut = state === "released" && record?.kind === "reserved";
@@ -158,6 +159,7 @@ function gapOf({ numbers, draw, changes, ...gap }: Gap, definition: Definition |
     state,
     period,
     scope_key: scopeKey,
+    epoch,
     first_counter: first,
     last_counter: last,
     count,

@@ -22,6 +22,7 @@ const countSchema = Type.Object({
   last_counter: Type.Integer(),
   total: Type.Integer({ description: "Numbers issued for documents of the month" }),
   cancelled: Type.Integer({ description: "Of these, void or released" }),
+  reserved: Type.Integer({ description: "Of these, reserved and not yet settled" }),
 });
 
 type MonthCount = Static<typeof countSchema>;
@@ -74,19 +75,26 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
   },
 });
 
-/** Open reservations are no documents yet, so they don't count. */
+/** Counts like the period's report, so that the numbers from first to last add up. */
 function countByMonth({ numbers }: DatedSeries, now: number) {
   const months = new Map<
     string,
-    Pick<MonthCount, "month" | "first_counter" | "last_counter" | "total" | "cancelled">
+    Pick<MonthCount, "month" | "first_counter" | "last_counter" | "total" | "cancelled" | "reserved">
   >();
   for (const range of numbers) {
     const state = stateAt(range, now);
-    if (state === "reserved") continue;
+
     const { group: month, first, last } = range;
-    const count = months.get(month) ?? { month, first_counter: first, last_counter: last, total: 0, cancelled: 0 };
+    const count = months.get(month) ?? {
+      month,
+      first_counter: first,
+      last_counter: last,
+      total: 0,
+      cancelled: 0,
+      reserved: 0,
+    };
     count.total += sizeOf(range);
-    if (state !== "in_use") count.cancelled += sizeOf(range);
+    if (state !== "in_use") count[state === "reserved" ? "reserved" : "cancelled"] += sizeOf(range);
     months.set(month, { ...count, last_counter: last });
   }
   return months.values();

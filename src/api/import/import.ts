@@ -160,7 +160,7 @@ export const TAKE_OVER = defineEndpoint({
       ],
     },
   },
-  handler: async (given, { backend, caller, writeOptions }) => {
+  handler: async (given, { backend, caller, readOptions, writeOptions }) => {
     const { prefix, numbers, reason, behind = [], dry_run: isDryRun = false } = given;
     if (behind.length > 0 && !isDryRun) throw invalidField("behind", "left out unless dry_run is true");
     const known = await backend.query({ kind: "definition", prefix }, "linearizable");
@@ -169,15 +169,43 @@ export const TAKE_OVER = defineEndpoint({
     const commands = toImportCommands(definition, numbers, nameInNumbers).map(
       (one): TakeOver => ({ ...about, ...one }),
     );
-    if (!isDryRun) return answerTo(prefix, await runImport(backend, commands, writeOptions));
     const before = toImportCommands(
       definition,
       behind.map((text) => ({ full_number: text })),
       nameInBehind,
     ).map((one): TakeOver => ({ ...about, ...one }));
-    return answerTo(prefix, await dryRunImport(backend, prefix, before, commands));
+    const checkTexts = () => requireSameTexts(backend, prefix, before, commands, readOptions);
+    await checkTexts();
+    if (isDryRun) return answerTo(prefix, await dryRunImport(backend, prefix, before, commands));
+    const answer = answerTo(prefix, await runImport(backend, commands, writeOptions));
+    // Another import may have taken one of the slots since the first check.
+    if (answer.repeated > 0) await checkTexts();
+    return answer;
   },
 });
+
+const REMEDIES = {
+  date: "set a reset_rule that restarts the counter as the old system did, and import again",
+  scope: "set a scope that gives each its own counter, and import again",
+  format: "to start again in this format, reset the counter to 0 first",
+} as const;
+
+/** @throws Problem CONFLICT if a listed number would be taken for another one with the same counter, and dropped */
+async function requireSameTexts(
+  backend: Backend,
+  prefix: string,
+  before: readonly TakeOver[],
+  commands: readonly TakeOver[],
+  options: ProposeOptions,
+): Promise<void> {
+  const query = { kind: "otherText", prefix, commands: [...before, ...commands] } as const;
+  const { found } = expectAnswer((await backend.query(query, "local", options)).answer, "otherText", prefix);
+  if (found === undefined) return;
+  const { command, listed, other, differsIn } = found;
+  const message = `${listed} and ${other} have the same counter, and ${prefix} can't hold both: ${REMEDIES[differsIn]}`;
+  const field = command < before.length ? nameInBehind(command) : nameInNumbers(command - before.length, "first");
+  throw new Problem("CONFLICT", message, { errors: [{ field, expected: "a number with its own counter", message }] });
+}
 
 async function runImport(
   backend: Backend,

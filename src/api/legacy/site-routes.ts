@@ -2,11 +2,11 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
 import { type Static, type TProperties, type TSchema, Type } from "typebox";
 import type { Provenance } from "../../sequence/command.js";
-import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { defaultDefinition } from "../../sequence/definition/definition.js";
 import type { ScopeValues } from "../../sequence/definition/template/template.js";
 import { rulesAt } from "../../sequence/levels.js";
 import type { AuditRecord, FoundNumber } from "../../sequence/query.js";
+import { toNumberRef } from "../../sequence/query.js";
 import { normalForms, normalizedScope } from "../../sequence/state/normalize.js";
 import { scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/state/series-identity.js";
 import type { Backend, ProposeOptions } from "../backend.js";
@@ -67,7 +67,7 @@ async function releaseForSite(
       return expectAnswer((await backend.query(limited, "linearizable", options)).answer, "number", prefix).numbers;
     };
     const [holder] = await readDraws(1);
-    if (holder === undefined) throw new Problem("NOT_FOUND", `number ${counter} of ${prefix} was never drawn`);
+    if (holder?.isCurrent !== true) throw new Problem("NOT_FOUND", `number ${counter} of ${prefix} was never drawn`);
     if (!belongsTo(holder, scope)) {
       if ((await readDraws()).some((draw) => belongsTo(draw, scope))) return false;
       const { site = "", partition = "" } = holder.draw;
@@ -75,11 +75,9 @@ async function releaseForSite(
       const message = `number ${counter} of ${prefix} belongs ${whose}, and not to ${scope.site}, ${scope.partition}`;
       throw new Problem("CONFLICT", message);
     }
-    const { period, scopeKey, fullNumber } = holder;
-    const date = formatCivilDate(holder.date);
-    const named = { prefix, period, scopeKey, counter, fullNumber, date, messageId: holder.draw.messageId };
+
     const result = await backend.propose(
-      { kind: "release", ...named, ...details, reservation: "", provenance },
+      { kind: "release", ...toNumberRef(holder), ...details, reservation: "", provenance },
       options,
     );
     // Another draw has taken the number since the lookup.

@@ -1,10 +1,14 @@
 import { Type } from "typebox";
+import { formatCivilDate } from "../../sequence/definition/civil-date.js";
+import type { CorrectionAnswer } from "../../sequence/query.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { expectAnswer, expectResult } from "../endpoint/results.js";
+import { requestProvenance } from "../schema/caller.js";
 import {
   DAY_EXPECTED,
   documentDateField,
+  flagField,
   fullNumberField,
   isDay,
   prefixField,
@@ -28,6 +32,7 @@ export const CORRECT_DATE = defineEndpoint({
     document_ref: Type.Optional(textField),
     document_date: documentDateField,
     reason: reasonField,
+    dry_run: Type.Optional(flagField),
     ...authorProperties,
   },
   response: Type.Object({
@@ -35,6 +40,7 @@ export const CORRECT_DATE = defineEndpoint({
     old_document_date: Type.String(),
     document_date: Type.String(),
     changed: Type.Boolean({ description: "False if the document had that date already" }),
+    warnings: Type.Array(Type.String(), { description: "Why the new date looks wrong, although it is allowed" }),
   }),
   example: {
     request: { full_number: "INV2026-0001", document_date: "2026-11-30", reason: "the invoice is dated 30 November" },
@@ -43,10 +49,11 @@ export const CORRECT_DATE = defineEndpoint({
       old_document_date: "2026-12-02",
       document_date: "2026-11-30",
       changed: true,
+      warnings: [],
     },
   },
   handler: async (
-    { prefix, full_number: given, document_ref: document = "", document_date: documentDate, reason },
+    { prefix, full_number: given, document_ref: document = "", document_date: documentDate, reason, dry_run: isDryRun },
     context,
   ) => {
     if (!isDay(documentDate)) throw invalidField("document_date", DAY_EXPECTED);
@@ -58,15 +65,31 @@ export const CORRECT_DATE = defineEndpoint({
       counter = 0,
       ...number
     } = await resolveNumber({ prefix, ...wanted }, context.backend, undefined);
-    const { oldDocumentDate, earlier } = await context.propose(
-      { kind: "correctDate", ...number, counter, documentDate, reason },
-      "dateCorrected",
-      (field) => (field === "documentDate" || field === "prefix" ? snakeCase(field) : "full_number"),
-    );
+    const command = { kind: "correctDate", ...number, counter, documentDate, reason } as const;
+    const tried = { ...command, provenance: requestProvenance({}, context.caller) };
+    const { answer } = await context.backend.query({ kind: "correction", prefix, command: tried }, "local");
+    const checked = expectAnswer(answer, "correction", prefix);
+    const fieldName = (field: string) =>
+      field === "documentDate" || field === "prefix" ? snakeCase(field) : "full_number";
+    const { oldDocumentDate, earlier } = isDryRun
+      ? expectResult(checked.result, "dateCorrected", fieldName)
+      : await context.propose(command, "dateCorrected", fieldName);
+    const changed = earlier.length > 0;
     const dates = { old_document_date: oldDocumentDate, document_date: documentDate };
-    return { full_number: number.fullNumber, ...dates, changed: earlier.length > 0 };
+    const warnings = changed ? describeWarnings(number.fullNumber, documentDate, checked) : [];
+    return { full_number: number.fullNumber, ...dates, changed, warnings };
   },
 });
+
+function describeWarnings(fullNumber: string, day: string, { textOnDate, passed }: CorrectionAnswer): string[] {
+  const order = passed.map((other) => {
+    const date = formatCivilDate(other.date);
+    const side = date < day ? "after the next" : "before the previous";
+    return `${fullNumber} is then dated ${side} number, ${other.fullNumber} of ${date}, in a chronological sequence`;
+  });
+  if (textOnDate === undefined) return order;
+  return [`${fullNumber} shows a different date: a number of ${day} would read ${textOnDate}`, ...order];
+}
 
 async function numberOfDocument(prefix: string, documentRef: string, { backend, formatter }: EndpointContext) {
   const { answer } = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");

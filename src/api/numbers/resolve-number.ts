@@ -1,6 +1,6 @@
 import type { Provenance } from "../../sequence/command.js";
-import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import type { AuditRecord, FoundNumber } from "../../sequence/query.js";
+import type { AuditRecord, CounterQuery, FoundNumber, NumberQuery } from "../../sequence/query.js";
+import { toNumberRef } from "../../sequence/query.js";
 import type { NumberRef } from "../../sequence/settlement/number.js";
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import type { Backend } from "../backend.js";
@@ -44,7 +44,14 @@ export async function resolveNumber(
   const lives = await livesOf(given, backend);
   const found = lives.at(-1);
   if (found === undefined) throw neverDrawn(given);
-  const { messageId: owner, prefix } = found.draw;
+  if (!found.isCurrent) {
+    const why = `can no longer be changed: ${given.prefix} was reset by force or deleted after it was issued`;
+    throw others(found, "full_number", "a number of the current counter", why);
+  }
+  if (counter !== undefined && counter !== found.counter) {
+    throw invalidField("counter", `${found.counter}, the counter of ${found.fullNumber}, or left out`);
+  }
+  const { messageId: owner } = found.draw;
   if (messageId !== "" && messageId !== owner) {
     throw others(found, "message_id", owner, `belongs to the draw ${owner}, and not to ${messageId}`);
   }
@@ -57,37 +64,34 @@ export async function resolveNumber(
     const what = "was released by the same request before, and has been drawn again since";
     throw others(found, "message_id", owner, `${what}: send message_id ${owner} if you mean that one`);
   }
-  const { period, scopeKey } = found;
-  // Pins this draw of the number, in case another caller draws it again before the command is applied.
-  const named = { prefix, period, scopeKey, counter: found.counter, fullNumber: found.fullNumber, messageId: owner };
-  return { ...named, reservation: "", date: formatCivilDate(found.date) };
+  return { ...toNumberRef(found), reservation: "" };
 }
 
 /** The number's current draw and the one before. */
 const DRAWS_MOST = 2;
 
-/** The latest draws of the number, oldest first. */
+/** The latest draws of the number, oldest first. A text finds only draws with exactly that text. */
 async function livesOf(given: NumberFields, backend: Backend): Promise<readonly FoundNumber[]> {
-  const { prefix = "", counter, full_number: fullNumber, period = "" } = given;
-  if ((counter === undefined) === (fullNumber === undefined)) {
-    throw invalidField("full_number", "given, or counter, and not both");
-  }
-  const query =
-    counter === undefined
-      ? ({ kind: "number", prefix, fullNumber: fullNumber ?? "", drawsMost: DRAWS_MOST } as const)
-      : ({
-          kind: "counter",
-          prefix,
-          counter,
-          period,
-          scope: requestScope(given),
-          drawsMost: DRAWS_MOST,
-        } as const);
-  return expectAnswer((await backend.query(query, "linearizable")).answer, "number", prefix).numbers;
+  const { prefix = "", counter, full_number: fullNumber, period = "", message_id: messageId = "" } = given;
+  const read = async (query: NumberQuery | CounterQuery) =>
+    expectAnswer((await backend.query(query, "linearizable")).answer, "number", prefix).numbers;
+  if (fullNumber !== undefined) return read({ kind: "number", prefix, fullNumber, drawsMost: DRAWS_MOST });
+  if (counter === undefined) throw invalidField("full_number", "given, or counter");
+  const query = { kind: "counter", prefix, counter, period, scope: requestScope(given) } as const;
+  const latest = await read({ ...query, drawsMost: DRAWS_MOST });
+  if ((latest.at(-1)?.draw.epoch ?? 0) === 0) return latest.at(-1)?.isCurrent ? latest : [];
+  // After a new series, the counter may stand for an old number and a new one.
+  const all = await read(query);
+  const valid = all.filter(({ isCurrent }) => isCurrent);
+  const meant = valid.length === 1 ? valid[0] : valid.find(({ draw }) => draw.messageId === messageId);
+  if (meant !== undefined || valid.length === 0)
+    return all.filter(({ draw }) => meant && draw.epoch === meant.draw.epoch);
+  const message = `number ${counter} of ${prefix} could be ${valid.map((one) => one.fullNumber).join(" or ")}: send full_number`;
+  throw new Problem("CONFLICT", message, { errors: [{ field: "counter", expected: "full_number instead", message }] });
 }
 
 function neverDrawn({ prefix, counter, full_number: fullNumber }: NumberFields): Problem {
-  const field = counter === undefined ? "full_number" : "counter";
+  const field = fullNumber === undefined ? "counter" : "full_number";
   const message = `${fullNumber ?? `number ${counter} of ${prefix}`} was never drawn`;
   return new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number that was drawn", message }] });
 }

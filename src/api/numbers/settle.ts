@@ -62,8 +62,9 @@ async function importUnused(
     );
     return expectAnswer(answer, "gaps", prefix).gaps[0];
   };
-  let gap = await gapAt(0);
-  if (gap !== undefined && gap.epoch > 0) gap = await gapAt(gap.epoch);
+  // Only the current epoch takes imports. A cursor beyond it finds its first gap.
+  const first = await gapAt(Number.MAX_SAFE_INTEGER);
+  const gap = first && (await gapAt(first.epoch));
   if (gap?.first !== counter || gap.scopeKey !== scopeKey) return false;
   if (gap.listedOn === undefined || gap.numbers === undefined) return false;
   const listed = {

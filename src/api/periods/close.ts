@@ -1,6 +1,10 @@
 import { Type } from "typebox";
+import type { PeriodClosed } from "../../sequence/commands/close-period.js";
+import { dayText } from "../../sequence/definition/closed-periods.js";
 import { resolvePeriod } from "../audit/resolve-period.js";
+import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
+import { expectAnswer } from "../endpoint/results.js";
 import { closedPeriodField, periodModeField, prefixField, reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";
 
@@ -47,7 +51,9 @@ export const CLOSE_PERIOD = defineEndpoint({
     const closed = await propose({ kind: "closePeriod", prefix, period, mode, reason, days }, "periodClosed");
     const { firstDay, lastDay, hardUntil = lastDay } = closed;
     const isInFuture = hardUntil < firstDay;
-    const effective = isInFuture ? "soft" : mode;
+    // A soft close leaves days that are closed for good as they are.
+    const isStillHard = mode === "soft" && (await isAllHard(backend, closed));
+    const effective = isStillHard ? "hard" : isInFuture ? "soft" : mode;
     const message = `${firstDay} to ${isInFuture ? lastDay : hardUntil}: ${EFFECTS[effective]}`;
     const later = `. A hard close ends today: later days up to ${lastDay} are closed softly, and can be reopened`;
     return {
@@ -59,3 +65,15 @@ export const CLOSE_PERIOD = defineEndpoint({
     };
   },
 });
+
+async function isAllHard(backend: Backend, { prefix, firstDay, lastDay, changed }: PeriodClosed): Promise<boolean> {
+  if (changed) return false;
+  const { closings } = expectAnswer(
+    (await backend.query({ kind: "closings", prefix }, "local")).answer,
+    "closings",
+    prefix,
+  );
+  return closings.some(
+    ({ mode, first, last }) => mode === "hard" && dayText(first) <= firstDay && dayText(last) >= lastDay,
+  );
+}

@@ -96,7 +96,7 @@ export const periodReport = Type.Object({
   changes: Type.Array(change, { description: "Resets, changed settings, corrected dates and explanations" }),
   mode: Type.String({ description: "open, soft or hard" }),
   hard_until: textOrNull("The last day of the period that is closed for good"),
-  previous_open_month: textOrNull("The previous month that has records, if it isn't closed"),
+  previous_open_month: textOrNull("The latest earlier month that has records and isn't closed"),
   closed: Type.Union([change, Type.Null()], { description: "The record that first closed the whole period" }),
   after_close: Type.Array(change, { description: "What happened to the period and its numbers since then" }),
   omitted: Type.Integer({ description: "Entries that didn't fit in the lists. The counts include them" }),

@@ -196,6 +196,7 @@ export const summaryExample = {
       last_counter: 120,
       total: 120,
       cancelled: 2,
+      reserved: 0,
     },
   ],
 };
@@ -219,6 +220,7 @@ export const gapsExample = {
       client_id: "",
       generated_by: "maria",
       document_ref: "invoice-4713",
+      epoch: 0,
       declare_by: "",
     },
   ],

@@ -24,7 +24,7 @@ import { invalidField, Problem, snakeCase } from "../schema/problem.js";
 import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties } from "../schema/requests.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
 import { definitionJson, definitionResponse, settingProperties, toConfigInfo } from "./definition-schema.js";
-import { overlapField, requireNoOverlap } from "./overlap-check.js";
+import { overlapField, proposeUnlessOverlap } from "./overlap-check.js";
 import { ZoneCache } from "./zone-transitions.js";
 
 /** Reading, creating and changing a sequence's definition. Over REST, its version is its ETag. */
@@ -154,12 +154,15 @@ export function configureCommand(
 
 async function configure(
   command: ConfigureCommand,
-  { backend, caller, propose, writeOptions: options }: EndpointContext,
+  context: EndpointContext,
   { allowsOverlap, fieldName }: { readonly allowsOverlap: boolean; readonly fieldName: (field: string) => string },
 ) {
-  if (!allowsOverlap) await requireNoOverlap(backend, command, { field: fieldName("template"), options, caller });
-  const configured = await propose(command, "configured", fieldName);
-  const hint = await startHint(backend, command, configured, options);
+  const configured = await proposeUnlessOverlap(
+    { ...command, ...(allowsOverlap && { allowsOverlap }) },
+    context,
+    fieldName,
+  );
+  const hint = await startHint(context.backend, command, configured, context.writeOptions);
   return { definition: configured.definition, message: describeConfigured(configured) + hint };
 }
 

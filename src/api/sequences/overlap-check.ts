@@ -1,9 +1,13 @@
 import { Type } from "typebox";
 import type { Configure } from "../../sequence/command.js";
+import type { Configured } from "../../sequence/commands/configure.js";
+import { FORMAT_CHANGES_FIELD } from "../../sequence/commands/configure.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { SharedNumber } from "../../sequence/definition/overlap-index.js";
 import { changeDefinition } from "../../sequence/definition-checks/validate.js";
-import type { Backend, ProposeOptions } from "../backend.js";
+import type { Backend } from "../backend.js";
+import type { EndpointContext } from "../endpoint/context.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
 import { expectAnswer } from "../endpoint/results.js";
 import type { Caller } from "../schema/caller.js";
@@ -13,50 +17,91 @@ export const overlapField = Type.Boolean({
   description: "Accept it even if another sequence could produce the same numbers",
 });
 
+/** A definition is only checked again if a format that raced it may overlap, or hundreds did. */
+const ATTEMPTS_MAX = 20;
+
 /**
- * Rejects a definition that could produce the same number as another sequence.
- * @param field the request's name for the template
- * @param options the deadline of the change
- * @param caller learns about the other sequence only if it may read it
+ * Proposes a definition, unless it could produce the same number as another sequence.
+ * @param fieldName translates a field of the command to the request's name for it
  * @throws Problem CONFLICT with a number that both would produce
  */
-export async function requireNoOverlap(
-  backend: Backend,
-  { prefix, change }: Pick<Configure, "prefix" | "change">,
-  {
-    field,
-    options,
-    caller,
-  }: { readonly field: string; readonly options: ProposeOptions | undefined; readonly caller: Caller },
-): Promise<void> {
-  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", options);
-  const current = answer.kind === "absent" ? undefined : expectAnswer(answer, "definition", prefix).definition;
-  const next = changeDefinition(prefix, current, change, 0);
-  // Apply reports a definition that is invalid in itself.
-  if ("kind" in next) return;
-  const [message] = await sharedNumbers(backend, [next], caller);
-  if (message === undefined) return;
-  throw new Problem("CONFLICT", message, { errors: [{ field, expected: "a template of its own", message }] });
+export async function proposeUnlessOverlap(
+  command: Omit<Configure, "provenance">,
+  { backend, caller, propose, writeOptions }: EndpointContext,
+  fieldName: (field: string) => string,
+): Promise<Configured> {
+  const { prefix, change } = command;
+  if (command.allowsOverlap === true) return propose(command, "configured", fieldName);
+  for (let attempt = 1; ; attempt++) {
+    const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", writeOptions);
+    const current = answer.kind === "absent" ? undefined : expectAnswer(answer, "definition", prefix).definition;
+    const next = changeDefinition(prefix, current, change, 0);
+    // Apply reports a definition that is invalid in itself.
+    const { messages, formatChanges } = await sharedNumbers(backend, "kind" in next ? [] : [next], caller);
+    const [message] = messages;
+    if (message !== undefined) {
+      throw new Problem("CONFLICT", message, {
+        errors: [{ field: fieldName("template"), expected: "a template of its own", message }],
+      });
+    }
+    try {
+      return await propose({ ...command, formatChanges }, "configured", fieldName);
+    } catch (error) {
+      const hasRaced = error instanceof Problem && error.errors[0]?.field === fieldName(FORMAT_CHANGES_FIELD);
+      if (!hasRaced || attempt === ATTEMPTS_MAX) throw error;
+    }
+  }
 }
 
 /**
  * Checks many definitions for overlaps, in order. This is a local read, so make a linearizable one first.
+ * @param caller learns about the other sequence only if it may read it
  * @returns for each definition, a message if another sequence could produce its numbers
  */
 export async function sharedNumbers(
   backend: Backend,
   definitions: readonly Definition[],
   caller: Caller,
-): Promise<readonly (string | undefined)[]> {
+): Promise<{ readonly messages: readonly (string | undefined)[]; readonly formatChanges: number }> {
   const { answer } = await backend.query({ kind: "sharedNumbers", definitions }, "local");
-  const { shared } = expectAnswer(answer, "sharedNumbers", "");
-  return definitions.map(({ prefix }, index) => {
+  const { shared, formatChanges } = expectAnswer(answer, "sharedNumbers", "");
+  const messages = definitions.map(({ prefix }, index) => {
     const number = shared[index];
     const other = number && mayRead(caller, number.prefix) ? number.prefix : "another sequence";
     return number && overlapMessage(prefix, { ...number, prefix: other });
   });
+  return { messages, formatChanges };
 }
 
 export function overlapMessage(prefix: string, { prefix: other, fullNumber }: SharedNumber): string {
   return `${prefix} and ${other} could both write numbers such as ${fullNumber}: choose a template that tells them apart, or send allow_overlap if you mean it`;
 }
+
+const OVERLAPS_MAX = 100;
+
+export const LIST_OVERLAPS = defineEndpoint({
+  name: "listOverlaps",
+  route: "GET /overlaps",
+  access: "reader",
+  tag: "sequences",
+  summary: "Pairs of sequences that could produce the same number, unless allow_overlap was sent for them",
+  request: {},
+  response: Type.Object({
+    overlaps: Type.Array(
+      Type.Object({
+        prefixes: Type.Array(Type.String(), { description: "The two sequences" }),
+        full_number: Type.String({ description: "A text that both could produce" }),
+      }),
+    ),
+    complete: Type.Boolean({ description: "False if there may be more" }),
+  }),
+  example: { response: { overlaps: [{ prefixes: ["INV", "OLD"], full_number: "INV111111" }], complete: true } },
+  handler: async (_request, { backend, readOptions }) => {
+    const { answer } = await backend.query({ kind: "overlaps", limit: OVERLAPS_MAX }, "linearizable", readOptions);
+    const { overlaps, isComplete } = expectAnswer(answer, "overlaps", "");
+    return {
+      overlaps: overlaps.map(({ prefixes, fullNumber }) => ({ prefixes: [...prefixes], full_number: fullNumber })),
+      complete: isComplete,
+    };
+  },
+});

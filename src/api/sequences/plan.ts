@@ -92,7 +92,7 @@ export const PLAN_SEQUENCES = defineEndpoint({
     );
     const { outcomes } = expectAnswer(answer, "dryRun", "");
     const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
-    const conflicts = (await sharedNumbers(backend, definitions, caller)).values();
+    const conflicts = (await sharedNumbers(backend, definitions, caller)).messages.values();
     const sequences = outcomes.map((outcome, index) => {
       const conflict = outcome.result.kind === "refused" ? undefined : conflicts.next().value;
       const allowsOverlap = request.sequences[index]?.allow_overlap === true;

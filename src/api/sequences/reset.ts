@@ -128,6 +128,7 @@ export async function resetCounter(fields: Fields<typeof request>, { propose }: 
 function describeReset(done: ResetDone): string {
   const name = done.period === "" ? done.prefix : `${done.prefix} (${done.period})`;
   const moved = `the counter of ${name} went from ${done.oldValue} to ${done.newValue}`;
+  if (done.isNewSeries) return `${moved}; a new series begins, and earlier documents keep their numbers`;
   if (done.skipped === undefined) return moved;
   return `${moved}; the numbers from ${done.skipped.first} to ${done.skipped.last} are skipped and journalled as such`;
 }

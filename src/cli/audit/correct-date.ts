@@ -2,11 +2,13 @@ import { Command } from "commander";
 import type { Responses } from "../../api/endpoints.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { isInteractive, requireYes } from "../base/prompt.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
 interface CorrectDateOptions extends ConnectionOptions {
   readonly reason: string;
   readonly generatedBy?: string;
+  readonly yes?: boolean;
 }
 
 export function correctDateCommand(): Command {
@@ -16,7 +18,8 @@ export function correctDateCommand(): Command {
     .argument("<number>", "the document's full number")
     .argument("<date>", "the correct date, as YYYY-MM-DD")
     .requiredOption("--reason <text>", "why, for the audit trail (required)")
-    .option("--generated-by <text>", "your name, for the audit trail");
+    .option("--generated-by <text>", "your name, for the audit trail")
+    .option("-y, --yes", "don't ask if the date looks wrong");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio correct-date INV INV2026-0042 2026-11-30 --reason 'dated 30 November on paper'",
   ]).action(async (prefix: string, number: string, date: string, options: CorrectDateOptions) => {
@@ -26,10 +29,24 @@ export function correctDateCommand(): Command {
       reason: options.reason,
       generated_by: options.generatedBy,
     };
-    const call = { method: "POST", path: `/dates/${segment(prefix)}`, body, repeatability: "once" } as const;
-    const response = (await connect(options).call(call)) as Responses["correctDate"];
+    const client = connect(options);
+    const send = async (more: object) => {
+      const call = {
+        method: "POST",
+        path: `/dates/${segment(prefix)}`,
+        body: { ...body, ...more },
+        repeatability: "once",
+      } as const;
+      return (await client.call(call)) as Responses["correctDate"];
+    };
+    const asks = options.yes !== true && isInteractive();
+    // Older nodes reject a dry run, and any other error recurs in the real call.
+    const doubts = asks ? ((await send({ dry_run: true }).catch(() => undefined))?.warnings ?? []) : [];
+    if (doubts.length > 0) await requireYes(`${doubts.join(".\n")}.\nCorrect it anyway?`, "nothing was changed");
+    const response = await send({});
     if (options.output !== "table") return writeRecord(options.output, response);
     const { full_number: name, old_document_date: from, document_date: to, changed } = response;
     writeLine(changed ? `${name} is now dated ${to} instead of ${from}.` : `${name} is already dated ${to}.`);
+    if (doubts.length === 0) for (const warning of response.warnings ?? []) writeLine(`Warning: ${warning}.`);
   });
 }

@@ -110,6 +110,7 @@ const MONTHS: Listing = {
     ["LAST", "last_full_number"],
     ["TOTAL", "total"],
     ["CANCELLED", "cancelled"],
+    ["RESERVED", "reserved"],
   ],
 };
 

@@ -3,9 +3,10 @@ import { Command } from "commander";
 import { get } from "../../admin/audit-reader.js";
 import { diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
 import { safetyLines, safetyText } from "../../admin/doctor/security-report.js";
-import { readTypos } from "../../admin/doctor/typos.js";
+import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
+import { isForbidden } from "../../admin/import/issued-numbers.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { readClaim } from "../../node/data-dir/identity.js";
 import { onMirror } from "../../node/data-dir/mirror.js";
@@ -46,7 +47,7 @@ export function doctorCommand(): Command {
       const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
       const serves = reports.some(({ cluster }) => cluster?.healthy);
       const numberFindings = serves
-        ? [...(await numbersIssuedTwice(options)), ...(await mistypedPrefixes(options))]
+        ? [...(await numbersIssuedTwice(options)), ...(await overlaps(options)), ...(await mistypedPrefixes(options))]
         : [];
       const findings = [...diagnose(reports, Date.now()), ...numberFindings, ...folderFindings];
       const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
@@ -58,6 +59,20 @@ export function doctorCommand(): Command {
       const isWrong = findings.length > 0 || safety?.some((line) => line.is_exposed) === true;
       if (isWrong) process.exitCode = answered.length === 0 ? exitCode.notExecuted : exitCode.unexpected;
     });
+}
+
+function overlaps(options: ProbeOptions): Promise<readonly Finding[]> {
+  return readOverlaps(connect(options)).catch((error: Error) => {
+    // The check for numbers issued twice already reports a key that can't read all sequences.
+    if (isUnknownCall(error) || isForbidden(error)) return [];
+    return [
+      {
+        about: "the cluster",
+        problem: `couldn't check for overlaps: ${error.message}`,
+        remedy: "run folio doctor again",
+      },
+    ];
+  });
 }
 
 async function mistypedPrefixes(options: ProbeOptions): Promise<readonly Finding[]> {

@@ -84,7 +84,7 @@ function setCommand(): Command {
     "folio config set SG --no-active --if-version 3",
   ]).action(async (prefix: string, options: SetOptions) => {
     const changes = givenSettings(options);
-    if (Object.values(changes).every((value) => value === undefined)) {
+    if (options.allowOverlap !== true && Object.values(changes).every((value) => value === undefined)) {
       throw new FolioError(
         "VALIDATION_ERROR",
         "nothing to change: name at least one setting; see folio config set --help",

@@ -206,7 +206,7 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     prefix = checkPrefix(prefix);
     documentDate = checkValue(documentDate, "text!", "documentDate");
     options = checkObject(options, shapes.CorrectDateOptions);
-    return correctedDateOf(await this.caller.run("correctDate", { ...options, prefix: prefix, documentDate: documentDate }, onceCall(options)));
+    return correctedDateOf(await this.caller.run("correctDate", { ...options, prefix: prefix, documentDate: documentDate, dryRun: options.dryRun ?? false }, onceCall(options)));
   }
 
   /** Lists the closed days, ascending. */

@@ -181,6 +181,8 @@ export interface CorrectDateOptions extends CallOptions {
   readonly clientId?: string;
   readonly correlationId?: string;
   readonly generatedBy?: string;
+  /** Change nothing, and only return the warnings. */
+  readonly dryRun?: boolean;
 }
 
 export interface ClosingOptions extends CallOptions {

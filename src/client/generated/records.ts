@@ -242,6 +242,8 @@ export interface Gap {
   readonly documentRef: string;
   /** YYYY-MM-DD: until when an authority has to hear that they were not used; empty: it need not. */
   readonly declareBy: string;
+  /** How often the counter had started again. */
+  readonly epoch: number;
 }
 
 export function gapOf(message: wire.Gap): Gap {
@@ -394,6 +396,8 @@ export interface CorrectedDate {
   readonly documentDate: string;
   /** False if the document had that date already. */
   readonly changed: boolean;
+  /** Why the new date looks wrong, although it is allowed. */
+  readonly warnings: readonly string[];
 }
 
 export function correctedDateOf(message: wire.CorrectDateResponse): CorrectedDate {

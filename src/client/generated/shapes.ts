@@ -28,7 +28,7 @@ export const shapes = {
   CheckpointOptions: parseShape(`prefix after limit# ${CALL}`),
   DeleteOptions: parseShape(`reason:text! force:flag expectedVersion# ${WHO} ${CALL}`),
   ExplainOptions: parseShape(`reason:text! documentRef ${WHO} ${CALL}`),
-  CorrectDateOptions: parseShape(`reason:text! fullNumber documentRef ${WHO} ${CALL}`),
+  CorrectDateOptions: parseShape(`reason:text! fullNumber documentRef ${WHO} dryRun:flag ${CALL}`),
   ClosingOptions: parseShape(`mode:text! reason:text! ${WHO} ${CALL}`),
   OldNumber: parseShape(`fullNumber:text! count# documentRef documentDate`),
   ImportOptions: parseShape(`reason:text! dryRun:flag ${WHO} ${CALL}`),

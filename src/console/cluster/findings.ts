@@ -1,8 +1,9 @@
 import runbook from "../../../docs/operations/alerts.md";
+import type { Reader } from "../../admin/audit-reader.js";
 import { diagnose } from "../../admin/doctor/diagnose.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { safetyLines } from "../../admin/doctor/security-report.js";
-import { readTypos } from "../../admin/doctor/typos.js";
+import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import type { Status } from "../../admin/responses.js";
 import type { Connection } from "../api/connection.js";
 
@@ -28,7 +29,11 @@ export interface Attention {
 
 export async function loadFindings(connection: Connection): Promise<Findings> {
   const reports = await Promise.all(connection.bases.map((base) => probe(connection, base)));
-  const findings = diagnose(reports, Date.now()).map(({ alert, ...finding }) => {
+  // Without a majority, or with a restricted key, the nodes' own findings are still shown.
+  const overlaps = reports.some(({ cluster }) => cluster?.healthy)
+    ? await readOverlaps(toReader(connection)).catch(() => [])
+    : [];
+  const findings = [...diagnose(reports, Date.now()), ...overlaps].map(({ alert, ...finding }) => {
     return { ...finding, isUrgent: true, steps: runbookSteps(alert) };
   });
   const safety = (safetyLines(reports) ?? []).map(({ nodes, problem, remedy, is_exposed: isUrgent }) => {
@@ -45,12 +50,16 @@ const TYPOS_SHOWN_MAX = 10;
 
 /** Loads the sequences that look like typos, with how many numbers each has issued. */
 export async function loadTypos(connection: Connection) {
-  const typos = await readTypos({ call: ({ path, query = {} }) => connection.get(`api/v1${path}`, { query }) });
+  const typos = await readTypos(toReader(connection));
   const shown = typos.slice(0, TYPOS_SHOWN_MAX).map(async (typo) => {
     const status = await connection.get<Status>(`api/v1/status/${encodeURIComponent(typo.prefix)}`);
     return { ...typo, issued: status.total_generated, version: status.version };
   });
   return Promise.all(shown);
+}
+
+function toReader(connection: Connection): Reader {
+  return { call: ({ path, query = {} }) => connection.get(`api/v1${path}`, { query }) };
 }
 
 async function probe(connection: Connection, base: string): Promise<NodeReport> {

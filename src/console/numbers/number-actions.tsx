@@ -1,3 +1,4 @@
+import { useState } from "preact/hooks";
 import type { Body } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field, ReasonField } from "../components/field.js";
@@ -78,11 +79,20 @@ interface CorrectDateProps {
 /** A button and dialog that correct the date of a number's document. */
 export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
   const { connection, showToast } = useShared();
+  /** The date whose warnings the user has seen. */
+  const [doubted, setDoubted] = useState<string>();
   const correct = async (fields: Readonly<Record<string, string>>): Promise<void> => {
     const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
-    await connection.post(`api/v1/dates/${encodeURIComponent(prefix)}`, {
-      body: { full_number: fullNumber, ...given },
-    });
+    const send = (more: object) =>
+      connection.post<Body<"correctDate">>(`api/v1/dates/${encodeURIComponent(prefix)}`, {
+        body: { full_number: fullNumber, ...given, ...more },
+      });
+    const { warnings } = await send({ dry_run: true });
+    if (warnings.length > 0 && doubted !== fields["document_date"]) {
+      setDoubted(fields["document_date"]);
+      throw new Error(`${warnings.join(". ")}. Check the date.`);
+    }
+    await send({});
     showToast(`${fullNumber} is now dated ${fields["document_date"]}`);
     onDone();
   };
@@ -90,7 +100,7 @@ export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
     <DialogButton
       label="Correct the date"
       title={`Correct the date of ${fullNumber}`}
-      action="Correct it"
+      action={doubted === undefined ? "Correct it" : "Correct it anyway"}
       save={correct}
     >
       <p>The number stays the same, and counts for the month of the new date. The audit trail keeps the old date.</p>

@@ -287,6 +287,8 @@ export interface Gap {
   documentRef: string;
   /** YYYY-MM-DD: until when an authority has to hear that they were not used; empty: it need not. */
   declareBy: string;
+  /** How often the counter had started again. */
+  epoch: bigint;
 }
 
 export interface ListUnconfirmedRequest {
@@ -624,6 +626,8 @@ export interface CorrectDateRequest {
   clientId: string;
   correlationId: string;
   generatedBy: string;
+  /** Change nothing, and only return the warnings. */
+  dryRun: boolean;
 }
 
 export interface CorrectDateResponse {
@@ -633,6 +637,8 @@ export interface CorrectDateResponse {
   documentDate: string;
   /** False if the document had that date already. */
   changed: boolean;
+  /** Why the new date looks wrong, although it is allowed. */
+  warnings: string[];
 }
 
 export interface ImportNumbersRequest {
@@ -3474,6 +3480,7 @@ function createBaseGap(): Gap {
     generatedBy: "",
     documentRef: "",
     declareBy: "",
+    epoch: 0n,
   };
 }
 
@@ -3535,6 +3542,12 @@ export const Gap: MessageFns<Gap> = {
     }
     if (message.declareBy !== "") {
       writer.uint32(130).string(message.declareBy);
+    }
+    if (message.epoch !== 0n) {
+      if (BigInt.asIntN(64, message.epoch) !== message.epoch) {
+        throw new globalThis.Error("value provided for field message.epoch of type int64 too large");
+      }
+      writer.uint32(136).int64(message.epoch);
     }
     return writer;
   },
@@ -3680,6 +3693,14 @@ export const Gap: MessageFns<Gap> = {
             message.declareBy = reader.string();
             continue;
           }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.epoch = reader.int64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3717,6 +3738,7 @@ export const Gap: MessageFns<Gap> = {
     message.generatedBy = object.generatedBy ?? "";
     message.documentRef = object.documentRef ?? "";
     message.declareBy = object.declareBy ?? "";
+    message.epoch = (object.epoch !== undefined && object.epoch !== null) ? BigInt(object.epoch) : 0n;
     return message;
   },
 };
@@ -6931,6 +6953,7 @@ function createBaseCorrectDateRequest(): CorrectDateRequest {
     clientId: "",
     correlationId: "",
     generatedBy: "",
+    dryRun: false,
   };
 }
 
@@ -6959,6 +6982,9 @@ export const CorrectDateRequest: MessageFns<CorrectDateRequest> = {
     }
     if (message.generatedBy !== "") {
       writer.uint32(66).string(message.generatedBy);
+    }
+    if (message.dryRun !== false) {
+      writer.uint32(72).bool(message.dryRun);
     }
     return writer;
   },
@@ -7040,6 +7066,14 @@ export const CorrectDateRequest: MessageFns<CorrectDateRequest> = {
             message.generatedBy = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.dryRun = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7065,12 +7099,13 @@ export const CorrectDateRequest: MessageFns<CorrectDateRequest> = {
     message.clientId = object.clientId ?? "";
     message.correlationId = object.correlationId ?? "";
     message.generatedBy = object.generatedBy ?? "";
+    message.dryRun = object.dryRun ?? false;
     return message;
   },
 };
 
 function createBaseCorrectDateResponse(): CorrectDateResponse {
-  return { fullNumber: "", oldDocumentDate: "", documentDate: "", changed: false };
+  return { fullNumber: "", oldDocumentDate: "", documentDate: "", changed: false, warnings: [] };
 }
 
 export const CorrectDateResponse: MessageFns<CorrectDateResponse> = {
@@ -7086,6 +7121,9 @@ export const CorrectDateResponse: MessageFns<CorrectDateResponse> = {
     }
     if (message.changed !== false) {
       writer.uint32(32).bool(message.changed);
+    }
+    for (const v of message.warnings) {
+      writer.uint32(42).string(v!);
     }
     return writer;
   },
@@ -7135,6 +7173,14 @@ export const CorrectDateResponse: MessageFns<CorrectDateResponse> = {
             message.changed = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.warnings.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7156,6 +7202,7 @@ export const CorrectDateResponse: MessageFns<CorrectDateResponse> = {
     message.oldDocumentDate = object.oldDocumentDate ?? "";
     message.documentDate = object.documentDate ?? "";
     message.changed = object.changed ?? false;
+    message.warnings = object.warnings?.map((e) => e) || [];
     return message;
   },
 };

@@ -39,11 +39,11 @@ export async function readInitialSequences(
     const definitions = founding(sequences, timeZone);
     const numbers = new NumbersInUse();
     for (const [place, { prefix, result }] of dryRun(NO_ROWS, definitions, { time, rules: NEWEST_RULES }).entries()) {
-      const { line, settings } = sequences[place] ?? {};
+      const { line } = sequences[place] ?? {};
       if (result.kind === "refused") {
         throw new SequencesFileError(`${prefix}: ${refusalProblem(result, restName).message}`, line);
       }
-      const allowsOverlap = settings?.["allow_overlap"] === true;
+      const allowsOverlap = definitions[place]?.allowsOverlap;
       const shared = allowsOverlap ? undefined : await numbers.sharedBy(result.definition, systemPause);
       if (shared !== undefined) throw new SequencesFileError(overlapMessage(prefix, shared), line);
       numbers.add(result.definition);
@@ -59,10 +59,11 @@ function founding(sequences: readonly FileSequence[], timeZone: string): readonl
   const zones = new ZoneCache();
   const author = provenance({ clientId: "SEQUENCES_FILE" }, NODE);
   const common = timeZone === "" ? {} : { timeZone };
-  return sequences.map(({ prefix, change: own, line }) => {
+  return sequences.map(({ prefix, change: own, line, settings }) => {
     const change = { ...common, ...own };
     try {
-      return { ...configureCommand({ prefix, change, ifAbsent: true }, zones), provenance: author };
+      const overlap = settings["allow_overlap"] === true && { allowsOverlap: true };
+      return { ...configureCommand({ prefix, change, ifAbsent: true }, zones), ...overlap, provenance: author };
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
       throw new SequencesFileError(`${prefix}: ${error.message}`, line);

@@ -1,6 +1,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Backend } from "../../api/backend.js";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { expiryWarning, zoneWarning } from "../../sequence/definition/warnings.js";
 import { rangeUse } from "../../sequence/draws/remaining.js";
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
@@ -34,6 +35,37 @@ export function watchRanges(metrics: Pick<RangeMetrics, "record">, logger: Logge
       "a sequence is about to run out of numbers: raise its maximum, or have its next range ready",
     );
   };
+}
+
+/** Fills the metric from the state, since an exhausted sequence has no further draw that would. */
+export async function loadRanges(
+  backend: Pick<Backend, "query">,
+  metrics: Pick<RangeMetrics, "record">,
+): Promise<void> {
+  for await (const definition of definitionsOf(backend)) {
+    if (!definition.explicit || rangeUse(definition, 0) === undefined) continue;
+    const { prefix, scope } = definition;
+    const { answer: status } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
+    if (status.kind !== "status" || status.totalGenerated === 0) continue;
+    const last = scope === "global" ? status.currentCounter : await lastDrawn(backend, prefix, status.period);
+    const use = last === undefined ? undefined : rangeUse(definition, last);
+    if (use !== undefined) metrics.record(prefix, use.usedShare);
+  }
+}
+
+/** The counter of the newest draw, whatever its scope, if that was in this period. */
+async function lastDrawn(backend: Pick<Backend, "query">, prefix: string, period: string): Promise<number | undefined> {
+  const query = {
+    kind: "audit",
+    prefix,
+    newestFirst: true,
+    after: "",
+    limit: 1,
+    filter: { kinds: ["drawn"] },
+  } as const;
+  const { answer } = await backend.query(query, "local");
+  const draw = answer.kind === "audit" ? answer.records[0] : undefined;
+  return draw?.period === period ? draw.ranges?.at(-1)?.last : undefined;
 }
 
 /** One check covers at most this many new sequences, however many a caller creates. */

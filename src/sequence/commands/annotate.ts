@@ -81,9 +81,9 @@ function documentDay(state: SequenceState, prefix: string, documentRef: string, 
   const { documentDate, scope } = parseFingerprint(record.fingerprint);
   const date = dateOf(definition, documentDate, record.place.time);
   if (date === undefined) return undefined;
-  const series = state.series(prefix, periodOf(date, definition), scopeKeyOf(definition.scope, scope));
+  const newest = state.series(prefix, periodOf(date, definition), scopeKeyOf(definition.scope, scope));
+  const series = newest && state.validEpoch(newest, record.epoch);
   const counter = record.ranges[0]?.first ?? 0;
-  const corrected =
-    series?.epoch === record.epoch ? correctedDay(state, series, counter, markOf(state, series, counter)) : undefined;
+  const corrected = series && correctedDay(state, series, counter, markOf(state, series, counter));
   return corrected ?? daysFromCivil(date);
 }

@@ -8,7 +8,9 @@ import {
   settingNeeds,
   valueNeeds,
 } from "../definition/definition.js";
+import type { NumberFormat } from "../definition/definition-template.js";
 import { templateOf } from "../definition/definition-template.js";
+import { isSameFormat, mayOverlap } from "../definition/overlap-index.js";
 import { profileProblem } from "../definition-checks/profiles.js";
 import { changeForm, datedYearsOf } from "../definition-checks/uniqueness.js";
 import { buildSequence, changeDefinition, initialDefinition, versionProblem } from "../definition-checks/validate.js";
@@ -30,6 +32,10 @@ export interface Configure {
   readonly expectedVersion?: number;
   /** Do nothing if the sequence already exists. */
   readonly ifAbsent: boolean;
+  /** The caller accepts that the sequences that exist now may produce the same numbers. */
+  readonly allowsOverlap?: boolean | undefined;
+  /** How many formats had been defined when the API checked for overlaps; absent: it didn't check. */
+  readonly formatChanges?: number | undefined;
 }
 
 export interface Configured {
@@ -46,17 +52,28 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
   result: "configured",
   fieldsNeed: ({ change }) =>
     settingsOf(change).flatMap((name) => [settingNeeds(name), valueNeeds(name, change[name] ?? "")]),
-  toMessage: ({ prefix, change, expectedVersion, ifAbsent }) => {
+  toMessage: ({ prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges }) => {
     const { zoneTransitions = [], ...settings } = change;
-    return { ...settings, zoneTransitions: [...zoneTransitions], prefix, expectedVersion, ifAbsent };
+    return {
+      ...settings,
+      zoneTransitions: [...zoneTransitions],
+      prefix,
+      expectedVersion,
+      ifAbsent,
+      allowsOverlap,
+      formatChanges,
+    };
   },
-  fromMessage: ({ prefix, expectedVersion, ifAbsent, zoneTransitions, ...rest }, provenance) => {
+  fromMessage: (
+    { prefix, expectedVersion, ifAbsent, allowsOverlap, formatChanges, zoneTransitions, ...rest },
+    provenance,
+  ) => {
     // Every setting has its field in the message, or this does not compile.
     const settings: { readonly [Name in SettingName]?: (typeof rest)[Name] } = rest;
     const given = Object.entries(settings).filter(([, setting]) => setting !== undefined);
     const zone = settings.timeZone === undefined ? {} : { zoneTransitions };
     const change: DefinitionChange = { ...Object.fromEntries(given), ...zone };
-    return { kind: "configure", provenance, prefix, change, expectedVersion, ifAbsent };
+    return { kind: "configure", provenance, prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges };
   },
   apply: applyConfigure,
   toRecord: ({ definition, created, changed = true }) => ({
@@ -84,8 +101,7 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
   const { prefix } = command;
   const problem = prefixProblem(prefix);
   if (problem !== undefined) return problem;
-  const sequence = state.sequence(prefix);
-  const current = sequence?.definition;
+  const current = state.sequence(prefix)?.definition;
   if (current !== undefined && command.ifAbsent) return unchanged(current);
   const stale = versionProblem(prefix, current?.version ?? 0, command.expectedVersion);
   if (stale !== undefined) return stale;
@@ -100,18 +116,56 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
   if ("kind" in next) return next;
   const unfit = context.rules.profiles ? profileProblem(next, command.change, context.time) : undefined;
   if (unfit !== undefined) return unfit;
-  if (next === current) return unchanged(current);
-  if (sequence === undefined) {
-    const created = buildSequence(state, next, context.rules);
-    put(state, created, context);
-    if (context.rules.typoChecks) state.indexLetterCase(prefix);
-    return { kind: "configured", definition: created.definition, created: true, changed: true };
-  }
-  const refusal = amend(state, sequence, next, context.rules);
-  if (refusal !== undefined) return refusal;
-  put(state, sequence, context);
-  return { kind: "configured", definition: sequence.definition, created: false, changed: true };
+  return define(state, command, next, context);
 }
+
+/** Makes a valid definition the one in force. */
+function define(
+  state: SequenceState,
+  command: Configure,
+  next: Definition,
+  context: CommandContext,
+): Configured | Refused {
+  const { prefix } = command;
+  const sequence = state.sequence(prefix);
+  const current = sequence?.definition;
+  const isNewFormat = context.rules.overlapRecords && (current === undefined || !isSameFormat(current, next));
+  const raced = isNewFormat ? raceProblem(state, next, command.formatChanges) : undefined;
+  if (raced !== undefined) return raced;
+  const target = sequence ?? buildSequence(state, next, context);
+  if (next !== current) {
+    const refusal = sequence && amend(state, sequence, next, context.rules);
+    if (refusal !== undefined) return refusal;
+    put(state, target, context);
+  }
+  if (sequence === undefined && context.rules.typoChecks) state.indexLetterCase(prefix);
+  if (isNewFormat) state.putFormatChange(next);
+  if (command.allowsOverlap === true && context.rules.overlapRecords) {
+    target.ledger.overlapAllowedIndex = context.index;
+    state.putLedger(target);
+  }
+  return {
+    kind: "configured",
+    definition: target.definition,
+    created: sequence === undefined,
+    changed: next !== current,
+  };
+}
+
+/**
+ * The API checks a format against all others, from a cache that apply must not read. This covers the few that were
+ * defined since that check.
+ */
+function raceProblem(state: SequenceState, format: NumberFormat, checkedAt: number | undefined): Refused | undefined {
+  if (checkedAt === undefined) return undefined;
+  // After another change to the same sequence, the API may have checked a different format.
+  const since = state.formatsSince(checkedAt);
+  const isClear = since?.every((other) => other.prefix !== format.prefix && !mayOverlap(format, other));
+  return isClear === true ? undefined : refused("NOT_EXECUTED", FORMAT_CHANGES_FIELD, "formatRace");
+}
+
+/** The field of the refusal after which the API checks again. */
+export const FORMAT_CHANGES_FIELD = "formatChanges";
 
 function settingsOf(change: DefinitionChange): SettingName[] {
   return SETTING_NAMES.filter((name) => change[name] !== undefined);

@@ -49,6 +49,7 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
     ...message,
     counter: message.counter,
     date: message.date,
+    epoch: message.epoch,
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
   }),
   apply: applyConfirm,

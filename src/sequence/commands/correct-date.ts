@@ -1,18 +1,23 @@
+import { invariant } from "../../lib/assert.js";
 import type { Message } from "../../lib/messages.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { type CivilDate, civilFromDays, daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { closingIn, dayText, frozenProblem } from "../definition/closed-periods.js";
+import { DEFINITION_SETTINGS } from "../definition/definition.js";
 import { periodOf } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import { indexInAudit } from "../draws/allocate.js";
-import { farDateProblem, validityProblem } from "../draws/select-series.js";
+import { describeLimit, farDateProblem, validityProblem } from "../draws/select-series.js";
+import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused } from "../rejection.js";
-import type { NumberName } from "../settlement/number.js";
+import type { FoundSlot, NumberName } from "../settlement/number.js";
 import { findNumber, type NumberRef } from "../settlement/number.js";
-import { FIRST_DRAW, type LastChange, markSlots, stateOf } from "../slots/slots.js";
+import { recountDay } from "../slots/slot-dates.js";
+import { FIRST_DRAW, fillFrom, hasSlot, type LastChange, markSlots, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
+import { NO_FLOOR } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Moves a number that is in use to another document date. The number itself doesn't change. */
@@ -49,7 +54,13 @@ export const CORRECT_DATE: CommandKind<CorrectDate, DateCorrected, typeof AUDIT_
   result: "dateCorrected",
   needs: "dateCorrections",
   toMessage: (command) => command,
-  fromMessage: (message, provenance) => ({ kind: "correctDate", provenance, ...message, date: message.date }),
+  fromMessage: (message, provenance) => ({
+    kind: "correctDate",
+    provenance,
+    ...message,
+    date: message.date,
+    epoch: message.epoch,
+  }),
   apply: applyCorrectDate,
   toRecord: ({ epoch, oldDocumentDate, earlier }) => ({ epoch, oldDocumentDate, earlier: [...earlier] }),
   fromRecord: (record) => ({ kind: "dateCorrected", ...record }),
@@ -85,12 +96,13 @@ function applyCorrectDate(
   const result = { kind: "dateCorrected", epoch: series.epoch, oldDocumentDate: dayText(oldDay) } as const;
   if (day === oldDay) return { ...result, earlier: [] };
   const { definition } = sequence;
-  const isAhead = day > daysFromCivil(localDate(context.time, definition.zoneTransitions));
+  const today = daysFromCivil(localDate(context.time, definition.zoneTransitions));
   const problem =
     closedDayProblem(sequence, oldDay, phrase("cannotCorrect", { number: name })) ??
     closedDayProblem(sequence, day, phrase("cannotMove", { number: name, date: command.documentDate })) ??
     otherSeriesProblem(state, sequence, { name, period: series.period, from: civilFromDays(oldDay), to: date }) ??
-    (isAhead ? farDateProblem(definition, command.documentDate, day, context.time) : undefined) ??
+    (day > today ? farDateProblem(definition, command.documentDate, day, context.time) : undefined) ??
+    (context.rules.correctionChecks ? farBackProblem(state, found, day, Math.min(today, oldDay)) : undefined) ??
     validityProblem(definition, date);
   if (problem !== undefined) return problem;
 
@@ -100,11 +112,47 @@ function applyCorrectDate(
   state.dates.putCorrected(series, range.first, { day, life });
   state.dates.touch(oldDay);
   state.dates.touch(day);
-  // A chronological series must not continue with a date before this one.
-  series.lastDay = Math.max(series.lastDay ?? day, day);
-  state.putSeries(series);
+  moveLastDay(state, found, { from: oldDay, to: day, today }, context.rules);
   indexInAudit(state, sequence, context.index);
   return { ...result, earlier: [{ first: range.first, last: range.last, ...(mark?.change ?? FIRST_DRAW) }] };
+}
+
+/**
+ * Refuses a date so far back that it must be a typo. `days_back` may be set for draws alone, so it only widens the
+ * limit. Imported numbers can have any age, and often count for the day of their import until they are corrected.
+ */
+function farBackProblem(state: SequenceState, { sequence, series, slot }: FoundSlot, day: number, from: number) {
+  const { anyDate, daysBack, prefix } = sequence.definition;
+  const { initial, most } = DEFINITION_SETTINGS.daysBack;
+  const isImported =
+    slot.first <= (series.takenUntil ?? NO_FLOOR) || hasSlot(fillFrom(state, series, slot.first), slot.first);
+  const limit = isImported ? most : Math.max(initial, daysBack);
+  if (anyDate || from - day <= limit) return undefined;
+  return invalid("documentDate", "farDate", {
+    documentDate: dayText(day),
+    far: describeLimit("daysBack", limit),
+    prefix,
+  });
+}
+
+/** Keeps the date that a chronological series must not go back behind. */
+function moveLastDay(
+  state: SequenceState,
+  { series: { prefix, period, scopeKey, hasEnded }, slot }: FoundSlot,
+  { from, to, today }: { readonly from: number; readonly to: number; readonly today: number },
+  rules: Rules,
+): void {
+  const series = state.series(prefix, period, scopeKey);
+  invariant(series !== undefined, "a number that was found has a series");
+  if (series.recentDays.length > 0) {
+    recountDay(series, to, 1);
+    recountDay(series, from, -1);
+  } else {
+    // The other numbers' dates are unknown. If the last one was dated ahead, today is the best bound for them.
+    const isLast = rules.correctionChecks && hasEnded !== true && slot.first === series.segment?.last;
+    series.lastDay = Math.max(to, Math.min(series.lastDay ?? to, isLast ? today : Number.POSITIVE_INFINITY));
+  }
+  state.putSeries(series);
 }
 
 function closedDayProblem(sequence: Sequence, day: number, change: Message): Refused | undefined {

@@ -19,10 +19,10 @@ import { addFill, type Parts } from "../slots/fills.js";
 import { dateSkipped, frozenGapProblem, skippedDays } from "../slots/slot-dates.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
-import { recordDraw } from "../state/ledger.js";
+import { noteForm, recordDraw } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedDocument, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
-import { type NumberRange, nextCounter, recordedStep, type Series } from "../state/series.js";
+import { NO_DAYS, type NumberRange, nextCounter, recordedStep, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import { sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
@@ -232,6 +232,7 @@ function importNumbers(
   }
   const series = state.series(prefix, place.period, place.scopeKey);
   invariant(series !== undefined, "a series exists from its first number on");
+  noteForm(sequence, series, context.rules);
   for (const fill of fresh === undefined ? added : parts.skipped) {
     addFill(state, series, fill, index);
     recordDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });
@@ -242,6 +243,7 @@ function importNumbers(
   if (fresh !== undefined) series.takenUntil = fresh.last;
   series.lastGenerated = time;
   series.lastDay = lastDay;
+  series.recentDays = NO_DAYS;
   if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
   state.putSeries(series);
   if (documentRef !== "") {

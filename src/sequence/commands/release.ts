@@ -45,6 +45,7 @@ export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
     ...message,
     counter: message.counter,
     date: message.date,
+    epoch: message.epoch,
     idempotencyKey: message.idempotencyKey || undefined,
   }),
   apply: applyRelease,

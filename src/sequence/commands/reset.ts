@@ -2,6 +2,7 @@ import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { closedForGood } from "../compat/old-rules.js";
 import type { CivilDate } from "../definition/civil-date.js";
+import type { Days } from "../definition/closed-periods.js";
 import { frozenProblem, isClosedForGood } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodOf, periodStartDays } from "../definition/period.js";
@@ -14,7 +15,8 @@ import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused } from "../rejection.js";
 import { freezePool } from "../slots/pool.js";
 import { dateReset, frozenResetProblem } from "../slots/slot-dates.js";
-import { recordReach } from "../state/ledger.js";
+import type { Ledger, Sequence } from "../state/ledger.js";
+import { isFormUnused, noteForm, recordReach, reuseFloor } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import {
@@ -64,6 +66,8 @@ export interface ResetDone {
   readonly version?: number;
   /** The day that the skipped slots count for, if a hard close moved it; YYYY-MM-DD. */
   readonly documentDate?: string | undefined;
+  /** The counter started again in a new format, and the earlier numbers stay valid. */
+  readonly isNewSeries?: boolean | undefined;
 }
 
 const AUDIT_FIELDS = {
@@ -97,22 +101,27 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
   }),
   apply: applyReset,
   toRecord: ({ scopeKey = "", version = 0, ...done }) => ({ ...done, scopeKey, version }),
-  fromRecord: ({ documentDate, ...record }, { prefix }) => ({
+  fromRecord: ({ documentDate, isNewSeries, ...record }, { prefix }) => ({
     kind: "reset",
     prefix,
     ...record,
     ...(documentDate && { documentDate }),
+    ...(isNewSeries && { isNewSeries }),
   }),
   audit: {
     fields: AUDIT_FIELDS,
-    detailsOf: ({ period, epoch, scopeKey, oldValue, newValue, skipped, documentDate }, { reason, force }) => ({
+    detailsOf: (
+      { period, epoch, scopeKey, oldValue, newValue, skipped, documentDate, isNewSeries },
+      { reason, force },
+    ) => ({
       period,
       epoch,
       scopeKey,
       oldValue,
       newValue,
       reason,
-      force,
+      // Reports read `force` as a warning that numbers may repeat.
+      force: force && isNewSeries !== true,
       skipped,
       documentDate,
     }),
@@ -137,33 +146,32 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   if (problem !== undefined) return problem;
 
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
-  if (isClosedForGood(sequence.closings, days)) {
-    const frozen = context.rules.hardCloseFreezes && frozenProblem(sequence, days, "period", phrase("cannotReset"));
-    return frozen || closedForGood(prefix, days);
-  }
+  if (isClosedForGood(sequence.closings, days)) return closedRefusal(sequence, days, context.rules);
 
   const period = periodOf(date, definition);
   const scopeKey = scopeKeyOf(definition.scope, scope);
   const found = state.series(prefix, period, scopeKey);
   const floor = seriesFloor(state, sequence, { place: { date, period }, scope, found }, reset, context.rules);
+  const isFormatNew = mayStartAnew(
+    ledger,
+    found,
+    reset,
+    Math.max(floor, reuseFloor(ledger, days.first)),
+    context.rules,
+  );
+  const target = { newValue, force: reset.force, isFormatNew, rules: context.rules };
   const plan =
-    frozenResetProblem(state, { sequence, found, days, floor }, newValue, context.rules) ??
-    planReset(definition, found, floor, { ...reset, rules: context.rules });
+    frozenResetProblem(state, { sequence, found, days, floor }, target) ?? planReset(definition, found, floor, target);
   if ("kind" in plan) return plan;
   const unfit = profiledResetProblem(definition, found, { ...reset, ...plan }, context.rules);
   if (unfit !== undefined) return unfit;
   const series = found ?? state.newSeries(prefix, period, scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
-  moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
+  if (plan.isNewSeries) startNewSeries(state, ledger, series, newValue);
+  else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
   if (context.rules.indexesResets) indexReset(state, series, plan, context.index);
-  if (reset.mayBeIssued === true) {
-    guardCurrent(series);
-    series.wasRestored = context.rules.strictImports;
-    freezePool(state, series, context.steadyTime);
-    // Documents may be dated ahead: whatever was drawn there belongs to some day of the period.
-    recordReach(ledger, { last: newValue, day: periodEndDays(date, definition) });
-  }
+  if (reset.mayBeIssued === true) skipSafetyDistance(state, sequence, series, days, context);
   ledger.auditedIndex = context.index;
   state.indexAudit(prefix, context.index);
   state.putLedger(sequence);
@@ -182,7 +190,44 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
     scopeKey,
     version,
     ...moved,
+    ...(plan.isNewSeries && { isNewSeries: true }),
   };
+}
+
+function closedRefusal(sequence: Sequence, days: Days, rules: Rules): Refused {
+  const frozen = rules.hardCloseFreezes && frozenProblem(sequence, days, "period", phrase("cannotReset"));
+  return frozen || closedForGood(sequence.definition.prefix, days);
+}
+
+/** @param floor up to this counter, other series may have issued the same texts */
+function mayStartAnew(ledger: Ledger, series: Series | undefined, reset: Reset, floor: number, rules: Rules): boolean {
+  if (!rules.newSeries || series === undefined || reset.mayBeIssued === true) return false;
+  return reset.newValue >= floor && isFormUnused(ledger, series);
+}
+
+/** Ends the epoch, but keeps it valid: its texts differ from all that the current format can produce. */
+function startNewSeries(state: SequenceState, ledger: Ledger, series: Series, newValue: number): void {
+  const { keptEpochs } = series;
+  state.putSeries({ ...series, hasEnded: true });
+  moveCounter(series, newValue, true, (run) => state.sealSegment(series, run));
+  series.keptEpochs = keptEpochs + 1;
+  ledger.pastForms = ledger.pastForms.map((form) => ({ ...form, isSuperseded: true }));
+}
+
+/** Treats the slots up to the counter as issued, because the entries that a restore lost may have issued them. */
+function skipSafetyDistance(
+  state: SequenceState,
+  sequence: Sequence,
+  series: Series,
+  days: Days,
+  { steadyTime, rules }: CommandContext,
+): void {
+  guardCurrent(series);
+  series.wasRestored = rules.strictImports;
+  freezePool(state, series, steadyTime);
+  noteForm(sequence, series, rules);
+  // Documents may be dated ahead: whatever was drawn there belongs to some day of the period.
+  recordReach(sequence.ledger, { last: series.current, day: days.last });
 }
 
 /** The counters that a reset moved over. Before a series' first number they begin with its gap, since imports record holes up to there. */

@@ -35,6 +35,7 @@ export const VOID: CommandKind<Void, Voided, typeof AUDIT_FIELDS> = {
     ...message,
     counter: message.counter,
     date: message.date,
+    epoch: message.epoch,
   }),
   apply: applyVoid,
   toRecord: settledRecord,

@@ -237,6 +237,7 @@ function lookProblem(
 
 interface ProfiledReset {
   readonly newEpoch: boolean;
+  readonly isNewSeries?: true;
   readonly skipped: NumberRange | undefined;
   /** After a recovery, a gap is better than a duplicate. */
   readonly mayBeIssued?: boolean;
@@ -267,7 +268,7 @@ export function profiledResetProblem(
   rules: Rules,
 ): Refused | undefined {
   const profile = rules.profiles ? profileOf(definition) : undefined;
-  if (profile === undefined || reset.mayBeIssued === true) return undefined;
+  if (profile === undefined || reset.mayBeIssued === true || reset.isNewSeries) return undefined;
   if (reset.newEpoch) return refused("CONFLICT", "force", "profileRepeats", { profile: definition.profile });
   const hasBegun = series?.segment !== undefined;
   if (!profile.isConsecutive || !hasBegun || reset.skipped === undefined) return undefined;

@@ -2,11 +2,12 @@ import { civilFromDays } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
 import { fiscalYear } from "../definition/period.js";
-import { type CounterDigits, mayCoincide } from "../definition/template/overlap.js";
+import type { Cell } from "../definition/template/overlap.js";
+import { type CounterDigits, cellsOf, mayCoincide } from "../definition/template/overlap.js";
 import { PADDING_MAX } from "../definition/template/parser.js";
 import type { Template } from "../definition/template/template.js";
 import { type Refused, refused } from "../rejection.js";
-import { type Floor, type FormUse, type Ledger, NOTHING_ISSUED } from "../state/ledger.js";
+import { type Floor, type FormUse, type Ledger, NOTHING_ISSUED, unusedForm } from "../state/ledger.js";
 import { NO_FLOOR } from "../state/series.js";
 import { firstOfFiscalYears, identityText, isFiscal } from "../state/series-identity.js";
 
@@ -18,7 +19,7 @@ import { firstOfFiscalYears, identityText, isFiscal } from "../state/series-iden
  *   number of an earlier spelling: else CONFLICT;
  * - the same spelling with other *series* (reset rule, scope, fiscal year) counts on behind the
  *   highest counter ever drawn: a floor, which ends with the change after which no number is out in such series;
- * - the same form with another width just goes on.
+ * - the same form with another width just goes on, unless a new series has moved the counters back since: a floor.
  */
 interface Form {
   readonly spelling: string;
@@ -49,6 +50,7 @@ export function changeForm(
     if (earlierForm.spelling === form.spelling) {
       if (earlierForm.identity === form.identity) known = use;
       else isFloorNeeded = true;
+      isFloorNeeded ||= use.isSuperseded;
     } else if (
       mayCoincide(
         { items: earlierTemplate.items, digits: digitsDrawn(use) },
@@ -62,7 +64,7 @@ export function changeForm(
   const pastForms = used.filter((use) => use !== known);
   if (pastForms.length > PAST_FORMS_MAX) return tooManyForms();
   return {
-    form: known === undefined ? unused(next.version, template) : widened(known, template),
+    form: known === undefined ? unusedForm(next.version, template.width) : widened(known, template),
     pastForms,
     floor: isFloorNeeded ? nextFloor(ledger) : { ...ledger.floor, counter: NO_FLOOR },
   };
@@ -103,12 +105,8 @@ function sameForm(one: Form, other: Form): boolean {
   return one.spelling === other.spelling && one.identity === other.identity;
 }
 
-function unused(version: number, { width }: Template): FormUse {
-  return { version, widthLeast: width, widthMost: width, highest: NOTHING_ISSUED };
-}
-
 function widened(use: FormUse, template: Template): FormUse {
-  if (use.highest === NOTHING_ISSUED) return unused(use.version, template);
+  if (use.highest === NOTHING_ISSUED) return unusedForm(use.version, template.width);
   const widthLeast = Math.min(use.widthLeast, template.width);
   return { ...use, widthLeast, widthMost: Math.max(use.widthMost, template.width) };
 }
@@ -127,4 +125,13 @@ function collision(earlier: Definition): Refused {
 
 function tooManyForms(): Refused {
   return refused("CONFLICT", "template", "tooManyFormats", { max: PAST_FORMS_MAX });
+}
+
+/** The patterns of all numbers that the sequence has issued, form by form. */
+export function issuedPatterns(
+  ledger: Ledger,
+  versions: (version: number) => Definition,
+): readonly (readonly Cell[])[] {
+  const used = [ledger.form, ...ledger.pastForms].filter(({ highest }) => highest !== NOTHING_ISSUED);
+  return used.map((use) => cellsOf({ items: templateOf(versions(use.version)).items, digits: digitsDrawn(use) }));
 }

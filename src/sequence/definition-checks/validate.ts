@@ -1,4 +1,5 @@
 import type { Message } from "../../lib/messages.js";
+import type { CommandContext } from "../apply-context.js";
 import { parseCivilDate } from "../definition/civil-date.js";
 import {
   DEFINITION_SETTINGS,
@@ -34,15 +35,26 @@ export function initialDefinition(state: SequenceState, prefix: string, time: nu
  * Builds a new sequence. If one of its name was deleted, the new one continues its version numbers and epochs, so their
  * journal records stay apart.
  */
-export function buildSequence(state: SequenceState, definition: Definition, rules: Rules): Sequence {
+export function buildSequence(
+  state: SequenceState,
+  definition: Definition,
+  { index, rules }: CommandContext,
+): Sequence {
   const { prefix } = definition;
   const former = state.formerSequence(prefix);
-  const founded = former === undefined ? definition : { ...definition, version: former.version + 1 };
-  const template = templateOf(founded);
+  const created = former === undefined ? definition : { ...definition, version: former.version + 1 };
+  const template = templateOf(created);
   const ledger = emptyLedger(prefix, template.width, former);
   // Documents of a deleted sequence may be stored under any spelling.
   const hasEqualTexts = rules.normalizesTexts && former === undefined;
-  return { definition: founded, template, ledger: { ...ledger, hasEqualTexts }, closings: [], series: undefined };
+  const createdIndex = rules.overlapRecords ? index : 0;
+  return {
+    definition: created,
+    template,
+    ledger: { ...ledger, hasEqualTexts, createdIndex },
+    closings: [],
+    series: undefined,
+  };
 }
 
 /**

@@ -55,6 +55,11 @@ export class NumbersInUse {
     this.#writers.set(prefix, style);
   }
 
+  formatOf(prefix: string): NumberFormat | undefined {
+    const style = this.#writers.get(prefix);
+    return style === undefined ? this.#others?.formatOf(prefix) : { prefix, ...style };
+  }
+
   /** The text that the sequence's numbers start with; undefined for an unknown prefix. */
   headOf(prefix: string): string | undefined {
     const style = this.#writers.get(prefix);
@@ -75,10 +80,9 @@ export class NumbersInUse {
    */
   async sharedBy(definition: NumberFormat, pause: () => Promise<void>): Promise<SharedNumber | undefined> {
     const { prefix } = definition;
-    const before =
-      this.#writers.get(prefix) ?? (this.#others === undefined ? undefined : this.#others.#writers.get(prefix));
-    if (before !== undefined && looksAs(before, definition)) return undefined;
-    const own = cellsOfAll(definition);
+    const before = this.formatOf(prefix);
+    if (before !== undefined && isSameFormat(before, definition)) return undefined;
+    const own = formatPattern(definition);
     const isOther = (other: string) => other !== prefix;
     const shared = await this.#sharedBy(own, isOther, pause);
     if (shared !== undefined || this.#others === undefined) return shared;
@@ -100,19 +104,24 @@ export class NumbersInUse {
       const look = { prefix, ...style };
       if (!mayBegin(own, numberHead(look)) || !counts(prefix)) continue;
       compared += HEADS_PER_NUMBER;
-      const fullNumber = commonText(own, cellsOfAll(look));
+      const fullNumber = commonText(own, formatPattern(look));
       if (fullNumber !== undefined) return { prefix, fullNumber };
     }
     return undefined;
   }
 }
 
-function looksAs(one: Style, other: Style): boolean {
-  return one.template === other.template && one.padding === other.padding && one.separator === other.separator;
+export function isSameFormat(a: Style, b: Style): boolean {
+  return a.template === b.template && a.padding === b.padding && a.separator === b.separator;
+}
+
+/** Whether two sequences with these formats could produce the same number. */
+export function mayOverlap(a: NumberFormat, b: NumberFormat): boolean {
+  return commonText(formatPattern(a), formatPattern(b)) !== undefined;
 }
 
 /** The pattern of the definition's numbers, with counters of their intended width. */
-function cellsOfAll(definition: NumberFormat): readonly Cell[] {
+export function formatPattern(definition: NumberFormat): readonly Cell[] {
   const { items, width } = templateOf(definition);
   // An unpadded counter can have any width.
   return cellsOf({ items, digits: width > 1 ? { least: width, most: width } : { least: 1, most: PADDING_MAX } });

@@ -6,10 +6,11 @@ import { buildSequence, initialDefinition } from "../definition-checks/validate.
 import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
 import { lowestFree, pooledDay, putIntoPool, type Reuse, reuseLimits, takeFromPool } from "../slots/pool.js";
+import { recordDay } from "../slots/slot-dates.js";
 import { markSlots, runOf } from "../slots/slots.js";
 import { type Draw, type Drawn, prefixProblem } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
-import { recordDraw, type Sequence } from "../state/ledger.js";
+import { noteForm, recordDraw, type Sequence } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { appendRange, applyFloor, type NumberRange, nextCounter, roomFrom, type Series } from "../state/series.js";
@@ -138,7 +139,8 @@ export function takeNumbers(
     appendRange(series, fields, (run) => state.sealSegment(series, run));
     if (standing !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, standing);
   }
-  if (context.rules.dateRules) series.lastDay = place.day;
+  recordDay(series, definition, place.day, count, context.rules);
+  noteForm(sequence, series, context.rules);
   if (reuse !== undefined) takeReused(state, allocation, series, reuse, context, standing);
   const ranges = rangesOf(reuse, fresh, definition.step);
   state.dates.touch(place.day);
@@ -224,7 +226,7 @@ function newSequence(state: SequenceState, prefix: string, context: CommandConte
   if (!autoCreate) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const meant = context.rules.typoChecks ? state.sequenceInOtherCase(prefix) : undefined;
   if (meant !== undefined) return refused("NOT_FOUND", "prefix", "otherLetterCase", { prefix, meant });
-  return buildSequence(state, initialDefinition(state, prefix, context.time), context.rules);
+  return buildSequence(state, initialDefinition(state, prefix, context.time), context);
 }
 
 /**

@@ -110,7 +110,7 @@ export function backdatingProblem(
   return refused("CONFLICT", "documentDate", "notChronological", { prefix: definition.prefix, date, lastDate });
 }
 
-function describeLimit(setting: "daysAhead" | "daysBack", days: number): Message {
+export function describeLimit(setting: "daysAhead" | "daysBack", days: number): Message {
   const isAhead = setting === "daysAhead";
   if (days === 0) return phrase(isAhead ? "afterToday" : "beforeToday");
   const counted = days === 1 ? phrase("oneDay") : phrase("days", { days });

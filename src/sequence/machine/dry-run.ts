@@ -1,6 +1,8 @@
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { CommandContext } from "../apply-context.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
+import type { CorrectDate, DateCorrected } from "../commands/correct-date.js";
+import { CORRECT_DATE } from "../commands/correct-date.js";
 import { TAKE_OVER, type TakenOver, type TakeOver } from "../commands/import.js";
 import type { Rules } from "../levels.js";
 import type { ConfigureDryRun } from "../query.js";
@@ -47,7 +49,16 @@ export function dryRunImport(
   return commands.map((command, ordinal) => TAKE_OVER.apply(tables, command, { ...entry, ordinal }));
 }
 
-interface Moment {
+export function dryRunCorrection(
+  state: Pick<Rows, "get">,
+  command: CorrectDate,
+  context: Moment,
+): DateCorrected | Refused {
+  if (!context.rules.dateCorrections) return refused("NOT_EXECUTED", "", "upgradeNeeded");
+  return CORRECT_DATE.apply(new SequenceTables(scratchOver(state)), command, { ...entryOf(context), ordinal: 0 });
+}
+
+export interface Moment {
   readonly time: number;
   /** The time by which reservations expire; default: `time`. */
   readonly steadyTime?: number;

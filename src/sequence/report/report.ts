@@ -33,7 +33,7 @@ export class ReportWriter {
   readonly #records: PeriodRecords;
   readonly #lookups: ReportLookups;
   readonly #series: ReadonlyMap<string, PeriodSeries>;
-  readonly #runs = new Map<string, readonly SlotRange[]>();
+
   readonly #otherPeriods: Awaited<ReturnType<ReportWriter["otherPeriod"]>>[] = [];
   readonly #jumps: (Counters & {
     first_full_number: string;
@@ -77,14 +77,8 @@ export class ReportWriter {
     return { first_full_number: first, last_full_number: last };
   }
 
-  async #runsOf(series: SeriesName): Promise<readonly SlotRange[]> {
-    const runs = this.#runs.get(seriesId(series)) ?? (await this.#lookups.runs(series));
-    this.#runs.set(seriesId(series), runs);
-    return runs;
-  }
-
   async #writeSeries(series: Figures["series"][number]) {
-    const runs = await this.#runsOf(series);
+    const runs = await this.#lookups.runs(series);
     const [previous, next] = [drawnBefore(runs, series.first_counter), drawnAfter(runs, series.last_counter)];
     await this.#listBetween(seriesName(series), runs, {
       first: previous ?? series.first_counter,
@@ -109,7 +103,7 @@ export class ReportWriter {
     const { first_counter: first, last_counter: last } = range;
     const own = this.#records.numbers.series.get(seriesId(range))?.numbers ?? [];
     const near =
-      own.length > 0 ? [own.at(0)?.first, own.at(-1)?.last] : [drawnBefore(await this.#runsOf(range), first)];
+      own.length > 0 ? [own.at(0)?.first, own.at(-1)?.last] : [drawnBefore(await this.#lookups.runs(range), first)];
     const models = await mapInTurn(near, async (one) =>
       one === undefined ? undefined : this.#lookups.number(range, one),
     );
@@ -193,13 +187,13 @@ async function mapInTurn<Item, Mapped>(items: readonly Item[], map: (item: Item,
   return mapped;
 }
 
-function drawnBefore(runs: readonly SlotRange[], counter: number): number | undefined {
+export function drawnBefore(runs: readonly SlotRange[], counter: number): number | undefined {
   const place = indexFrom(runs, counter);
   const run = runs[place];
   return (run && within(run, { first: 0, last: counter - 1 }))?.last ?? runs[place - 1]?.last;
 }
 
-function drawnAfter(runs: readonly SlotRange[], counter: number): number | undefined {
+export function drawnAfter(runs: readonly SlotRange[], counter: number): number | undefined {
   const run = runs[indexFrom(runs, counter + 1)];
   return run && within(run, { first: counter + 1, last: run.last })?.first;
 }

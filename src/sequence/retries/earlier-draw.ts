@@ -78,7 +78,7 @@ export function isForgotten(state: SequenceState, draw: DocumentAndScope, earlie
   // A reset applies to the series of the normalized scope, whichever spelling drew the numbers.
   const scope = isEqualScope(request.scope, draw) ? draw.scope : request.scope;
   const series = findSeries(state, prefix, period, scopeKeyOf(definition.scope, scope));
-  if (series !== undefined && series.epoch > record.epoch) return true;
+  if (series !== undefined && series.epoch - series.keptEpochs > record.epoch) return true;
   return endedNumbers(state, prefix, earlier)?.isAll === true;
 }
 
@@ -131,8 +131,9 @@ interface Ended {
 function endedNumbers(state: SequenceState, prefix: string, earlier: EarlierDraw): Ended | undefined {
   const { record, request } = earlier;
   const { definition, period } = locateDraw(state, prefix, earlier);
-  const series = findSeries(state, prefix, period, scopeKeyOf(definition.scope, request.scope));
-  if (series === undefined || series.epoch !== record.epoch) return undefined;
+  const newest = findSeries(state, prefix, period, scopeKeyOf(definition.scope, request.scope));
+  const series = newest && state.validEpoch(newest, record.epoch);
+  if (series === undefined) return undefined;
   // Reservations expire without a command, so `endedIndex` doesn't cover them.
   if (earlier.heldAt === undefined && series.endedIndex < record.place.index) return undefined;
   const shown: NumberRange[] = [];

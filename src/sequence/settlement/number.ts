@@ -19,6 +19,8 @@ export interface NumberRef {
   /** The series' scope key, such as "site=HQ". */
   readonly scopeKey: string;
   readonly counter?: number | undefined;
+  /** The epoch that issued the number; absent: the current one. */
+  readonly epoch?: number | undefined;
   /** The formatted number, for the journal and error messages; "" if it wasn't looked up. */
   readonly fullNumber: string;
   /** The draw that must still own the number; "" for any. */
@@ -30,18 +32,19 @@ export interface NumberRef {
 /** A number in a message: its text, or its counter if that wasn't looked up. */
 export type NumberName = string | Message;
 
-interface FoundSlot extends Omit<Slots, "stretches"> {
+export interface FoundSlot extends Omit<Slots, "stretches"> {
   readonly slot: Stretch;
   readonly name: NumberName;
 }
 
 export function findNumber(state: SequenceState, named: NumberRef, rules: Rules): FoundSlot | Refused {
-  const { prefix, period, scopeKey, counter } = named;
+  const { prefix, counter } = named;
   if (counter === undefined) return invalid("counter", "numberMissing");
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const name = named.fullNumber === "" ? phrase("counterOf", { counter, prefix }) : named.fullNumber;
-  const series = state.series(prefix, period, scopeKey);
+  const series = namedEpoch(state, named, rules);
+  if (series === "forgotten") return refused("CONFLICT", "counter", "forgottenNumber", { name, prefix });
   const run = series && runOf(state, series, counter, rules);
   const [slot] = series && run ? stretchesOf(state, series, { first: counter, last: counter, step: run.step }) : [];
   if (series === undefined || slot === undefined) {
@@ -56,6 +59,12 @@ export function findNumber(state: SequenceState, named: NumberRef, rules: Rules)
   // A correction may have been applied since the API looked the date up.
   const day = correctedDay(state, series, counter, mark) ?? (date && daysFromCivil(date));
   return { sequence, series, slot, name, day };
+}
+
+function namedEpoch(state: SequenceState, { prefix, period, scopeKey, epoch }: NumberRef, rules: Rules) {
+  const newest = state.series(prefix, period, scopeKey);
+  if (epoch === undefined || !rules.newSeries) return newest;
+  return (newest && state.validEpoch(newest, epoch)) ?? "forgotten";
 }
 
 /** Confirms, releases or voids a number, regardless of which caller drew it. */

@@ -80,8 +80,8 @@ export function settleReservation(
       ? confirmLate(state, named, reservation, context, holder)
       : returnTicket(state, id, reservation);
   }
-  const series = state.series(prefix, drawn.period, drawn.scopeKey);
-  if (series === undefined || series.epoch !== drawn.epoch) {
+  const series = reservedSeries(state, prefix, drawn);
+  if (series === undefined) {
     return refused("CONFLICT", "reservation", "reservationOfOldEpoch", { prefix });
   }
   const held = { id, reservation, drawn, sequence, series, ...reservationFormat(state, reservation, drawn) };
@@ -94,6 +94,11 @@ interface Held extends Omit<Slots, "stretches"> {
   readonly drawn: ReservedNumbers;
   readonly definition: Definition;
   readonly date: CivilDate;
+}
+
+function reservedSeries(state: SequenceState, prefix: string, { period, scopeKey, epoch }: ReservedNumbers) {
+  const newest = state.series(prefix, period, scopeKey);
+  return newest && state.validEpoch(newest, epoch);
 }
 
 function reservationFormat(state: SequenceState, { prefix, documentDate }: Reservation, drawn: ReservedNumbers) {
@@ -136,8 +141,8 @@ function replaySettlement(
   if (drawn === undefined) return noNumbers(prefix);
   const format = reservationFormat(state, reservation, drawn);
   const settlement = settlementOf({ reservation, drawn, ...format }, settled.ranges);
-  const series = state.series(prefix, drawn.period, drawn.scopeKey);
-  if (to === "released" || !rules.voidStaysVoid || series?.epoch !== drawn.epoch) return settlement;
+  const series = reservedSeries(state, prefix, drawn);
+  if (to === "released" || !rules.voidStaysVoid || series === undefined) return settlement;
   const voided = ownStretches(state, { series, ...format }, settled.ranges).find(({ mark }) => mark?.state === "void");
   if (voided === undefined) return settlement;
   const number = numberRenderer(format.definition, format.date, reservation.scope)(voided.first);

@@ -1,8 +1,9 @@
 import type { Message } from "../../lib/messages.js";
 import type { CommandContext } from "../apply-context.js";
-import { type CivilDate, civilFromDays } from "../definition/civil-date.js";
+import { type CivilDate, civilFromDays, daysFromCivil } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod } from "../definition/period.js";
+import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
 import { phrase, type Refused, refused } from "../rejection.js";
 import {
@@ -17,7 +18,7 @@ import {
   takeFromPool,
   tidyPool,
 } from "../slots/pool.js";
-import { frozenSlotProblem } from "../slots/slot-dates.js";
+import { frozenSlotProblem, recountDay } from "../slots/slot-dates.js";
 import { FIRST_DRAW, type LastChange, markSlots, type Stretch, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Series } from "../state/series.js";
@@ -71,7 +72,7 @@ export function settleSlots(
   state: SequenceState,
   { sequence, series, stretches, day }: Slots,
   to: SettledState,
-  { index, ordinal, steadyTime, rules }: CommandContext,
+  { index, ordinal, time, steadyTime, rules }: CommandContext,
 ): Pick<Settlement, "earlier" | "isClosed"> {
   state.dates.touch(day);
   const change = { index, ordinal };
@@ -94,9 +95,21 @@ export function settleSlots(
     }
     markSlots(state, series, { ...slots, state: to, life: mark?.life ?? FIRST_DRAW, change, freeAt: 0 });
   }
-  if (to !== "confirmed") series.endedIndex = index;
+  if (to !== "confirmed") {
+    series.endedIndex = index;
+    forgetFutureDay(state, { sequence, series, stretches, day }, time);
+  }
   state.putSeries(series);
   return isReusable && isClosedDay(limits, day) ? { earlier, isClosed: true } : { earlier };
+}
+
+/** A number that was dated ahead by mistake, and is given up, must not hold a chronological series up until that day. */
+function forgetFutureDay(state: SequenceState, { sequence, series, stretches, day }: Slots, time: number): void {
+  const newest = state.series(series.prefix, series.period, series.scopeKey);
+  if (newest === undefined || newest.recentDays.length === 0 || day === undefined) return;
+  if (day <= daysFromCivil(localDate(time, sequence.definition.zoneTransitions))) return;
+  for (const stretch of stretches) if (stretch.mark?.state !== "released") recountDay(newest, day, -sizeOf(stretch));
+  state.putSeries(newest);
 }
 
 function limitsOf(sequence: Sequence, { period }: Series, rules: Rules): ReuseLimits {

@@ -2,13 +2,14 @@ import type { Message } from "../../lib/messages.js";
 import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil } from "../definition/civil-date.js";
 import { ALL_DAYS, closingIn, type Days, dayText, frozenProblem, nearestDay } from "../definition/closed-periods.js";
+import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodStartDays } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
 import type { Refused } from "../rejection.js";
 import { phrase } from "../rejection.js";
-import { reuseFloor, type Sequence } from "../state/ledger.js";
-import { type NumberRange, planReset, type Series } from "../state/series.js";
+import { BEFORE_ALL_DAYS, reuseFloor, type Sequence } from "../state/ledger.js";
+import { NO_DAYS, type NumberRange, planReset, type Series } from "../state/series.js";
 import type { SlotMark } from "../state/slot-mark.js";
 import { indexFrom, replaceSlots } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
@@ -104,13 +105,13 @@ export function frozenResetProblem(
     readonly days: Days;
     readonly floor: number;
   },
-  newValue: number,
-  rules: Rules,
+  reset: Parameters<typeof planReset>[3],
 ): Refused | undefined {
   const { sequence, found, days, floor } = target;
+  const { newValue, rules } = reset;
   // Planned as if forced, so that the caller isn't told to try force in vain.
-  const plan = planReset(sequence.definition, found, floor, { newValue, force: true, rules });
-  if (!rules.hardCloseFreezes || "kind" in plan) return undefined;
+  const plan = planReset(sequence.definition, found, floor, { ...reset, force: true });
+  if (!rules.hardCloseFreezes || "kind" in plan || plan.isNewSeries) return undefined;
   const { oldValue, newEpoch } = plan;
   const field = "newValue";
   if (!newEpoch) return frozenGapProblem(state, target, [{ first: newValue + 1, last: oldValue }], { field, rules });
@@ -137,4 +138,41 @@ export function dateReset(
   const day = closing === undefined ? nearest : closing.last < days.last ? closing.last + 1 : closing.first - 1;
   dateSkipped(state, series, skipped, { day, rules });
   return day === nearest ? {} : { documentDate: dayText(day) };
+}
+
+/** How many of a chronological series' latest dates can be taken back. */
+const RECENT_DAYS_MAX = 8;
+
+/** Records the document date of a draw. */
+export function recordDay(
+  series: Series,
+  { chronological }: Definition,
+  day: number,
+  count: number,
+  rules: Rules,
+): void {
+  if (!rules.dateRules) return;
+  if (!chronological || !rules.correctionChecks) {
+    series.recentDays = NO_DAYS;
+    series.lastDay = day;
+    return;
+  }
+  if (series.recentDays.length === 0) {
+    const isFirst = series.issued === count;
+    series.recentDays = [{ day: series.lastDay ?? (isFirst ? BEFORE_ALL_DAYS : day), count: 0 }];
+  }
+  recountDay(series, day, count);
+}
+
+/**
+ * Changes how many numbers are dated on a day, and moves `lastDay` to the latest that has any. The first of the recent
+ * days stands for all earlier numbers, so it never goes away.
+ */
+export function recountDay(series: Series, day: number, change: number): void {
+  const [earliest, ...later] = series.recentDays;
+  if (earliest === undefined || day <= earliest.day) return;
+  const count = (later.find((other) => other.day === day)?.count ?? 0) + change;
+  const days = [earliest, ...later.filter((other) => other.day !== day), ...(count > 0 ? [{ day, count }] : [])];
+  series.recentDays = days.sort((a, b) => a.day - b.day).slice(-RECENT_DAYS_MAX - 1);
+  series.lastDay = days.at(-1)?.day;
 }

@@ -1,6 +1,7 @@
 import type { Closing } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import type { Template } from "../definition/template/template.js";
+import type { Rules } from "../levels.js";
 import { NO_FLOOR, type Series } from "./series.js";
 
 /** Totals over all series of a sequence. Changed in place by apply. */
@@ -25,6 +26,10 @@ export interface Ledger {
   readonly firstGeneration: number;
   /** Created after texts were normalized (normalize.ts), so no document is stored under another spelling. */
   readonly hasEqualTexts: boolean;
+  /** The entry that created it; 0 if that was before `overlapRecords`. */
+  readonly createdIndex: number;
+  /** The last entry that allowed it to overlap the sequences that existed then; 0 if none did. */
+  overlapAllowedIndex: number;
 }
 
 /** What a later sequence of the same name needs from a deleted one. */
@@ -45,6 +50,10 @@ export interface FormUse {
   readonly widthMost: number;
   /** The highest counter drawn in it; NOTHING_ISSUED if none was. */
   highest: number;
+  /** Every series that has numbers in this form has a `lastVersion` of at least `version`. */
+  isTracked: boolean;
+  /** A new series began after its numbers, so a counter may now stand below them. */
+  readonly isSuperseded: boolean;
 }
 
 /** Series continue above `counter`, except those whose periods begin after `latestDay`. */
@@ -82,13 +91,38 @@ export function emptyLedger(prefix: string, width: number, former?: FormerSequen
     lastGenerated: undefined,
     highest: NOTHING_ISSUED,
     latestDay: BEFORE_ALL_DAYS,
-    form: { version, widthLeast: width, widthMost: width, highest: NOTHING_ISSUED },
+    form: unusedForm(version, width),
     pastForms: [],
     floor: { counter: NO_FLOOR, latestDay: BEFORE_ALL_DAYS, generation },
     auditedIndex: 0,
     firstGeneration: generation,
     hasEqualTexts: false,
+    createdIndex: 0,
+    overlapAllowedIndex: 0,
   };
+}
+
+export function unusedForm(version: number, width: number): FormUse {
+  return {
+    version,
+    widthLeast: width,
+    widthMost: width,
+    highest: NOTHING_ISSUED,
+    isTracked: false,
+    isSuperseded: false,
+  };
+}
+
+/** Notes that the series is about to issue numbers in the current form. Call it before `recordDraw` or `recordReach`. */
+export function noteForm({ definition, ledger: { form } }: Sequence, series: Series, rules: Rules): void {
+  if (!rules.newSeries) return;
+  if (form.highest === NOTHING_ISSUED) form.isTracked = true;
+  series.lastVersion = definition.version;
+}
+
+/** Whether the series is known to have no number in the current form. */
+export function isFormUnused({ form }: Ledger, series: Series): boolean {
+  return form.highest === NOTHING_ISSUED || (form.isTracked && series.lastVersion < form.version);
 }
 
 /** The counter that the series must stay above; NO_FLOOR if there is none or the series has applied it already. */

@@ -17,8 +17,14 @@ export interface Series {
   readonly prefix: string;
   readonly period: string;
   readonly scopeKey: string;
-  /** Starts at 0, and grows with every forced reset that repeats numbers. */
+  /** Starts at 0, and grows whenever the counter goes back over issued numbers. */
   epoch: number;
+  /** How many of the epochs before this one are still valid, because a new series ended them and no forced reset did. */
+  keptEpochs: number;
+  /** Set if this is such an earlier epoch. Its numbers can be settled, but it draws no more. */
+  hasEnded?: true;
+  /** The version of the definition under which it last issued a number; 0 if that was before `newSeries`. */
+  lastVersion: number;
   /** The last number drawn, or what a reset set: the next number is one step further. */
   current: number;
   /** A reset below this would hand out numbers again. NO_FLOOR while there are none; at most `current`. */
@@ -33,6 +39,8 @@ export interface Series {
   lastGenerated: number | undefined;
   /** The date that the last draw was for, in days since 1970-01-01; undefined if that was before `dateRules`. */
   lastDay: number | undefined;
+  /** For a chronological series: its latest document dates, so that `lastDay` can go back (slots/slot-dates.ts). */
+  recentDays: readonly DayCount[];
   /** The generation of the last floor that it applied (ledger.ts). */
   floorGeneration: number;
   /** It has passed the series of other spellings of its scope (compat/spellings.ts). */
@@ -53,6 +61,14 @@ export interface Series {
   wasRestored: boolean;
 }
 
+/** How many numbers are dated on a day. */
+export interface DayCount {
+  readonly day: number;
+  readonly count: number;
+}
+
+export const NO_DAYS: readonly DayCount[] = [];
+
 /** Numbers drawn without a hole: first, first + step, …, last. */
 export interface Segment {
   readonly first: number;
@@ -70,6 +86,8 @@ export function recordedStep({ step }: Pick<Slots, "step">): number | undefined 
 export interface SeriesReset {
   readonly oldValue: number;
   readonly newEpoch: boolean;
+  /** The new epoch can't repeat a text, so the old one stays valid. */
+  readonly isNewSeries?: true;
   readonly skipped: NumberRange | undefined;
 }
 
@@ -79,6 +97,8 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     period,
     scopeKey,
     epoch,
+    keptEpochs: 0,
+    lastVersion: 0,
     current: 0,
     guard: NO_FLOOR,
     segment: undefined,
@@ -86,6 +106,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     issued: 0,
     lastGenerated: undefined,
     lastDay: undefined,
+    recentDays: NO_DAYS,
     floorGeneration: 0,
     hasEqualText: false,
     lastIndex: 0,
@@ -157,12 +178,13 @@ export function planReset(
   slots: Slots,
   series: Series | undefined,
   floor: number,
-  reset: { readonly newValue: number; readonly force: boolean; readonly rules: Rules },
+  reset: { readonly newValue: number; readonly force: boolean; readonly isFormatNew?: boolean; readonly rules: Rules },
 ): SeriesReset | Refused {
   const { newValue } = reset;
   const guard = Math.max(series?.guard ?? NO_FLOOR, floor);
   const oldValue = currentCounter(slots, series, floor);
   if (newValue < guard) {
+    if (reset.isFormatNew === true) return { oldValue, newEpoch: true, isNewSeries: true, skipped: undefined };
     if (reset.force) return { oldValue, newEpoch: true, skipped: undefined };
     return refused("CONFLICT", "newValue", "resetNeedsForce", { guard, newValue });
   }
@@ -201,6 +223,7 @@ export function moveCounter(
   if (!newEpoch) return;
   if (series.segment !== undefined) seal(series.segment);
   series.epoch++;
+  series.keptEpochs = 0;
   series.guard = newValue;
   series.segment = undefined;
   series.sealedSegments = 0;

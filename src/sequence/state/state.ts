@@ -1,4 +1,5 @@
 import type { Definition } from "../definition/definition.js";
+import type { NumberFormat } from "../definition/definition-template.js";
 import type { KeyRing } from "./api-keys.js";
 import type { IdempotencyRecord, KeyScope, KeyUsage, Lanes } from "./idempotency-record.js";
 import type { FormerSequence, Sequence } from "./ledger.js";
@@ -38,6 +39,11 @@ export interface SequenceState {
   putDefinition(sequence: Sequence): void;
   putLedger(sequence: Sequence): void;
   putClosings(sequence: Sequence): void;
+  /** How many times a definition has set a format. */
+  formatChanges(): number;
+  /** The formats that were set after that count; undefined if they are too many to remember. */
+  formatsSince(count: number): readonly NumberFormat[] | undefined;
+  putFormatChange(format: NumberFormat): void;
   /** @throws InvariantViolation for an unknown version */
   definitionVersion(prefix: string, version: number): Definition;
   /** Deletes the sequence. Its definition versions and the records of its documents and keys stay readable. */
@@ -51,6 +57,8 @@ export interface SequenceState {
   /** Creates a series. If a deleted sequence had one in its place, it starts with the next epoch. */
   newSeries(prefix: string, period: string, scopeKey: string): Series;
   putSeries(series: Series): void;
+  /** An epoch of the series whose numbers are still valid: the current one, or one that a new series ended. */
+  validEpoch(series: Series, epoch: number): Series | undefined;
   /** Stores a finished run of the series' epoch, as number `series.sealedSegments`. */
   sealSegment(series: Series, segment: Segment): void;
   /** A finished run by its number. Their counters ascend. */

@@ -9,6 +9,7 @@ import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import type { FoundNumber } from "../../sequence/query.js";
+import { toNumberRef } from "../../sequence/query.js";
 import type { Author } from "../api/orders/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
 import { rulesAt as stockRulesAt } from "../domain/inventory/levels.js";
@@ -138,16 +139,9 @@ export class OrderParts {
     const found = await this.#drawOf(order, order.invoiceNumber);
     if (found?.state === "void") return { numberGone: false };
     if (found?.isCurrent !== true) return { numberGone: true };
-    const { period, scopeKey, counter, fullNumber, draw } = found;
-    const named = { prefix: draw.prefix, period, scopeKey, counter, fullNumber, messageId: draw.messageId };
+
     const reason = `order ${order.id} was cancelled${why && `: ${why}`}`;
-    const command: Void = {
-      kind: "void",
-      provenance: provenanceOf(author),
-      ...named,
-      date: formatCivilDate(found.date),
-      reason,
-    };
+    const command: Void = { kind: "void", provenance: provenanceOf(author), ...toNumberRef(found), reason };
     return { number: sequencePart(command), numberGone: false };
   }
 

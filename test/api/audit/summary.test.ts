@@ -30,6 +30,7 @@ t.test("a summary counts by the months of the documents, whenever their numbers 
     last_counter: 7,
     total: 4,
     cancelled: 1,
+    reserved: 0,
   };
   t.match(await summary(), [
     { month: "2026-10", first_full_number: "INV2026-0001", last_full_number: "INV2026-0003", total: 3, cancelled: 0 },

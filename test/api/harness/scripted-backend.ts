@@ -88,7 +88,7 @@ export class ScriptedBackend implements Backend {
     this.queries.push({ query, consistency });
     // The overlap check runs for every definition, whatever the test scripts.
     const answer: QueryAnswer =
-      query.kind === "sharedNumbers" ? { kind: query.kind, shared: [] } : await this.answer(query);
+      query.kind === "sharedNumbers" ? { kind: query.kind, shared: [], formatChanges: 0 } : await this.answer(query);
     return { answer, servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 1, clusterHealthy: true };
   }
 

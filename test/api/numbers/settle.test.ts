@@ -195,7 +195,7 @@ t.test("what is wrong with a call is said by the field", async (t) => {
   const wrong = [
     ["/release", { prefix: "INV", counter: 1 }, 400, "reason"],
     ["/release", { prefix: "INV", reason: "x" }, 400, "full_number"],
-    ["/void", { prefix: "INV", counter: 1, full_number: "INV000001", reason: "x" }, 400, "full_number"],
+    ["/void", { prefix: "INV", counter: 2, full_number: "INV000001", reason: "x" }, 400, "counter"],
     ["/void", { prefix: "INV", full_number: "INV000007", reason: "x" }, 404, "full_number"],
     ["/void", { prefix: "INV", counter: 7, reason: "x" }, 404, "counter"],
     ["/confirm", { prefix: "INV", counter: 1, document_ref: "order-1" }, 400, "document_ref"],

@@ -56,6 +56,7 @@ const named = {
   fullNumber: text,
   messageId: text,
   date: optional(text),
+  epoch: fc.option(fc.nat(), { nil: undefined }),
 };
 
 type FieldsOf<One> = One extends unknown ? Omit<Whole<One>, "kind" | "provenance"> : never;
@@ -105,6 +106,8 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     ),
     expectedVersion: optional(number),
     ifAbsent: flag,
+    allowsOverlap: fc.option(flag, { nil: undefined }),
+    formatChanges: fc.option(fc.nat(), { nil: undefined }),
   }),
   delete: fc.record({ prefix, reason: text, force: flag, expectedVersion: optional(number) }),
   setClockBack: fc.record({ reason: text }),

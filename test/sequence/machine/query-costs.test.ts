@@ -39,7 +39,7 @@ t.test("the first new definition after a start is held against its neighbours on
   const definitions = [{ ...defaultDefinition("C7-0", 0), template: "{PREFIX}{SEQ:3}" }];
   const { keys, answer } = await readsFor(await worldOf(500), { kind: "sharedNumbers", definitions });
   t.match(answer, { shared: [{ prefix: "C7-" }] });
-  t.same(keys, [], "what is read of all is read in pages");
+  t.same(keys, ["m1/formats"], "the definitions are read in pages");
 });
 
 t.test("a page of gaps reads each entry of the journal once", async (t) => {

@@ -278,7 +278,7 @@ t.test("resets of a sequence that was deleted and created again skip nothing bel
     return gapsOf(world);
   };
   t.same(await gapsAt(8), ["100-108 skipped"]);
-  t.equal((await gapsAt(7))[0], "0-99 skipped", "as it was decided at level 7");
+  t.same(await gapsAt(7), ["0-108 skipped"], "as it was decided at level 7");
 });
 
 t.test("a number is found although its batch drew across a reset that was undone", async (t) => {

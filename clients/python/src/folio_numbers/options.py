@@ -197,6 +197,8 @@ class CorrectDateOptions(CallOptions, total=False):
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]
+    #: Change nothing, and only return the warnings.
+    dry_run: Optional[bool]
 
 
 class ClosingOptions(CallOptions, total=False):

@@ -310,6 +310,8 @@ class Gap:
     document_ref: str
     #: YYYY-MM-DD: until when an authority has to hear that they were not used; empty: it need not.
     declare_by: str
+    #: How often the counter had started again.
+    epoch: int = undefined
 
 
 def gap_of(message: wire.Gap) -> Gap:
@@ -330,6 +332,7 @@ def gap_of(message: wire.Gap) -> Gap:
         generated_by=message.generated_by,
         document_ref=message.document_ref,
         declare_by=message.declare_by,
+        epoch=message.epoch,
     )
 
 
@@ -534,6 +537,8 @@ class CorrectedDate:
     document_date: str
     #: False if the document had that date already.
     changed: bool
+    #: Why the new date looks wrong, although it is allowed.
+    warnings: tuple[str, ...] = ()
 
 
 def corrected_date_of(message: wire.CorrectDateResponse) -> CorrectedDate:
@@ -542,6 +547,7 @@ def corrected_date_of(message: wire.CorrectDateResponse) -> CorrectedDate:
         old_document_date=message.old_document_date,
         document_date=message.document_date,
         changed=message.changed,
+        warnings=tuple(message.warnings),
     )
 
 

@@ -10,7 +10,7 @@ export class RangeMetrics {
   constructor(registry: Registry) {
     this.#used = new Gauge({
       name: "sequence_range_used_ratio",
-      help: "Share of the range up to the maximum that was used as of this node's last draw; only for sequences with a maximum.",
+      help: "Share of the range up to the maximum that was used as of this node's start or last draw; only for sequences with a maximum.",
       labelNames: ["prefix"],
       registers: [registry],
     });

@@ -19,6 +19,8 @@ import type { Series } from "../../state/series.js";
  * | m1/l/prefix | StoredClosings; absent: none |
  * | m1/x/prefix | StoredFormerSequence: what a later sequence of a deleted one's name continues from |
  * | m1/s/prefix/period/scope | StoredSeries |
+ * | m1/z/prefix/period/scope/epoch | StoredSeries of an epoch that a new series ended |
+ * | m1/formats, m1/y/offset | StoredFormatChanges, and a ring of the newest StoredFormats |
  * | m1/g/prefix/period/scope/epoch/ordinal | Segment: a finished run of the series |
  * | m1/k//call/principal/key | StoredMemo under an idempotency key; before `keyPerCall` m1/k/prefix/operation/principal/key |
  * | m1/k//lane/principal/lane | StoredMemo of a lane's newest draw |
@@ -38,6 +40,7 @@ import type { Series } from "../../state/series.js";
  */
 export const SETTINGS_KEY = "m1/settings";
 export const KEY_USAGE_KEY = "m1/keys";
+export const FORMAT_CHANGES_KEY = "m1/formats";
 export const CLOCK_KEY = "m1/clock";
 export const BACKUP_KEY = "m1/backup";
 export const KEY_RING_KEY = "m1/callers";
@@ -103,6 +106,14 @@ export const ALL_SERIES: RowRange = { gte: "m1/s/", lt: "m1/s0" };
 
 export function seriesRange(prefix: string): RowRange {
   return { gte: `m1/s/${prefix}/`, lt: `m1/s/${prefix}0` };
+}
+
+export function endedEpochKey(series: SeriesPlace, epoch: number): string {
+  return `m1/z/${seriesPath(series)}/${fixed(epoch)}`;
+}
+
+export function recentFormatKey(offset: number): string {
+  return `m1/y/${offset}`;
 }
 
 export function segmentKey(series: Series): string {

@@ -23,7 +23,8 @@ import { KeyRing, NO_LIMITS } from "../../state/api-keys.js";
 import type { IdempotencyRecord, KeyUsage, LaneTurn } from "../../state/idempotency-record.js";
 import type { FormUse, Ledger } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
-import type { Series } from "../../state/series.js";
+import type { DayCount, Series } from "../../state/series.js";
+import { NO_DAYS } from "../../state/series.js";
 import { MARKED_STATES } from "../../state/slot-states.js";
 import { seriesKey } from "./row-keys.js";
 
@@ -88,6 +89,8 @@ export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
     auditedIndex: stored.auditedIndex,
     firstGeneration: stored.firstGeneration,
     hasEqualTexts: stored.hasEqualTexts,
+    createdIndex: stored.createdIndex,
+    overlapAllowedIndex: stored.overlapAllowedIndex,
   };
 }
 
@@ -103,7 +106,7 @@ export function decodeClosings(bytes: Uint8Array | undefined): readonly Closing[
 }
 
 export function encodeSeries(series: Series, writer?: BinaryWriter): Uint8Array {
-  return StoredSeries.encode(series, writer).finish();
+  return StoredSeries.encode(series as Series & { recentDays: DayCount[] }, writer).finish();
 }
 
 export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">, bytes: Uint8Array): Series {
@@ -114,6 +117,8 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
     period: key.period,
     scopeKey: key.scopeKey,
     epoch: stored.epoch,
+    keptEpochs: stored.keptEpochs,
+    lastVersion: stored.lastVersion,
     current: stored.current,
     guard: stored.guard,
     segment: stored.segment,
@@ -121,6 +126,7 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
     issued: stored.issued,
     lastGenerated: stored.lastGenerated,
     lastDay: stored.lastDay,
+    recentDays: stored.recentDays.length === 0 ? NO_DAYS : stored.recentDays,
     floorGeneration: stored.floorGeneration,
     hasEqualText: stored.hasEqualText,
     lastIndex: stored.lastIndex,

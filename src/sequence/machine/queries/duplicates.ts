@@ -35,7 +35,8 @@ export class RepeatedNumberSearch {
   }
 
   async of(series: Series, steadyTime: number): Promise<RepeatedNumbers> {
-    if (series.epoch === 0) return NONE;
+    // Epochs that only new series have begun share no text.
+    if (series.hasEnded || series.epoch === series.keptEpochs) return NONE;
     const { prefix, period, scopeKey } = series;
     const { lives: slotLives, pause } = this.#reading;
     const numbers: RepeatedNumber[] = [];
@@ -84,13 +85,13 @@ interface Run extends NumberRange {
  * @param current the series as it is now, whose open run has no row yet
  */
 export async function allRuns(state: StateStore, place: SeriesPlace, pause: Pause, current: Series | undefined) {
-  const runs: (Run & { readonly epoch: number })[] = [];
+  const runs: (Run & { readonly epoch: number; readonly isFill?: true })[] = [];
   const open = current?.segment && { ...current.segment, epoch: current.epoch };
   for await (const { key, value } of eachRow(state, { ...runsRange(place), limit: ROWS_PER_SCAN }, pause)) {
     runs.push({ ...StoredSegment.decode(value), epoch: epochOfRow(key) });
   }
   for await (const { key, value } of eachRow(state, { ...fillsRange(place), limit: 1 }, pause)) {
-    for (const run of StoredFills.decode(value).runs) runs.push({ ...run, epoch: epochOfFills(key) });
+    for (const run of StoredFills.decode(value).runs) runs.push({ ...run, epoch: epochOfFills(key), isFill: true });
   }
   // The open run may have been sealed meanwhile.
   if (open !== undefined && !runs.some(({ first, epoch }) => first === open.first && epoch === open.epoch))

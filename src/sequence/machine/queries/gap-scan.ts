@@ -133,11 +133,14 @@ export class GapScan {
   /** Counts each series' slots by state, and checks that every slot has exactly one. */
   async validate(query: ValidationQuery, steadyTime: number): Promise<ValidationAnswer> {
     const counts: SeriesCount[] = [];
+    let isBetweenEpochs = false;
     for await (const series of this.#seriesBehind(query)) {
       const repeated = await this.#repeated.of(series, steadyTime);
       if (query.onlyRepeated === true && repeated.numbers.length === 0) continue;
-      if (counts.length === query.limit) return { kind: "validation", series: counts, isMore: true };
+      // A page only ends after the last epoch of a series, since its cursor names none.
+      if (counts.length >= query.limit && !isBetweenEpochs) return { kind: "validation", series: counts, isMore: true };
       counts.push(await this.#countOf(series, repeated, steadyTime));
+      isBetweenEpochs = series.hasEnded === true;
     }
     return { kind: "validation", series: counts, isMore: false };
   }
@@ -149,7 +152,8 @@ export class GapScan {
   ): Promise<readonly FoundNumber[]> {
     const recent: Series[] = [];
     for await (const series of this.#seriesBehind({ prefix, after: undefined })) {
-      if (counter > series.current) continue;
+      // One lookup finds the numbers of all epochs.
+      if (counter > series.current || recent.some((other) => seriesKey(other) === seriesKey(series))) continue;
       recent.push(series);
       recent.sort((one, other) => other.lastIndex - one.lastIndex).splice(SAME_COUNTER_MAX);
     }
@@ -189,8 +193,11 @@ export class GapScan {
     return { prefix, period, scopeKey, epoch, ...ends, states, problems, repeated: repeated.numbers };
   }
 
-  /** Yields a sequence's series in key order, starting with `after`. */
-  async *seriesOf(prefix: string, after: Pick<GapPlace, "period" | "scopeKey"> | undefined): AsyncGenerator<Series> {
+  /** Yields the valid epochs of a sequence's series in key order, starting with `after`. */
+  async *seriesOf(
+    prefix: string,
+    after: (Pick<GapPlace, "period" | "scopeKey"> & { readonly epoch?: number }) | undefined,
+  ): AsyncGenerator<Series> {
     const { tables } = this.#machine;
     // Frequently changed state only becomes rows when it is flushed.
     tables.flush();
@@ -200,7 +207,14 @@ export class GapScan {
       const { period, scopeKey } = seriesOfRow(row);
       // The series of a deleted sequence still have rows, but the tables hide them.
       const series = tables.series(prefix, period, scopeKey);
-      if (series !== undefined) yield { ...series, segment: series.segment && { ...series.segment } };
+      if (series === undefined) continue;
+      const newest = { ...series, segment: series.segment && { ...series.segment } };
+      const from = after?.period === period && after.scopeKey === scopeKey ? (after.epoch ?? 0) : 0;
+      for (let epoch = Math.max(from, newest.epoch - newest.keptEpochs); epoch < newest.epoch; epoch++) {
+        const ended = tables.validEpoch(newest, epoch);
+        if (ended !== undefined) yield ended;
+      }
+      yield newest;
     }
   }
 

@@ -126,7 +126,7 @@ export class NumberSearch {
         ...slot,
         state: isOver ? "released" : stateOf(life, steadyTime),
         date: documentDate(life),
-        isCurrent: next === undefined && life.epoch === series?.epoch,
+        isCurrent: !isOver && series !== undefined && life.epoch >= series.epoch - series.keptEpochs,
         draw,
         changes,
       };

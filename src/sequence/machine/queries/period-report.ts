@@ -6,10 +6,12 @@ import type { Definition } from "../../definition/definition.js";
 import type { PeriodAnswer, PeriodReportAnswer, PeriodReportQuery } from "../../query.js";
 import { type Calendar, RecordDays, toCalendar } from "../../report/calendar.js";
 import { PeriodRecords } from "../../report/period-records.js";
-import { type ExportedRecord, monthText, readDay } from "../../report/records.js";
+import type { SeriesName } from "../../report/records.js";
+import { type ExportedRecord, monthText, readDay, seriesId } from "../../report/records.js";
 import { type ReportLookups, ReportWriter } from "../../report/report.js";
 import type { Sequence } from "../../state/ledger.js";
 import { newSeries, type Series } from "../../state/series.js";
+import { indexFrom, within } from "../../state/slot-ranges.js";
 import { MonthIndex } from "../audit/month-index.js";
 import type { Pause, ReadingNode } from "../audit/reader.js";
 import { type SeriesPlace, seriesKey } from "../codec/row-keys.js";
@@ -98,9 +100,14 @@ export class PeriodQueries {
   }
 
   async #previousOpenMonth({ definition, closings }: Sequence, { first }: Days, pause: Pause) {
-    const month = await this.#index.monthBefore(definition.prefix, monthText(first), pause);
-    const last = month === undefined ? undefined : daysOfPeriod(definition, month)?.last;
-    return last === undefined || closingIn(closings, { first: last, last }) ? undefined : month;
+    for (let before = monthText(first); ; ) {
+      const month = await this.#index.monthBefore(definition.prefix, before, pause);
+      const last = month === undefined ? undefined : daysOfPeriod(definition, month)?.last;
+      if (month === undefined || last === undefined) return undefined;
+      const closing = closingIn(closings, { first: last, last });
+      if (closing === undefined) return month;
+      before = monthText(closing.first);
+    }
   }
 
   #lookups(prefix: string, dates: RecordDays, pause: Pause): ReportLookups {
@@ -109,6 +116,18 @@ export class PeriodQueries {
       tables,
       history: { renderers },
     } = this.#machine;
+    const known = new Map<string, Awaited<ReturnType<typeof allRuns>>>();
+    const runsOf = async (series: SeriesName) => {
+      const place = { prefix, period: series.period, scopeKey: series.scope_key };
+      let runs = known.get(seriesId(series));
+      if (runs === undefined) {
+        tables.flush();
+        const all = await allRuns(this.#state, place, pause, storedSeries(this.#state, place));
+        runs = all.filter(({ epoch }) => epoch === series.epoch);
+        known.set(seriesId(series), runs);
+      }
+      return runs;
+    };
     return {
       number: async ({ period, scope_key: scopeKey, epoch }, counter) => {
         const life = (await history.of(prefix, { period, scopeKey, counter })).findLast((one) => one.epoch === epoch);
@@ -119,19 +138,17 @@ export class PeriodQueries {
           write: (one, date = life.date) => renderers.renderer(life.definition, date, life.scope)(one),
         };
       },
-      runs: async ({ period, scope_key: scopeKey, epoch }) => {
-        tables.flush();
-        const runs = await allRuns(
-          this.#state,
-          { prefix, period, scopeKey },
-          pause,
-          storedSeries(this.#state, { prefix, period, scopeKey }),
-        );
-        return runs.filter((run) => run.epoch === epoch);
-      },
+      runs: runsOf,
       skipped: async ({ period, scope_key: scopeKey, epoch }, range) => {
-        const passed = await history.passedBy(newSeries(prefix, period, scopeKey, epoch), range);
-        return passed.map(({ record: { kind, messageId, time, documentDate: date }, ...slots }) => {
+        // A skip is indexed by its first slot, which may lie before numbers that imports have filled in since.
+        const counted = (await runsOf({ period, scope_key: scopeKey, epoch })).filter(({ isFill }) => isFill !== true);
+        const first = (counted[indexFrom(counted, range.first) - 1]?.last ?? -1) + 1;
+        const passed = await history.passedBy(newSeries(prefix, period, scopeKey, epoch), { first, last: range.last });
+        const inRange = passed.flatMap((one) => {
+          const slots = within(one, range);
+          return slots === undefined ? [] : [{ ...slots, record: one.record }];
+        });
+        return inRange.map(({ record: { kind, messageId, time, documentDate: date }, ...slots }) => {
           const record = { kind, period, message_id: messageId, time: instantText(time), document_date: date };
           return { ...slots, day: dates.documentDay(record) };
         });

@@ -4,7 +4,6 @@ import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { type CivilDate, daysFromCivil } from "../../definition/civil-date.js";
 import { isClosedForGood } from "../../definition/closed-periods.js";
-import { NumbersInUse, type SharedNumber } from "../../definition/overlap-index.js";
 import { periodOf } from "../../definition/period.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
@@ -17,6 +16,7 @@ import type {
   ChainHead,
   CheckpointsAnswer,
   CheckpointsQuery,
+  CorrectionQuery,
   CounterQuery,
   DefinitionsQuery,
   DryRunQuery,
@@ -25,7 +25,6 @@ import type {
   ImportDryRunQuery,
   Query,
   QueryAnswer,
-  SharedNumbersQuery,
 } from "../../query.js";
 import { numbersOfDocument } from "../../retries/retry.js";
 import type { Gap, GapsAnswer, GapsQuery } from "../../slot-query.js";
@@ -43,13 +42,16 @@ import { AuditExport } from "../audit/export.js";
 import { AuditReader, type Pause, type ReadingNode } from "../audit/reader.js";
 import { definitionRange } from "../codec/row-keys.js";
 import { decodeDefinition } from "../codec/rows.js";
-import { dryRun, dryRunImport } from "../dry-run.js";
+import type { Moment } from "../dry-run.js";
+import { dryRun, dryRunCorrection, dryRunImport } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { SequenceTables } from "../tables/tables.js";
 import { counterAfter, GapScan, STRETCHES_PER_PAGE, type Stretch } from "./gap-scan.js";
 import { NumberSearch } from "./number-search.js";
+import { OverlapSearch } from "./overlaps.js";
 import { PeriodQueries } from "./period-report.js";
 import { SlotHistory } from "./slot-history.js";
+import { TextChecks } from "./text-checks.js";
 
 /** The current state of a series, for a status or a preview. */
 interface Standing {
@@ -68,7 +70,7 @@ interface Standing {
 type SequenceQuery = Exclude<
   Query,
   | { readonly kind: "definitions" | "dryRun" | "sharedNumbers" | "keyHolders" | "number" | "events" }
-  | { readonly kind: "audit" | "export" | "checkpoints" | "counterSearch" }
+  | { readonly kind: "audit" | "export" | "checkpoints" | "counterSearch" | "overlaps" }
 >;
 
 /** A placeholder scope, for showing what numbers would look like. */
@@ -125,7 +127,12 @@ export class SequenceQueries {
     const rules = rulesAt(level);
     if (query.kind === "definitions") return this.#definitions(query);
     if (query.kind === "dryRun") return this.#dryRun(query, now);
-    if (query.kind === "sharedNumbers") return this.#sharedNumbers(query);
+    if (query.kind === "sharedNumbers") return new OverlapSearch(this.#machine, this.#node.pause).check(query);
+    if (query.kind === "overlaps") {
+      // Until an allowance can be recorded, every intended overlap would be listed.
+      if (!rules.overlapRecords) return { kind: "overlaps", overlaps: [], isComplete: true };
+      return new OverlapSearch(this.#machine, this.#node.pause).unallowed(query);
+    }
     if (query.kind === "keyHolders") return { kind: "keyHolders", holders: this.#tables.keyRing().holders };
     if (query.kind === "number") {
       return {
@@ -159,6 +166,10 @@ export class SequenceQueries {
         return this.#preview(this.#standing(sequence, query.scope, now, rules), query.count, this.#steadyTime(now));
       case "importDryRun":
         return this.#importDryRun(query, now);
+      case "otherText":
+        return { kind: "otherText", found: await this.#texts(pause).otherText(sequence, query, now) };
+      case "correction":
+        return this.#correction(sequence, query, { time: now, steadyTime: this.#steadyTime(now), rules }, pause);
       case "document":
         return { kind: "document", drawn: numbersOfDocument(this.#tables, query, rules) };
       case "definition":
@@ -191,6 +202,25 @@ export class SequenceQueries {
   /** The time by which reservations expire. */
   #steadyTime(now: number): number {
     return now + this.#node.setBackMs();
+  }
+
+  async #correction(
+    sequence: Sequence,
+    { command }: CorrectionQuery,
+    moment: Required<Moment>,
+    pause: Pause,
+  ): Promise<QueryAnswer> {
+    this.#tables.flush();
+    const result = dryRunCorrection(this.#state, command, moment);
+    return {
+      kind: "correction",
+      result,
+      ...(await this.#texts(pause).correction(sequence, command, moment.steadyTime)),
+    };
+  }
+
+  #texts(pause: Pause): TextChecks {
+    return new TextChecks(this.#state, this.#machine, this.#numbers, pause);
   }
 
   #survey(pause: Pause): GapScan {
@@ -286,18 +316,6 @@ export class SequenceQueries {
       this.#write(this.#standing(sequence, SOME_SCOPE, time, rules, tables), PREVIEWED_NUMBERS, steadyTime, tables),
     );
     return { kind: "dryRun", outcomes };
-  }
-
-  async #sharedNumbers({ definitions }: SharedNumbersQuery): Promise<QueryAnswer> {
-    const numbers = new NumbersInUse(await this.#machine.knownNumbers.read(this.#node.pause));
-    const shared: (SharedNumber | undefined)[] = [];
-    for (const definition of definitions) {
-      shared.push(await numbers.sharedBy(definition, this.#node.pause));
-      numbers.add(definition);
-      // Comparing each definition with all others takes a while, so yield in between.
-      if (definitions.length > 1) await this.#node.pause();
-    }
-    return { kind: "sharedNumbers", shared };
   }
 
   #importDryRun({ commands, level }: ImportDryRunQuery, time: number): QueryAnswer {

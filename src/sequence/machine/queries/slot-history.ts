@@ -95,13 +95,15 @@ export class SlotHistory {
    */
   async passedBy(series: Series, { first, last }: NumberRange): Promise<readonly PassedBy[]> {
     const passed: PassedBy[] = [];
-    for (const { value } of await this.#slotRows(series, { first, last })) {
-      const { index } = StoredSlotIndex.decode(value);
+    const indexes = (await this.#slotRows(series, { first, last })).map(
+      ({ value }) => StoredSlotIndex.decode(value).index,
+    );
+    for (const index of [...new Set(indexes)].sort((a, b) => a - b)) {
       for (const { record, skipped } of await this.#entries.naming(index, series.prefix, "skipped", { first, last })) {
         const { period, scopeKey, epoch } = record;
         const isHere = period === series.period && scopeKey === series.scopeKey && epoch === series.epoch;
         if (skipped === undefined || !isHere) continue;
-        const slots = within(skipped, { first, last });
+        const slots = within(skipped, { first: Math.max(first, keepOtherSteps(passed, skipped, record)), last });
         if (slots !== undefined) replaceSlots(passed, slots, { ...slots, record }, () => false);
       }
     }
@@ -232,6 +234,22 @@ export class SlotHistory {
     const [row] = await scanRows(this.#state, { ...range, limit: 1, reverse: true });
     return row;
   }
+}
+
+/**
+ * A reset's record repeats what earlier resets skipped since the last draw, in the step of its own time. Slots that were
+ * skipped in another step stay as they were, as in a report, up to where the reset goes back over them.
+ * @returns the first counter that the command adds
+ */
+function keepOtherSteps(passed: PassedBy[], { step }: SlotRange, record: AuditRecord): number {
+  const { kind, oldValue = 0, newValue = 0 } = record;
+  const before = passed.at(-1);
+  if (kind !== "reset" || before === undefined || passed.every((other) => other.step === step)) return 0;
+  const end = Math.min(oldValue, newValue, before.record.newValue ?? before.last);
+  const [cut] = replaceSlots(passed, { first: end + 1, last: Number.MAX_SAFE_INTEGER }, undefined, () => false);
+  const rest = passed.at(-1);
+  if (cut !== undefined && rest?.record === cut.record) passed[passed.length - 1] = { ...rest, record };
+  return end + 1;
 }
 
 /** The document's date: the one that the number was drawn for, unless it was corrected. */

@@ -1,7 +1,7 @@
 import { eachRow } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { type NumberFormat, numberHead } from "../../definition/definition-template.js";
-import { NumbersInUse } from "../../definition/overlap-index.js";
+import { isSameFormat, NumbersInUse } from "../../definition/overlap-index.js";
 import type { DefinitionListener } from "../../state/state.js";
 import { definitionKey, definitionRange, versionRange } from "../codec/row-keys.js";
 import { decodeFormat } from "../codec/rows.js";
@@ -14,7 +14,7 @@ const PREFIXES_PER_SLICE = 50_000;
 export class KnownNumbers implements DefinitionListener {
   readonly #state: StateStore;
   #numbers = new NumbersInUse();
-  /** The texts that a sequence's numbers started with in earlier versions or before a deletion. Most have none. */
+  /** The texts that a sequence's numbers started with in earlier formats or before a deletion. Most have none. */
   #formerHeads = new Map<string, readonly string[]>();
   /** Sequences deleted while the rows are being read, which may still contain them. */
   #ended: Set<string> | undefined;
@@ -26,17 +26,22 @@ export class KnownNumbers implements DefinitionListener {
 
   defined(definition: NumberFormat): void {
     if (this.#reading === undefined) return;
-    const before = this.#numbers.headOf(definition.prefix);
+    const before = this.#numbers.formatOf(definition.prefix);
     this.#numbers.add(definition);
-    if (before !== undefined) this.#addFormerHead(definition.prefix, before);
+    if (before !== undefined) this.#addFormerHead(before);
   }
 
   ended(prefix: string): void {
     if (this.#reading === undefined) return;
-    const before = this.#numbers.headOf(prefix);
+    const before = this.#numbers.formatOf(prefix);
     this.#numbers.remove(prefix);
-    if (before !== undefined) this.#addFormerHead(prefix, before);
+    if (before !== undefined) this.#addFormerHead(before);
     this.#ended?.add(prefix);
+  }
+
+  /** Complete once `read` has resolved. */
+  get formerHeads(): ReadonlyMap<string, readonly string[]> {
+    return this.#formerHeads;
   }
 
   /** Drops the cache after the store's content was replaced. */
@@ -87,15 +92,18 @@ export class KnownNumbers implements DefinitionListener {
         const look = decodeFormat(value);
         const isInForce = key === definitionKey(look.prefix);
         if (isInForce && !numbers.has(look.prefix) && !ended.has(look.prefix)) numbers.add(look);
-        else this.#addFormerHead(look.prefix, numberHead(look));
+        else this.#addFormerHead(look);
       }
     }
     this.#ended = undefined;
     return numbers;
   }
 
-  #addFormerHead(prefix: string, head: string): void {
-    if (this.#numbers.headOf(prefix) === head) return;
+  #addFormerHead(format: NumberFormat): void {
+    const { prefix } = format;
+    const current = this.#numbers.formatOf(prefix);
+    if (current !== undefined && isSameFormat(current, format)) return;
+    const head = numberHead(format);
     const known = this.#formerHeads.get(prefix) ?? [];
     if (!known.includes(head)) this.#formerHeads.set(prefix, [...known, head]);
   }

@@ -3,6 +3,8 @@ import {
   StoredClock,
   StoredCorrectedDate,
   StoredFills,
+  StoredFormat,
+  StoredFormatChanges,
   StoredFormerSequence,
   StoredMemo,
   StoredPrefix,
@@ -16,6 +18,7 @@ import { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
 import { storedUnderKey, Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Definition } from "../../definition/definition.js";
+import type { NumberFormat } from "../../definition/definition-template.js";
 import { templateOf } from "../../definition/definition-template.js";
 import type { Template } from "../../definition/template/template.js";
 import type { Pool } from "../../slots/pool.js";
@@ -42,7 +45,9 @@ import {
   correctedDateKey,
   definitionKey,
   documentKey,
+  endedEpochKey,
   explanationKey,
+  FORMAT_CHANGES_KEY,
   filledSlotKey,
   fillsKey,
   formerKey,
@@ -53,6 +58,7 @@ import {
   letterCaseKey,
   marksKey,
   poolKey,
+  recentFormatKey,
   reservationKey,
   SETTINGS_KEY,
   segmentKey,
@@ -69,6 +75,7 @@ import {
   decodeMarks,
   decodePool,
   decodeReservation,
+  decodeSeries,
   encodeClosings,
   encodeDefinition,
   encodeIdempotencyRecord,
@@ -78,6 +85,7 @@ import {
   encodeMarks,
   encodePool,
   encodeReservation,
+  encodeSeries,
 } from "../codec/rows.js";
 import { SeriesTable } from "./series.js";
 import { SharedZones } from "./zone-cache.js";
@@ -86,6 +94,8 @@ const VERSIONS_KEPT = 1000;
 /** How many rows of marks are cached. Each covers about a thousand slots. */
 const MARKS_KEPT = 500;
 const POOLS_KEPT = 200;
+/** The size of the ring of recent formats. It is stored data, so changing it needs a level. */
+const FORMATS_KEPT = 256;
 const NOTHING = new Uint8Array(0);
 
 type Rows = Pick<StateStore, "get" | "put" | "delete">;
@@ -239,6 +249,27 @@ export class SequenceTables implements SequenceState {
     else this.#state.put(key, encodeClosings(closings, this.#writer));
   }
 
+  formatChanges(): number {
+    const bytes = this.#state.get(FORMAT_CHANGES_KEY);
+    return bytes === undefined ? 0 : StoredFormatChanges.decode(bytes).count;
+  }
+
+  formatsSince(count: number): readonly NumberFormat[] | undefined {
+    const length = this.formatChanges() - count;
+    if (length < 0 || length > FORMATS_KEPT) return undefined;
+    return Array.from({ length }, (_, offset) => {
+      const bytes = this.#state.get(recentFormatKey((count + offset) % FORMATS_KEPT));
+      invariant(bytes !== undefined, "a recent format stays readable");
+      return StoredFormat.decode(bytes);
+    });
+  }
+
+  putFormatChange(format: NumberFormat): void {
+    const count = this.formatChanges();
+    this.#state.put(recentFormatKey(count % FORMATS_KEPT), StoredFormat.encode(format, this.#writer).finish());
+    this.#state.put(FORMAT_CHANGES_KEY, StoredFormatChanges.encode({ count: count + 1 }, this.#writer).finish());
+  }
+
   definitionVersion(prefix: string, version: number): Definition {
     const current = this.#sequences.get(prefix)?.definition;
     if (current?.version === version) return current;
@@ -292,7 +323,16 @@ export class SequenceTables implements SequenceState {
   }
 
   putSeries(series: Series): void {
-    this.#series.put(series);
+    if (series.hasEnded) this.#state.put(endedEpochKey(series, series.epoch), encodeSeries(series, this.#writer));
+    else this.#series.put(series);
+  }
+
+  validEpoch(series: Series, epoch: number): Series | undefined {
+    if (epoch === series.epoch) return series;
+    if (epoch > series.epoch || epoch < series.epoch - series.keptEpochs) return undefined;
+    const bytes = this.#state.get(endedEpochKey(series, epoch));
+    invariant(bytes !== undefined, () => `epoch ${epoch} of ${series.prefix} stays readable`);
+    return { ...decodeSeries(series, bytes), hasEnded: true };
   }
 
   sealSegment(series: Series, segment: Segment): void {

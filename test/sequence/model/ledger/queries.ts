@@ -18,6 +18,9 @@ const HQ = { site: "HQ", partition: "HQ", documentType: "HQ" };
 export const QUERY_JUDGES: Readonly<Record<Query["kind"], QueryJudge>> = {
   definition: judgeDefinition,
   definitions: judgeDefinitions,
+  overlaps: async () => {},
+  otherText: async () => {},
+  correction: async () => {},
   status: each(judgeStatus),
   preview: each(judgePreview),
   closings: each(judgeClosings),

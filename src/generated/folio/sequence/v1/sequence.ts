@@ -141,7 +141,15 @@ export interface Configure {
   validUntil?: string | undefined;
   suppressedSeconds?: number | undefined;
   seriesCode?: string | undefined;
-  documentRequired?: boolean | undefined;
+  documentRequired?:
+    | boolean
+    | undefined;
+  /** The caller accepts that existing sequences may produce the same numbers. Ignored below level 9. */
+  allowsOverlap?:
+    | boolean
+    | undefined;
+  /** How many formats had been defined when the API checked for overlaps; absent: it didn't. Ignored below level 9. */
+  formatChanges?: number | undefined;
 }
 
 /** The environment's seeds of replicated settings; only the first one ever applied counts. */
@@ -222,7 +230,11 @@ export interface Confirm {
     | Texts
     | undefined;
   /** The number's document date, YYYY-MM-DD. Ignored below level 7. */
-  date?: string | undefined;
+  date?:
+    | string
+    | undefined;
+  /** The epoch that issued the number; absent: the current one. Ignored below level 9. */
+  epoch?: number | undefined;
 }
 
 export interface Release {
@@ -236,7 +248,11 @@ export interface Release {
   reason: string;
   idempotencyKey: string;
   /** The date that the number was drawn for, YYYY-MM-DD. Ignored below level 6. */
-  date?: string | undefined;
+  date?:
+    | string
+    | undefined;
+  /** The epoch that issued the number; absent: the current one. Ignored below level 9. */
+  epoch?: number | undefined;
 }
 
 export interface Void {
@@ -248,7 +264,11 @@ export interface Void {
   messageId: string;
   reason: string;
   /** The number's document date, YYYY-MM-DD. Ignored below level 7. */
-  date?: string | undefined;
+  date?:
+    | string
+    | undefined;
+  /** The epoch that issued the number; absent: the current one. Ignored below level 9. */
+  epoch?: number | undefined;
 }
 
 export interface CorrectDate {
@@ -262,6 +282,8 @@ export interface CorrectDate {
   date?: string | undefined;
   documentDate: string;
   reason: string;
+  /** The epoch that issued the number; absent: the current one. Ignored below level 9. */
+  epoch?: number | undefined;
 }
 
 /** Documents of a year, quarter, month, week or day take no more numbers, or do so again. */
@@ -482,7 +504,11 @@ export interface ResetDone {
     | Range
     | undefined;
   /** The day that they count for, if a hard close moved it; YYYY-MM-DD. */
-  documentDate?: string | undefined;
+  documentDate?:
+    | string
+    | undefined;
+  /** It began a new series: the numbers of the previous epoch stay valid. */
+  isNewSeries?: boolean | undefined;
 }
 
 export interface Configured {
@@ -617,6 +643,8 @@ export interface StoredLedger {
   firstGeneration: number;
   /** Created after texts were normalised, so no documents exist under other spellings. */
   hasEqualTexts: boolean;
+  createdIndex: number;
+  overlapAllowedIndex: number;
 }
 
 export interface StoredPrefix {
@@ -636,6 +664,8 @@ export interface FormUse {
   widthMost: number;
   /** -1: no number was issued in this form. */
   highest: number;
+  isTracked: boolean;
+  isSuperseded: boolean;
 }
 
 export interface Floor {
@@ -677,6 +707,9 @@ export interface StoredSeries {
   hasFills: boolean;
   /** Level 7: a restore or recovery skipped a safety distance in this epoch. */
   wasRestored: boolean;
+  keptEpochs: number;
+  lastVersion: number;
+  recentDays: DayCount[];
 }
 
 /** Runs that imports added between the runs of a series, ascending. */
@@ -882,6 +915,24 @@ export interface StoredClock {
 export interface Explained {
   /** The date of the document that it is about, from level 7 on; YYYY-MM-DD. */
   documentDate?: string | undefined;
+}
+
+export interface DayCount {
+  /** Days since 1970-01-01. */
+  day: number;
+  count: number;
+}
+
+/** How many formats were defined so far. */
+export interface StoredFormatChanges {
+  count: number;
+}
+
+export interface StoredFormat {
+  prefix: string;
+  template: string;
+  padding: number;
+  separator: string;
 }
 
 function createBaseCommand(): Command {
@@ -1809,6 +1860,8 @@ function createBaseConfigure(): Configure {
     suppressedSeconds: undefined,
     seriesCode: undefined,
     documentRequired: undefined,
+    allowsOverlap: undefined,
+    formatChanges: undefined,
   };
 }
 
@@ -1897,6 +1950,12 @@ export const Configure: MessageFns<Configure> = {
     }
     if (message.documentRequired !== undefined) {
       writer.uint32(304).bool(message.documentRequired);
+    }
+    if (message.allowsOverlap !== undefined) {
+      writer.uint32(400).bool(message.allowsOverlap);
+    }
+    if (message.formatChanges !== undefined) {
+      writer.uint32(408).uint64(message.formatChanges);
     }
     return writer;
   },
@@ -2136,6 +2195,22 @@ export const Configure: MessageFns<Configure> = {
             }
 
             message.documentRequired = reader.bool();
+            continue;
+          }
+          case 50: {
+            if (tag !== 400) {
+              break;
+            }
+
+            message.allowsOverlap = reader.bool();
+            continue;
+          }
+          case 51: {
+            if (tag !== 408) {
+              break;
+            }
+
+            message.formatChanges = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -2716,6 +2791,7 @@ function createBaseConfirm(): Confirm {
     composed: undefined,
     decomposed: undefined,
     date: undefined,
+    epoch: undefined,
   };
 }
 
@@ -2753,6 +2829,9 @@ export const Confirm: MessageFns<Confirm> = {
     }
     if (message.date !== undefined) {
       writer.uint32(90).string(message.date);
+    }
+    if (message.epoch !== undefined) {
+      writer.uint32(160).uint64(message.epoch);
     }
     return writer;
   },
@@ -2858,6 +2937,14 @@ export const Confirm: MessageFns<Confirm> = {
             message.date = reader.string();
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.epoch = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2883,6 +2970,7 @@ function createBaseRelease(): Release {
     reason: "",
     idempotencyKey: "",
     date: undefined,
+    epoch: undefined,
   };
 }
 
@@ -2917,6 +3005,9 @@ export const Release: MessageFns<Release> = {
     }
     if (message.date !== undefined) {
       writer.uint32(82).string(message.date);
+    }
+    if (message.epoch !== undefined) {
+      writer.uint32(160).uint64(message.epoch);
     }
     return writer;
   },
@@ -3014,6 +3105,14 @@ export const Release: MessageFns<Release> = {
             message.date = reader.string();
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.epoch = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3037,6 +3136,7 @@ function createBaseVoid(): Void {
     messageId: "",
     reason: "",
     date: undefined,
+    epoch: undefined,
   };
 }
 
@@ -3065,6 +3165,9 @@ export const Void: MessageFns<Void> = {
     }
     if (message.date !== undefined) {
       writer.uint32(74).string(message.date);
+    }
+    if (message.epoch !== undefined) {
+      writer.uint32(160).uint64(message.epoch);
     }
     return writer;
   },
@@ -3146,6 +3249,14 @@ export const Void: MessageFns<Void> = {
             message.date = reader.string();
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.epoch = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3170,6 +3281,7 @@ function createBaseCorrectDate(): CorrectDate {
     date: undefined,
     documentDate: "",
     reason: "",
+    epoch: undefined,
   };
 }
 
@@ -3201,6 +3313,9 @@ export const CorrectDate: MessageFns<CorrectDate> = {
     }
     if (message.reason !== "") {
       writer.uint32(74).string(message.reason);
+    }
+    if (message.epoch !== undefined) {
+      writer.uint32(160).uint64(message.epoch);
     }
     return writer;
   },
@@ -3288,6 +3403,14 @@ export const CorrectDate: MessageFns<CorrectDate> = {
             }
 
             message.reason = reader.string();
+            continue;
+          }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.epoch = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -5101,6 +5224,7 @@ function createBaseResetDone(): ResetDone {
     version: 0,
     skipped: undefined,
     documentDate: undefined,
+    isNewSeries: undefined,
   };
 }
 
@@ -5129,6 +5253,9 @@ export const ResetDone: MessageFns<ResetDone> = {
     }
     if (message.documentDate !== undefined) {
       writer.uint32(162).string(message.documentDate);
+    }
+    if (message.isNewSeries !== undefined) {
+      writer.uint32(168).bool(message.isNewSeries);
     }
     return writer;
   },
@@ -5208,6 +5335,14 @@ export const ResetDone: MessageFns<ResetDone> = {
             }
 
             message.documentDate = reader.string();
+            continue;
+          }
+          case 21: {
+            if (tag !== 168) {
+              break;
+            }
+
+            message.isNewSeries = reader.bool();
             continue;
           }
         }
@@ -6396,6 +6531,8 @@ function createBaseStoredLedger(): StoredLedger {
     lastGenerated: undefined,
     firstGeneration: 0,
     hasEqualTexts: false,
+    createdIndex: 0,
+    overlapAllowedIndex: 0,
   };
 }
 
@@ -6430,6 +6567,12 @@ export const StoredLedger: MessageFns<StoredLedger> = {
     }
     if (message.hasEqualTexts !== false) {
       writer.uint32(80).bool(message.hasEqualTexts);
+    }
+    if (message.createdIndex !== 0) {
+      writer.uint32(88).uint64(message.createdIndex);
+    }
+    if (message.overlapAllowedIndex !== 0) {
+      writer.uint32(96).uint64(message.overlapAllowedIndex);
     }
     return writer;
   },
@@ -6525,6 +6668,22 @@ export const StoredLedger: MessageFns<StoredLedger> = {
             }
 
             message.hasEqualTexts = reader.bool();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.createdIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.overlapAllowedIndex = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -6655,7 +6814,7 @@ export const StoredFormerSequence: MessageFns<StoredFormerSequence> = {
 };
 
 function createBaseFormUse(): FormUse {
-  return { version: 0, widthLeast: 0, widthMost: 0, highest: 0 };
+  return { version: 0, widthLeast: 0, widthMost: 0, highest: 0, isTracked: false, isSuperseded: false };
 }
 
 export const FormUse: MessageFns<FormUse> = {
@@ -6671,6 +6830,12 @@ export const FormUse: MessageFns<FormUse> = {
     }
     if (message.highest !== 0) {
       writer.uint32(32).sint64(message.highest);
+    }
+    if (message.isTracked !== false) {
+      writer.uint32(40).bool(message.isTracked);
+    }
+    if (message.isSuperseded !== false) {
+      writer.uint32(48).bool(message.isSuperseded);
     }
     return writer;
   },
@@ -6718,6 +6883,22 @@ export const FormUse: MessageFns<FormUse> = {
             }
 
             message.highest = longToNumber(reader.sint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isTracked = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.isSuperseded = reader.bool();
             continue;
           }
         }
@@ -6821,6 +7002,9 @@ function createBaseStoredSeries(): StoredSeries {
     takenUntil: undefined,
     hasFills: false,
     wasRestored: false,
+    keptEpochs: 0,
+    lastVersion: 0,
+    recentDays: [],
   };
 }
 
@@ -6879,6 +7063,15 @@ export const StoredSeries: MessageFns<StoredSeries> = {
     }
     if (message.wasRestored !== false) {
       writer.uint32(816).bool(message.wasRestored);
+    }
+    if (message.keptEpochs !== 0) {
+      writer.uint32(880).uint64(message.keptEpochs);
+    }
+    if (message.lastVersion !== 0) {
+      writer.uint32(888).uint64(message.lastVersion);
+    }
+    for (const v of message.recentDays) {
+      DayCount.encode(v!, writer.uint32(898).fork()).join();
     }
     return writer;
   },
@@ -7038,6 +7231,30 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.wasRestored = reader.bool();
+            continue;
+          }
+          case 110: {
+            if (tag !== 880) {
+              break;
+            }
+
+            message.keptEpochs = longToNumber(reader.uint64());
+            continue;
+          }
+          case 111: {
+            if (tag !== 888) {
+              break;
+            }
+
+            message.lastVersion = longToNumber(reader.uint64());
+            continue;
+          }
+          case 112: {
+            if (tag !== 898) {
+              break;
+            }
+
+            message.recentDays.push(DayCount.decode(reader, reader.uint32()));
             continue;
           }
         }
@@ -8870,6 +9087,188 @@ export const Explained: MessageFns<Explained> = {
             }
 
             message.documentDate = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDayCount(): DayCount {
+  return { day: 0, count: 0 };
+}
+
+export const DayCount: MessageFns<DayCount> = {
+  encode(message: DayCount, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.day !== 0) {
+      writer.uint32(8).sint64(message.day);
+    }
+    if (message.count !== 0) {
+      writer.uint32(16).uint64(message.count);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DayCount {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDayCount();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.day = longToNumber(reader.sint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.count = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredFormatChanges(): StoredFormatChanges {
+  return { count: 0 };
+}
+
+export const StoredFormatChanges: MessageFns<StoredFormatChanges> = {
+  encode(message: StoredFormatChanges, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.count !== 0) {
+      writer.uint32(8).uint64(message.count);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredFormatChanges {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredFormatChanges();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.count = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredFormat(): StoredFormat {
+  return { prefix: "", template: "", padding: 0, separator: "" };
+}
+
+export const StoredFormat: MessageFns<StoredFormat> = {
+  encode(message: StoredFormat, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.template !== "") {
+      writer.uint32(18).string(message.template);
+    }
+    if (message.padding !== 0) {
+      writer.uint32(24).uint32(message.padding);
+    }
+    if (message.separator !== "") {
+      writer.uint32(34).string(message.separator);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredFormat {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredFormat();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.template = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.padding = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.separator = reader.string();
             continue;
           }
         }

@@ -189,11 +189,12 @@ class ConfirmRequest(_message.Message):
     def __init__(self, reservation_id: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., period: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., message_id: _Optional[str] = ..., document_ref: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
 
 class CorrectDateRequest(_message.Message):
-    __slots__ = ["client_id", "correlation_id", "document_date", "document_ref", "full_number", "generated_by", "prefix", "reason"]
+    __slots__ = ["client_id", "correlation_id", "document_date", "document_ref", "dry_run", "full_number", "generated_by", "prefix", "reason"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
+    DRY_RUN_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
@@ -202,23 +203,26 @@ class CorrectDateRequest(_message.Message):
     correlation_id: str
     document_date: str
     document_ref: str
+    dry_run: bool
     full_number: str
     generated_by: str
     prefix: str
     reason: str
-    def __init__(self, prefix: _Optional[str] = ..., full_number: _Optional[str] = ..., document_ref: _Optional[str] = ..., document_date: _Optional[str] = ..., reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., full_number: _Optional[str] = ..., document_ref: _Optional[str] = ..., document_date: _Optional[str] = ..., reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., dry_run: bool = ...) -> None: ...
 
 class CorrectDateResponse(_message.Message):
-    __slots__ = ["changed", "document_date", "full_number", "old_document_date"]
+    __slots__ = ["changed", "document_date", "full_number", "old_document_date", "warnings"]
     CHANGED_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     OLD_DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     changed: bool
     document_date: str
     full_number: str
     old_document_date: str
-    def __init__(self, full_number: _Optional[str] = ..., old_document_date: _Optional[str] = ..., document_date: _Optional[str] = ..., changed: bool = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, full_number: _Optional[str] = ..., old_document_date: _Optional[str] = ..., document_date: _Optional[str] = ..., changed: bool = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class CounterRange(_message.Message):
     __slots__ = ["first_counter", "last_counter"]
@@ -376,11 +380,12 @@ class FindDocumentResponse(_message.Message):
     def __init__(self, found: bool = ..., numbers: _Optional[_Union[GetNextBatchResponse, _Mapping]] = ...) -> None: ...
 
 class Gap(_message.Message):
-    __slots__ = ["client_id", "count", "declare_by", "document_ref", "first_counter", "first_full_number", "generated_by", "last_counter", "last_full_number", "message_id", "period", "principal", "reason", "scope_key", "since", "state"]
+    __slots__ = ["client_id", "count", "declare_by", "document_ref", "epoch", "first_counter", "first_full_number", "generated_by", "last_counter", "last_full_number", "message_id", "period", "principal", "reason", "scope_key", "since", "state"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
     DECLARE_BY_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
     FIRST_COUNTER_FIELD_NUMBER: _ClassVar[int]
     FIRST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
@@ -397,6 +402,7 @@ class Gap(_message.Message):
     count: int
     declare_by: str
     document_ref: str
+    epoch: int
     first_counter: int
     first_full_number: str
     generated_by: str
@@ -409,7 +415,7 @@ class Gap(_message.Message):
     scope_key: str
     since: str
     state: str
-    def __init__(self, state: _Optional[str] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., since: _Optional[str] = ..., reason: _Optional[str] = ..., message_id: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., document_ref: _Optional[str] = ..., declare_by: _Optional[str] = ...) -> None: ...
+    def __init__(self, state: _Optional[str] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., since: _Optional[str] = ..., reason: _Optional[str] = ..., message_id: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., document_ref: _Optional[str] = ..., declare_by: _Optional[str] = ..., epoch: _Optional[int] = ...) -> None: ...
 
 class GetConfigRequest(_message.Message):
     __slots__ = ["prefix"]

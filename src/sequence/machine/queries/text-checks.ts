@@ -1,0 +1,168 @@
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { CorrectDate } from "../../commands/correct-date.js";
+import type { CivilDate } from "../../definition/civil-date.js";
+import { civilFromDays, daysFromCivil, parseCivilDate } from "../../definition/civil-date.js";
+import { periodEndDays, periodStartDays } from "../../definition/period.js";
+import { dateText } from "../../definition/template/date-tokens.js";
+import { drawPlace } from "../../draws/select-series.js";
+import { NEWEST_RULES } from "../../levels.js";
+import type { CorrectionAnswer, FoundNumber, OtherText, OtherTextQuery } from "../../query.js";
+import { drawnAfter, drawnBefore } from "../../report/report.js";
+import { hasSlot, runFrom } from "../../slots/slots.js";
+import type { Sequence } from "../../state/ledger.js";
+import { normalizedScope } from "../../state/normalize.js";
+import type { Series } from "../../state/series.js";
+import { seriesFields } from "../../state/series-identity.js";
+import type { SlotRange } from "../../state/slot-ranges.js";
+import { replaceSlots, within } from "../../state/slot-ranges.js";
+import type { Pause } from "../audit/reader.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+import { allRuns } from "./duplicates.js";
+import type { NumberSearch } from "./number-search.js";
+import type { SlotLife } from "./slot-history.js";
+import { SlotHistory } from "./slot-history.js";
+
+/** Numbers that are listed or issued together, with what their texts depend on. */
+type Texts = Pick<SlotLife, "definition" | "date" | "scope">;
+
+/** How many void or released numbers are passed over in search of a neighbour. */
+const NEIGHBOURS_MAX = 100;
+
+/** Checks that need the texts and dates of issued numbers. Apply only knows their counters; the rest is in the journal. */
+export class TextChecks {
+  readonly #state: StateStore;
+  readonly #machine: SequenceMachine;
+  readonly #search: NumberSearch;
+  readonly #history: SlotHistory;
+  readonly #pause: Pause;
+
+  constructor(state: StateStore, machine: SequenceMachine, search: NumberSearch, pause: Pause) {
+    this.#state = state;
+    this.#machine = machine;
+    this.#search = search;
+    this.#history = new SlotHistory(state, machine, pause);
+    this.#pause = pause;
+  }
+
+  /** An import takes a slot that it knows for the listed number, which is only right if their texts are the same. */
+  async otherText(
+    sequence: Sequence,
+    { prefix, commands }: OtherTextQuery,
+    now: number,
+  ): Promise<OtherText | undefined> {
+    const { definition, template } = sequence;
+    const listedBySeries = new Map<string, (SlotRange & Texts)[]>();
+    for (const [command, { first, count, documentDate, scope: given }] of commands.entries()) {
+      const scope = normalizedScope({ scope: given }, NEWEST_RULES);
+      const place = drawPlace(definition, template, { documentDate, scope }, now);
+      if ("kind" in place || hasOneText(sequence, place.date)) continue;
+      const { period, scopeKey, date } = place;
+      const { step } = definition;
+      const listed = { first, last: first + (count - 1) * step, step, definition, date, scope };
+      const ranges = listedBySeries.get(`${period}/${scopeKey}`) ?? [];
+      listedBySeries.set(`${period}/${scopeKey}`, ranges);
+      const series = this.#machine.tables.series(prefix, period, scopeKey);
+      const repeated = replaceSlots(ranges, listed, listed, () => false).filter((other) =>
+        hasSlot(listed, other.first),
+      );
+      const found =
+        repeated.flatMap((other) => this.#compare(listed, other, other.first) ?? [])[0] ??
+        (series && (await this.#issuedOtherwise(series, listed)));
+      if (found !== undefined) return { command, ...found };
+    }
+    return undefined;
+  }
+
+  async #issuedOtherwise(series: Series, listed: SlotRange & Texts) {
+    const { prefix, period, scopeKey, epoch } = series;
+    for (let next = listed.first; next <= listed.last; ) {
+      const run = runFrom(this.#machine.tables, series, next);
+      const counter = run && within(listed, { first: Math.max(next, run.first), last: listed.last })?.first;
+      if (counter === undefined) break;
+      const [life] = await this.#history.of(prefix, { period, scopeKey, counter }, 1);
+      const isIssued = life?.epoch === epoch;
+      const found = isIssued ? this.#compare(listed, life, counter) : undefined;
+      if (found !== undefined) return found;
+      // The rest of that draw has the same texts, unless some of it was released and drawn again.
+      const drawn = isIssued && series.pooled + series.endedIndex === 0 ? life.draw.ranges : undefined;
+      next = (drawn?.find(({ first, last }) => first <= counter && counter <= last)?.last ?? counter) + 1;
+      await this.#pause();
+    }
+    return undefined;
+  }
+
+  #compare(listed: Texts, other: Texts, counter: number): Omit<OtherText, "command"> | undefined {
+    // The largest counter has no padding: texts that differ only in leading zeros mean the same number.
+    const isLike = (texts: Texts) =>
+      this.#text(texts, Number.MAX_SAFE_INTEGER) === this.#text(other, Number.MAX_SAFE_INTEGER);
+    if (isLike(listed)) return undefined;
+    const isFormatSame = isLike({ ...other, definition: listed.definition });
+    const differsIn = isLike({ ...listed, scope: other.scope }) ? "scope" : isFormatSame ? "date" : "format";
+    return { listed: this.#text(listed, counter), other: this.#text(other, counter), differsIn };
+  }
+
+  #text({ definition, date, scope }: Texts, counter: number): string {
+    return this.#machine.history.renderers.renderer(definition, date, scope)(counter);
+  }
+
+  /** What would look wrong after a date correction that apply allows. */
+  async correction(
+    { definition }: Sequence,
+    command: CorrectDate,
+    steadyTime: number,
+  ): Promise<Pick<CorrectionAnswer, "textOnDate" | "passed">> {
+    const { prefix, epoch, counter } = command;
+    const date = parseCivilDate(command.documentDate);
+    if (date === undefined) return { textOnDate: undefined, passed: [] };
+    const life = (await this.#history.of(prefix, command)).findLast((other) => other.epoch === epoch);
+    const text = life && this.#text({ ...life, date }, counter);
+    const textOnDate = life && text !== this.#text(life, counter) ? text : undefined;
+    if (!definition.chronological) return { textOnDate, passed: [] };
+    const { tables } = this.#machine;
+    tables.flush();
+    const all = await allRuns(
+      this.#state,
+      command,
+      this.#pause,
+      tables.series(prefix, command.period, command.scopeKey),
+    );
+    const runs = all.filter((run) => run.epoch === epoch);
+    const previous = await this.#neighbour(command, (from) => drawnBefore(runs, from), steadyTime);
+    const next = await this.#neighbour(command, (from) => drawnAfter(runs, from), steadyTime);
+    const day = daysFromCivil(date);
+    const passed = [
+      ...(previous !== undefined && day < daysFromCivil(previous.date) ? [previous] : []),
+      ...(next !== undefined && day > daysFromCivil(next.date) ? [next] : []),
+    ];
+    return { textOnDate, passed };
+  }
+
+  /** The nearest number in one direction that a document uses. */
+  async #neighbour(
+    { prefix, period, scopeKey, epoch, counter: own }: CorrectDate,
+    move: (counter: number) => number | undefined,
+    steadyTime: number,
+  ): Promise<FoundNumber | undefined> {
+    let counter = move(own);
+    for (let tries = 0; counter !== undefined && tries < NEIGHBOURS_MAX; tries++) {
+      const lives = await this.#search.numbersAt(this.#history, prefix, { period, scopeKey, counter }, steadyTime);
+      const found = lives.findLast(({ draw }) => (draw.epoch ?? 0) === epoch);
+      if (found !== undefined && found.state !== "void" && found.state !== "released") return found;
+      counter = move(counter);
+    }
+    return undefined;
+  }
+}
+
+/** Whether a counter of this date's series can only ever have had one text, as in most sequences. */
+function hasOneText({ definition, template, ledger }: Sequence, date: CivilDate): boolean {
+  if (ledger.pastForms.length > 0 || template.scopeFields.size > seriesFields(definition.scope).length) return false;
+  if (template.dateTokens.size === 0) return true;
+  // A year can begin and end in a week 1.
+  if (definition.resetRule === "never" || template.dateTokens.has("WW")) return false;
+  const first = civilFromDays(periodStartDays(date, definition));
+  const last = civilFromDays(periodEndDays(date, definition));
+  return [...template.dateTokens].every(
+    (token) => dateText(token, first, definition) === dateText(token, last, definition),
+  );
+}

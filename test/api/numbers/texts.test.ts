@@ -1,0 +1,318 @@
+import t, { type Test } from "tap";
+import type { Backend } from "../../../src/api/backend.js";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { configure, draw, reset, World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { startTestServer as startGrpcServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
+
+/** Today is 2026-11-20. */
+async function start(t: Test, wrap = (backend: Backend) => backend) {
+  const world = new World();
+  const backend = wrap(await domainBackend(t, world));
+  const { app } = await startTestServer(t, { backend });
+  const get = (url: string) => call(app, { url: `/api/v1${url}`, headers: ADMIN });
+  const post = (url: string, payload: object) =>
+    call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, payload });
+  const next = async (more: object = {}): Promise<unknown> =>
+    (await post("/next", { prefix: "INV", ...more })).body["full_number"];
+  const define = (format_template: string, more: object = {}, prefix = "INV") =>
+    post(`/sequences/${prefix}`, { format_template, ...more });
+  const settle = (verb: string, number: object) => post(`/${verb}`, { prefix: "INV", reason: "test", ...number });
+  const restart = (more: object = {}) => post("/reset/INV", { new_value: 0, reason: "renamed", ...more });
+  const stateOf = async (text: string) =>
+    Object((await get(`/numbers?full_number=${text}`)).body["numbers"]).at(-1).state;
+  const importing = (numbers: readonly object[], more: object = {}) =>
+    post("/import/INV", { numbers, reason: "old", ...more });
+  const correct = (full_number: string, document_date: string, more: object = {}) =>
+    post("/dates/INV", { full_number, document_date, reason: "typo", ...more });
+  return { world, app, backend, get, post, next, define, settle, restart, stateOf, importing, correct };
+}
+
+for (const level of [8, 9]) {
+  t.test(`level ${level}: a number that a forced reset has forgotten doesn't stand for its successor`, async (t) => {
+    const { world, post, next, define, settle, restart, stateOf, correct } = await start(t);
+    world.level = level;
+    await define("OLD-{SEQ:4}");
+    await next();
+    await define("NEW-{SEQ:4}");
+    await next();
+    await restart({ force: true });
+    t.equal(await next({ document_ref: "new" }), "NEW-0001");
+    await post("/periods/INV/close", { period: "2026-11", mode: "soft", reason: "done" });
+    for (const verb of ["void", "release"]) {
+      t.match(await settle(verb, { full_number: "OLD-0001" }), { status: 409, body: { detail: /reset by force/ } });
+    }
+    t.equal((await post("/confirm", { prefix: "INV", full_number: "OLD-0001" })).status, 409);
+    t.equal((await correct("OLD-0001", "2026-10-01")).status, 409);
+    t.equal((await settle("void", { counter: 2 })).status, 404);
+    t.equal(await stateOf("NEW-0001"), "issued");
+    t.equal(await next({ document_ref: "new" }), "NEW-0001");
+  });
+}
+
+t.test("a forced reset between the lookup and the command can't redirect it", async (t) => {
+  const { next, define, settle, stateOf } = await start(t, (backend) => ({
+    ...backend,
+    propose: async (command) => {
+      if (command.kind === "void") {
+        await backend.propose(reset("INV", 0, { force: true }));
+        await backend.propose(draw("INV"));
+      }
+      return backend.propose(command);
+    },
+  }));
+  await define("A-{SEQ:4}");
+  await next();
+  t.equal((await settle("void", { full_number: "A-0001" })).status, 409);
+  t.equal(await stateOf("A-0001"), "issued");
+});
+
+t.test("a new format starts at 1 without force, and old documents keep their numbers", async (t) => {
+  const { world, get, post, next, define, settle, restart, stateOf, correct } = await start(t);
+  await define("OLD-{SEQ:4}", { gap_policy: "reuse" });
+  await next({ document_ref: "october", document_date: "2026-10-05" });
+  await next({ document_ref: "a" });
+  await next({ document_ref: "b" });
+  await next();
+  const reservation = (await post("/reservations", { prefix: "INV", ttl_seconds: 60 })).body["reservation_id"];
+  await settle("release", { full_number: "OLD-0004" });
+  await post("/periods/INV/close", { period: "2026-10", mode: "hard", reason: "audited" });
+  t.equal((await restart()).status, 409, "not in the old format");
+  await define("NEW-{SEQ:4}");
+  t.match((await restart()).body, { message: /a new series begins/ });
+  await world.restart();
+  t.same([await next({ document_ref: "c" }), await next(), await next()], ["NEW-0001", "NEW-0002", "NEW-0003"]);
+  t.equal(await next({ document_ref: "a" }), "OLD-0002");
+  t.match((await post(`/reservations/${reservation}/confirm`, {})).body, { full_number: "OLD-0005" });
+
+  t.match(await settle("void", { full_number: "OLD-0001" }), { status: 409, body: { detail: /closed for good/ } });
+  t.match(await settle("void", { counter: 3 }), { status: 409, body: { detail: /OLD-0003 or NEW-0003/ } });
+  t.equal((await settle("void", { full_number: "OLD-0003", counter: 2 })).status, 400);
+  t.equal((await settle("void", { full_number: "OLD-0003", counter: 3 })).status, 200);
+  t.match((await correct("OLD-0002", "2026-11-02")).body, { changed: true });
+  t.same([await stateOf("OLD-0003"), await stateOf("NEW-0003")], ["void", "issued"]);
+  t.equal(await next({ document_ref: "b" }), "NEW-0004", "the document of a void number draws again");
+  await settle("void", { full_number: "NEW-0002" });
+
+  const gaps: string[] = [];
+  for (let after: unknown = ""; after !== null; ) {
+    const { body } = await get(`/gaps/INV?limit=1${after && `&after=${after}`}`);
+    for (const gap of Object(body["gaps"])) gaps.push(`${gap.epoch} ${gap.first_full_number} ${gap.state}`);
+    after = body["next"];
+  }
+  t.same(gaps, ["0 OLD-0003 void", "0 OLD-0004 released", "1 NEW-0002 void"]);
+  t.match((await get("/validate?limit=1")).body, { valid: true, series: [{ void: 1, confirmed: 1 }, { issued: 3 }] });
+  t.equal((await restart()).status, 409, "the new format is in use now");
+  await define("OLD-{SEQ:4}");
+  t.equal(await next(), "OLD-0006", "the old format continues above its numbers");
+});
+
+t.test("each site starts its new series on its own, also under a profile and after an upgrade", async (t) => {
+  const { world, next, define, restart } = await start(t);
+  world.level = 8;
+  await define("{SITE}-OLD{SEQ:3}", { scope: "site", profile: "ordered" });
+  for (const site of ["A", "B", "C"]) await next({ site });
+  world.level = 9;
+  await define("{SITE}-NEW{SEQ:3}");
+  t.equal(await next({ site: "C" }), "C-NEW002");
+  for (const site of ["A", "B"]) {
+    await restart({ site });
+    t.equal(await next({ site }), `${site}-NEW001`);
+  }
+  t.equal((await restart({ site: "C" })).status, 409);
+});
+
+t.test("an import never takes a number for another with the same counter", async (t) => {
+  const { next, define, importing } = await start(t);
+  await define("{PREFIX}{YYYY}-{SEQ:4}");
+  const [old, current] = [{ full_number: "INV2025-0001" }, { full_number: "INV2026-0001" }];
+  const conflict = { status: 409, body: { detail: /INV2026-0001 and INV2025-0001 .* reset_rule/ } };
+  t.match(await importing([old, current]), conflict);
+  t.match(await importing([current], { dry_run: true, behind: [old.full_number] }), conflict);
+  t.match((await importing([{ ...old, count: 3 }])).body, { taken_over: 3 }, "the rejected list changed nothing");
+  t.match(await importing([current]), conflict);
+  t.match((await importing([{ ...old, count: 3 }])).body, { repeated: 3 });
+  await define("{PREFIX}{YYYY}-{SEQ:4}", { reset_rule: "yearly" });
+  t.match((await importing([current])).body, { taken_over: 1 });
+  t.equal(await next(), "INV2026-0002");
+});
+
+t.test("an import names the site or the format that tells two numbers apart, and ignores padding", async (t) => {
+  const { define, importing } = await start(t);
+  await define("{SITE}-{SEQ:2}");
+  await importing([{ full_number: "A-01" }]);
+  t.match(await importing([{ full_number: "B-01" }]), { status: 409, body: { detail: /set a scope/ } });
+  await define("{SITE}-{SEQ:3}");
+  t.match((await importing([{ full_number: "A-001" }])).body, { repeated: 1 });
+  await define("NEW{SEQ:2}");
+  t.match(await importing([{ full_number: "NEW01" }]), { status: 409, body: { detail: /reset the counter/ } });
+});
+
+t.test("a definition is checked against the formats that other sequences have issued numbers in", async (t) => {
+  const { world, post, next, define } = await start(t);
+  await define("UNUSED-{SEQ:4}");
+  await define("RE-{SEQ:4}");
+  await next();
+  const sequences = [
+    { prefix: "INV", format_template: "RE-{YYYY}-{SEQ:4}" },
+    { prefix: "B", format_template: "RE-{SEQ:4}" },
+  ];
+  t.match((await post("/sequences/plan", { sequences })).body, { sequences: [{ code: null }, { code: "CONFLICT" }] });
+  await define("RE-{YYYY}-{SEQ:4}");
+  t.match(await define("RE-{SEQ:4}", {}, "B"), { status: 409, body: { detail: /B and INV .* RE-/ } });
+  world.machine.flush();
+  world.machine.reload();
+  t.equal((await define("RE-{SEQ:4}", {}, "B")).status, 409, "also when the cache is read from the rows");
+  t.equal((await define("UNUSED-{SEQ:4}", {}, "C")).status, 200);
+  t.equal((await define("RE-{SEQ:4}", { allow_overlap: true }, "B")).status, 200);
+});
+
+t.test("of definitions that race, only those that overlap are rejected", async (t) => {
+  let open = () => {};
+  let waiting = 0;
+  const gate = new Promise<void>((resolve) => (open = resolve));
+  const { define } = await start(t, (backend) => ({
+    ...backend,
+    propose: async (command) => {
+      if (++waiting === 302) open();
+      await gate;
+      return backend.propose(command);
+    },
+  }));
+  const others = Array.from({ length: 300 }, (_, index) => define("{PREFIX}/{SEQ}", {}, `T${index}`));
+  const same = await Promise.all(["A", "B"].map((prefix) => define("RE-{SEQ:4}", {}, prefix)));
+  t.same(same.map(({ status }) => status).sort(), [200, 409]);
+  t.same(new Set((await Promise.all(others)).map(({ status }) => status)), new Set([200]));
+});
+
+t.test("overlaps are listed until they are allowed, however they came about", async (t) => {
+  const { world, get, post, next, define } = await start(t);
+  const overlaps = async () =>
+    Object((await get("/overlaps")).body["overlaps"]).map((one: object) => Object(one).prefixes.join());
+  world.level = 8;
+  world.apply(configure("A", { template: "RE-{SEQ:4}" }));
+  world.number("A");
+  world.apply(configure("A", { template: "A-{SEQ:4}" }));
+  world.apply(configure("B", { template: "RE-{SEQ:4}" }));
+  world.level = 9;
+  await define("INV{SEQ:6}", { allow_overlap: true }, "OLD");
+  await define("A-{SEQ:4}", { allow_overlap: true }, "COPY");
+  t.equal(await next(), "INV000001", "a draw is never rejected");
+  t.same((await overlaps()).sort(), ["A,B", "INV,OLD"]);
+  await post("/sequences/B", { allow_overlap: true });
+  await world.restart();
+  t.same(await overlaps(), ["INV,OLD"]);
+});
+
+t.test("a mistyped date stops a chronological sequence only until it is corrected or voided", async (t) => {
+  const { world, post, next, define, settle, correct } = await start(t);
+  await define("F-{SEQ:2}", { profile: "france", chronological: true });
+  const statusOn = async (document_date: string) => (await post("/next", { prefix: "INV", document_date })).status;
+  for (const document_date of ["2026-11-10", "2027-10-01", "2027-10-02"]) await next({ document_date });
+  await correct("F-03", "2026-11-19");
+  t.equal(await statusOn("2026-11-20"), 409, "F-02 is still ahead");
+  await world.restart();
+  await correct("F-02", "2026-11-18");
+  t.same([await statusOn("2026-11-18"), await statusOn("2026-11-19")], [409, 200]);
+  t.equal(await next({ document_date: "2027-10-01" }), "F-05");
+  await settle("void", { full_number: "F-05" });
+  t.equal(await next(), "F-06");
+  await settle("void", { full_number: "F-06" });
+  t.equal(await statusOn("2026-11-19"), 409, "a void number of today still counts");
+});
+
+t.test("a date that was mistyped before the upgrade can be corrected, too", async (t) => {
+  const { world, next, define, correct } = await start(t);
+  world.level = 8;
+  await define("F-{SEQ:2}", { chronological: true });
+  await next({ document_date: "2027-10-01" });
+  world.level = 9;
+  await correct("F-01", "2026-11-19");
+  t.equal(await next(), "F-02");
+});
+
+t.test("a correction is rejected centuries back, and warns if it looks wrong", async (t) => {
+  const { backend, next, define, importing, correct } = await start(t);
+  await define("{YYYY}{MM}-{SEQ:2}", { chronological: true });
+  await importing([{ full_number: "202611-01", document_date: "2026-11-01" }]);
+  for (const day of ["05", "10"]) await next({ document_date: `2026-11-${day}` });
+  for (const [number, date] of [
+    ["202611-01", "1026-11-05"],
+    ["202611-02", "1026-11-05"],
+    ["202611-02", "2006-11-05"],
+  ]) {
+    t.match(await correct(String(number), String(date)), {
+      status: 400,
+      body: { errors: [{ field: "document_date" }] },
+    });
+  }
+  t.match((await correct("202611-01", "2006-11-05")).body, { changed: true }, "imported numbers may be old");
+  t.same((await correct("202611-02", "2026-11-06")).body["warnings"], []);
+  t.match((await correct("202611-02", "2026-11-12", { dry_run: true })).body, {
+    warnings: [/after the next number, 202611-03 of 2026-11-10/],
+  });
+  const { address } = await startGrpcServer(t, { backend });
+  const client = new FolioClient({ addresses: [address], apiKey: ADMIN["x-api-key"] });
+  t.teardown(() => client.close());
+  t.match(await client.correctDate("INV", "2026-03-01", { fullNumber: "202611-03", reason: "typo" }), {
+    warnings: [/would read 202603-03/, /before the previous number, 202611-02 of 2026-11-06/],
+  });
+});
+
+t.test("a report gives skipped numbers the reset's reason, also beside an imported one", async (t) => {
+  const { get, next, define, restart, importing } = await start(t);
+  await define("N{SEQ}");
+  await restart({ new_value: 5 });
+  await next();
+  await importing([{ full_number: "N2", document_date: "2026-10-05" }]);
+  await importing([{ full_number: "N4", document_date: "2026-09-05" }]);
+  t.same((await get("/periods/INV/report?period=2026-11")).body["jumps"], []);
+  await importing([{ full_number: "N5", document_date: "2026-10-06" }]);
+  const { body } = await get("/periods/INV/report?period=2026-10");
+  t.same(body["jumps"], []);
+  t.match(body["other_periods"], [{ first_counter: 3, state: "skipped" }]);
+});
+
+t.test("gaps, the report and the summary agree", async (t) => {
+  const { get, post, next, define, restart } = await start(t);
+  await define("N{SEQ}", { start: 5, step: 5 });
+  await next();
+  await restart({ new_value: 30 });
+  await define("N{SEQ}", { step: 1 });
+  for (const [new_value, skipped] of [
+    [20, 3],
+    [23, 6],
+  ]) {
+    await restart({ new_value });
+    const gaps: { count: number }[] = Object((await get("/gaps/INV")).body["gaps"]);
+    t.equal(
+      gaps.reduce((sum, { count }) => sum + count, 0),
+      skipped,
+    );
+    t.match((await get("/periods/INV/report?period=2026-11")).body, { skipped });
+  }
+  await post("/next", { prefix: "B" });
+  await post("/reservations", { prefix: "B", ttl_seconds: 365 * 86_400 });
+  await post("/next", { prefix: "B" });
+  t.match((await get("/summary/B")).body, { months: [{ first_counter: 1, last_counter: 3, total: 3, reserved: 1 }] });
+});
+
+t.test("months: a redated document's draw is exported, and closes tell the truth", async (t) => {
+  const { app, get, post, next, correct } = await start(t);
+  for (const month of ["09", "10", "11", "11"]) await next({ document_date: `2026-${month}-05` });
+  await correct("INV000003", "2026-10-30");
+  const { body: lines } = await app.inject({ url: "/api/v1/export/INV?document_period=2026-10", headers: ADMIN });
+  t.same(
+    lines
+      .trim()
+      .split("\n")
+      .map((line) => JSON.parse(line))
+      .map((record) => `${record.kind} ${record.first_full_number}`),
+    ["drawn INV000002", "drawn INV000003", "dateCorrected INV000003"],
+  );
+  const close = (mode: string) => post("/periods/INV/close", { period: "2026-10", mode, reason: "done" });
+  await close("hard");
+  t.match((await close("soft")).body, { mode: "hard" });
+  t.match((await get("/periods/INV/report?period=2026-11")).body, { previous_open_month: "2026-09" });
+});
