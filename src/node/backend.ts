@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Backend, ClusterView, Consistency, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
 import { OperatingFailure } from "../lib/errors.js";
+import type { MemberReport } from "../raft/replica/health/report.js";
+import { STOPPING } from "../raft/replica/lifecycle.js";
 import type { Replica } from "../raft/replica/replica.js";
-import { STOPPING } from "../raft/replica/status/node-status.js";
-import type { MemberReport } from "../raft/replica/status/report.js";
 import { WireWriter } from "../raft/state-machine/protobuf-writer.js";
 import { type Command, levelOf, type SeedSettings } from "../sequence/command.js";
 import { drawForOlderMembers } from "../sequence/compat/keys.js";

@@ -1,3 +1,21 @@
+import type { ReplicatedState } from "../state-machine/replicated-state.js";
+import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "./options.js";
+import type { Timers } from "./ports.js";
+import type { Gate } from "./requests/gate.js";
+import { RepeatingTimer } from "./timers.js";
+
+export const STOPPING = "The node is shutting down.";
+
+/** What exists before the subsystems, and is shared by all of them. */
+export interface ReplicaContext {
+  readonly options: ReplicaOptions;
+  readonly ports: ReplicaPorts;
+  readonly replicated: ReplicatedState;
+  readonly lifecycle: Lifecycle;
+  readonly scheduler: Scheduler;
+  readonly gate: Gate;
+}
+
 /** The replica's phases: serving, draining, and stopped or failed. It ends once, and sends nothing afterwards. */
 export class Lifecycle {
   readonly #silence: () => void;
@@ -79,5 +97,28 @@ export class Lifecycle {
     } finally {
       this.#fatal(failure);
     }
+  }
+}
+
+/** Decides when the replica works: a turn after each round of input, and housekeeping on a timer. */
+export class Scheduler {
+  readonly housekeeping: RepeatingTimer;
+  /** Requests a turn. All input that is ready now is handled in the same one. */
+  readonly wake: () => void;
+
+  constructor(timers: Timers, lifecycle: Lifecycle, work: { turn(): void; maintain(): void }) {
+    const { housekeepingMs: intervalMs, idleHousekeepingMs: idleIntervalMs } = LIMITS;
+    const run = () => lifecycle.guarded(work.maintain);
+    this.housekeeping = new RepeatingTimer({ timers, intervalMs, idleIntervalMs, run });
+    let isScheduled = false;
+    const turn = () => {
+      isScheduled = false;
+      if (!lifecycle.isStopped) lifecycle.guarded(work.turn);
+    };
+    this.wake = () => {
+      if (isScheduled || lifecycle.isStopped) return;
+      isScheduled = true;
+      timers.afterInput(turn);
+    };
   }
 }

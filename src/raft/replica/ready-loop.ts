@@ -1,190 +1,169 @@
-import { invariant } from "../../lib/assert.js";
 import type { RaftCore } from "../core/raft.js";
-import type { Configuration, NodeId, Transition } from "../core/types.js";
-import type { OwnOutcomes, ReplicatedState } from "../state-machine/replicated-state.js";
-import type { Applier } from "./applier.js";
-import type { Compaction } from "./compaction.js";
-import type { Consistency } from "./consistency/rows-digest.js";
-import type { CoreIo } from "./core-io.js";
-import type { EntryCache } from "./entry-cache.js";
-import type { Abstention } from "./leadership/disk-guard.js";
-import type { ElectionTimer } from "./leadership/election-timer.js";
-import type { SkewGuard } from "./leadership/skew-guard.js";
-import type { Lifecycle } from "./lifecycle.js";
-import type { ClusterLevel } from "./membership/cluster-level.js";
-import type { MemberChanges } from "./membership/member-changes.js";
+import type { NodeId, Transition } from "../core/types.js";
+import type { Hello, PeerMessage } from "../transport/transport.js";
+import type { Health, Progress } from "./health/health.js";
+import type { ReplicaContext } from "./lifecycle.js";
 import type { Membership } from "./membership/membership.js";
-import type { Clock, ReplicaObserver, Timers } from "./ports.js";
-import type { Dispatcher } from "./requests/dispatcher.js";
-import type { Gate } from "./requests/gate.js";
-import type { Reads } from "./requests/reads.js";
-import type { SnapshotFetcher } from "./snapshots/fetcher.js";
-import type { PeerStatuses } from "./status/peer-status.js";
+import type { Requests } from "./requests/requests.js";
+import type { Snapshots } from "./snapshots/snapshots.js";
+import type { Storage } from "./storage/storage.js";
+import { ElectionTimer } from "./timers.js";
 
-/** The parts that a turn uses. */
-export interface ReadyLoopParts {
-  readonly life: Lifecycle;
+/** In the order of their dependencies: each only knows those before it. */
+export interface Subsystems {
   readonly membership: Membership;
-  readonly level: ClusterLevel;
-  readonly peers: PeerStatuses;
-  readonly dispatch: Dispatcher;
-  readonly reads: Reads;
-  readonly gate: Gate;
-  readonly skew: SkewGuard;
-  readonly electionTimer: ElectionTimer;
-  readonly io: CoreIo;
-  readonly entries: EntryCache;
-  readonly applier: Applier;
-  readonly replicated: ReplicatedState;
-  readonly compaction: Compaction;
-  readonly fetching: SnapshotFetcher;
-  readonly changes: MemberChanges;
-  readonly consistency: Consistency;
-  readonly abstention: Abstention;
-  /** Sends the status if it is due. */
-  readonly report: (core: RaftCore, now: number) => void;
-  /** Receives the results of this node's own commands during apply. */
-  readonly own: OwnOutcomes;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly observer: ReplicaObserver;
+  readonly health: Health;
+  readonly requests: Requests;
+  readonly storage: Storage;
+  readonly snapshots: Snapshots;
 }
 
-/**
- * One turn: tick if due, pack what arrived, send, write, apply, answer. Input that arrives while
- * a write is in flight forms the next entry (group commit).
- */
-export class ReadyLoop {
-  readonly #parts: ReadyLoopParts;
-  #isScheduled = false;
+/** Drives the core and the subsystems. Input is fed to them as it arrives, and its effects are carried out in the next turn. */
+export class ReadyLoop implements Progress {
+  readonly #context: ReplicaContext;
+  readonly #subsystems: Subsystems;
+  readonly #electionTimer: ElectionTimer;
 
-  constructor(parts: ReadyLoopParts) {
-    this.#parts = parts;
+  constructor(context: ReplicaContext, subsystems: Subsystems) {
+    this.#context = context;
+    this.#subsystems = subsystems;
+    const { timers, clock, observer } = context.ports;
+    const latenessMaxMs = context.options.heartbeatMs;
+    this.#electionTimer = new ElectionTimer({ timers, clock, observer, latenessMaxMs, due: context.scheduler.wake });
   }
 
-  /** Input that is ready now is handled together, in one turn. */
-  wake(): void {
-    const { life, timers } = this.#parts;
-    if (this.#isScheduled || life.isStopped) return;
-    this.#isScheduled = true;
-    timers.afterInput(() => {
-      this.#isScheduled = false;
-      if (!life.isStopped) life.guarded(() => this.#begin());
-    });
+  get hasSession(): boolean {
+    return this.#subsystems.requests.hasSession;
   }
 
-  #begin(): void {
-    const { membership, gate, dispatch, reads } = this.#parts;
-    const { core, service } = membership;
-    if (gate.rejection !== "") dispatch.refuse(gate.rejection);
-    if (gate.rejectsReads) reads.failAll(gate.rejection);
-    if (service === "refused") this.#refuse(core);
-    if (core !== undefined) this.#run(core);
+  get isFetching(): boolean {
+    return this.#subsystems.snapshots.fetcher.isUnderway;
   }
 
-  /** The node isn't serving. Unsent commands fail as not executed; those in flight are answered once applied. */
-  #refuse(core: RaftCore | undefined): void {
-    const { dispatch, reads, membership } = this.#parts;
-    dispatch.refuse(membership.reason);
-    reads.failAll(membership.reason);
-    if (core !== undefined) dispatch.rejectInbox(core);
-  }
-
-  #run(core: RaftCore): void {
-    const { clock, electionTimer, dispatch, reads, io, applier, entries, own } = this.#parts;
-    const { changes, fetching, compaction, membership, replicated, level, gate } = this.#parts;
-    const now = clock.monotonic();
-    this.#parts.abstention.watch(core, this.#parts.consistency.check.isOut, now);
-    electionTimer.tick(core, now);
-    changes.advance(core, now);
-    const isOpen = membership.service === "open";
-    if (isOpen) this.#dispatchCommands(core, now);
-    const readId = isOpen ? reads.nextAsk(now) : undefined;
-    if (readId !== undefined) core.readIndex(readId, now);
-    const effects = io.send(core, now);
+  /** Ticks if due, packs what arrived, sends, writes, applies and answers. */
+  turn(): void {
+    const { membership, health, requests, storage, snapshots } = this.#subsystems;
+    const { core } = membership;
+    requests.rejectIfClosed();
+    if (core === undefined) return;
+    const now = this.#context.ports.clock.monotonic();
+    health.restrain(core, now);
+    this.#electionTimer.tick(core, now);
+    membership.changes.advance(core, now, health);
+    requests.dispatch(core, now, { isWriting: storage.isWriting, needsSnapshot: snapshots.fetcher.isNeeded(now) });
+    const effects = storage.send(core, now);
     for (const transition of effects.transitions) this.#observe(transition);
-    for (const outcome of effects.reads) reads.outcome(outcome, now);
-    if (effects.snapshotWanted !== undefined) fetching.wanted(core, effects.snapshotWanted, now);
-    compaction.cutIfDue(core, applier.checkpointed.position.index, now);
-    io.write(core);
-    if (membership.core === undefined) io.retire(core);
-    const hasMore = applier.applyUpTo(core.applicableIndex, entries, own);
-    const { appliedIndex } = applier;
-    invariant(
-      appliedIndex <= core.commitIndex && appliedIndex <= core.durableIndex,
-      "what is applied has committed, and is durable here",
-    );
-    dispatch.applied(now);
-    if (gate.distrust === "") reads.applied(appliedIndex);
-    membership.applied(replicated.configuration);
-    level.applied();
-    this.#parts.report(core, now);
-    entries.trim(appliedIndex);
-    applier.checkpointIfDue();
-    if (hasMore) this.wake();
-    electionTimer.arm(core.nextDeadline);
-  }
-
-  #dispatchCommands(core: RaftCore, now: number): void {
-    const { dispatch, replicated, life, peers, skew, clock, io, membership, fetching } = this.#parts;
-    dispatch.checkSession((session) => replicated.isSessionOpen(session));
-    const { isMember } = membership;
-    if (!isMember) this.#endOutside();
-    // A node that is far behind wouldn't see its own registration until it has caught up.
-    const mayRegister = life.isServing && isMember && !fetching.isNeeded(now);
-    if (mayRegister) dispatch.register(core, now);
-    if (core.roleName !== "leader") {
-      dispatch.rejectInbox(core);
-      const { leader } = core;
-      if (leader !== undefined && isMember && peers.isConnected(leader)) dispatch.forward(leader, now);
-    } else if (skew.forbidsStamp(core, { now, wall: clock.wall() })) {
-      dispatch.refuseForSkew(core);
-    } else if (!io.isWriting) {
-      if (dispatch.isGathering(now)) this.wake();
-      else dispatch.pack(core, now);
-    }
-  }
-
-  /**
-   * Fails pending calls on a removed node, once its session is closed. Until the removal is applied, commands in flight
-   * may still execute. After that, the remaining ones never will.
-   */
-  #endOutside(): void {
-    const { dispatch, reads, membership } = this.#parts;
-    if (!dispatch.failWithoutSession(membership.reason)) return;
-    reads.failAll(membership.reason);
+    for (const outcome of effects.reads) requests.readAnswered(outcome, now);
+    if (effects.snapshotWanted !== undefined) snapshots.fetcher.wanted(core, effects.snapshotWanted, now);
+    storage.write(core, now, snapshots);
+    storage.apply(core, requests.ownOutcomes);
+    requests.answer(now);
+    membership.applied();
+    health.report(core, now, this);
+    storage.checkpointIfDue();
+    this.#electionTimer.arm(core.nextDeadline);
   }
 
   #observe(transition: Transition): void {
-    const { observer } = this.#parts;
-    observer.transition(transition);
-    if (transition.kind === "configurationChanged") this.#membersAre(transition.configuration);
-    if (transition.kind === "leaderChanged") this.leaderIs(transition.leader);
+    const { membership, health, requests } = this.#subsystems;
+    this.#context.ports.observer.transition(transition);
+    if (transition.kind === "leaderChanged") requests.leaderChanged(transition.leader);
+    if (transition.kind !== "configurationChanged") return;
+    membership.changed(transition.configuration);
+    health.membersChanged(transition.configuration);
   }
 
-  #membersAre(configuration: Configuration): void {
-    const { membership, changes, consistency } = this.#parts;
-    membership.changed(configuration);
-    changes.seen(configuration.members);
-    consistency.check.retain(configuration.members.map(({ id }) => id));
+  /** The periodic work: deadlines, retries, clock checks and status reports. */
+  maintain(): void {
+    const { membership, health, requests, storage, snapshots } = this.#subsystems;
+    const { ports, scheduler } = this.#context;
+    const now = ports.clock.monotonic();
+    const { core } = membership;
+    requests.expire(now);
+    membership.expire(now);
+    snapshots.expire(now);
+    health.watchDisk(now, storage.writingSince);
+    if (core === undefined) return;
+    membership.changes.maintain(core, now);
+    health.watch(core, now, this);
+    const isBusy = requests.waitingCount > 0 || this.isFetching || health.isBusy(now);
+    const isSteady = membership.service === "open" && core.leader !== undefined;
+    const isComplete = core.commitIndex === core.lastIndex && core.durableIndex === core.lastIndex;
+    if (!isBusy && isSteady && isComplete) scheduler.housekeeping.idle();
+    scheduler.wake();
   }
 
-  /** A snapshot has taken the place of entries that this node never applied. */
-  stateReplaced(): void {
-    const { dispatch, replicated, reads, membership } = this.#parts;
-    membership.applied(replicated.configuration);
-    this.#parts.consistency.stateReplaced();
-    dispatch.recall((session, request) => replicated.recall(session, request));
-    reads.leaderKnown();
-    this.wake();
+  connected(peer: NodeId): void {
+    const { membership, health, requests } = this.#subsystems;
+    const { ports, lifecycle } = this.#context;
+    membership.peers.connected(peer);
+    if (lifecycle.isStopped) return;
+    lifecycle.guarded(() => {
+      ports.transport.send(peer, [membership.hello()]);
+      const { core } = membership;
+      if (core === undefined) return;
+      core.streamReplaced(peer, ports.clock.monotonic());
+      health.sendStatus([peer], core, this);
+      // Messages in flight on the previous stream may be lost.
+      if (peer === core.leader) requests.leaderChanged(peer);
+    });
   }
 
-  leaderIs(leader: NodeId | undefined): void {
-    const { dispatch, reads } = this.#parts;
-    dispatch.leaderChanged();
-    if (leader === undefined) return;
-    dispatch.leaderKnown();
-    reads.leaderKnown();
-    this.wake();
+  disconnected(peer: NodeId): void {
+    const { membership } = this.#subsystems;
+    const { ports, lifecycle, scheduler } = this.#context;
+    membership.disconnected(peer);
+    if (lifecycle.isStopped) return;
+    lifecycle.guarded(() => membership.core?.peerUnreachable(peer, ports.clock.monotonic()));
+    scheduler.wake();
+  }
+
+  /** @param peerWall the sender's wall clock */
+  received(from: NodeId, messages: readonly PeerMessage[], peerWall: number): void {
+    const { membership, health } = this.#subsystems;
+    const { ports, lifecycle, scheduler } = this.#context;
+    if (lifecycle.isStopped) return;
+    lifecycle.guarded(() => {
+      const now = ports.clock.monotonic();
+      health.heardClock(from, now, peerWall);
+      let isNews = false;
+      for (const message of messages) {
+        if (lifecycle.isStopped) return;
+        const { core } = membership;
+        if (message.type === "hello") {
+          membership.received(from, message);
+          isNews = true;
+        } else if (core !== undefined && membership.admits(from, message.type)) {
+          isNews = this.#receive(core, from, message, now) || isNews;
+        }
+      }
+      if (isNews) scheduler.wake();
+    });
+  }
+
+  /** @returns whether a turn may have something to do */
+  #receive(core: RaftCore, from: NodeId, message: Exclude<PeerMessage, Hello>, now: number): boolean {
+    switch (message.type) {
+      case "status":
+        this.#subsystems.health.heardStatus(core, from, message);
+        return false;
+      case "forward":
+      case "forwardRejected":
+        this.#subsystems.requests.received(core, from, message, now);
+        return true;
+      default:
+        return core.receive(message, now);
+    }
+  }
+
+  /** Cancels the timers, and fails all pending work at once. */
+  silence(reason: string): void {
+    const { membership, health, requests, snapshots } = this.#subsystems;
+    this.#electionTimer.cancel();
+    this.#context.scheduler.housekeeping.cancel();
+    snapshots.stop(reason);
+    health.stop();
+    membership.changes.failAll(reason);
+    requests.failAll(reason);
   }
 }

@@ -1,69 +1,75 @@
-import { OperatingFailure } from "../../lib/errors.js";
 import type { RaftCore } from "../core/raft.js";
 import type { Entry, LogIndex, NodeId } from "../core/types.js";
+import { ReplicatedState } from "../state-machine/replicated-state.js";
 import type { ChangeMembersReply, ChangeMembersRequest, Description, SnapshotAnswer } from "../transport/transport.js";
+import { Health } from "./health/health.js";
+import type { ReplicaView } from "./health/report.js";
+import { Lifecycle, type ReplicaContext, Scheduler, STOPPING } from "./lifecycle.js";
+import { Membership } from "./membership/membership.js";
 import type { ReplicaOptions, ReplicaPorts } from "./options.js";
-import type { Closure } from "./requests/gate.js";
+import { ReadyLoop, type Subsystems } from "./ready-loop.js";
+import { type Closure, Gate } from "./requests/gate.js";
 import type { ProposedCommand, Waiter } from "./requests/proposals.js";
 import type { ReadWaiter } from "./requests/reads.js";
-import { STOPPING } from "./status/node-status.js";
-import type { ReplicaView } from "./status/report.js";
-import { assemble, type Parts } from "./wiring.js";
+import { Requests } from "./requests/requests.js";
+import { Snapshots } from "./snapshots/snapshots.js";
+import { assertLogHoldsState } from "./storage/log.js";
+import { Storage } from "./storage/storage.js";
 
 /**
- * Hosts the core: in each turn (ready-loop.ts) it steps the core, sends, writes and applies. All effects go through
- * ports, so the simulator runs the same code.
+ * Hosts the core with five subsystems, which the ready loop drives. All effects go through ports, so the simulator runs
+ * the same code.
  */
 export class Replica {
-  readonly #options: ReplicaOptions;
-  readonly #ports: ReplicaPorts;
-  readonly #parts: Parts;
+  readonly #context: ReplicaContext;
+  readonly #subsystems: Subsystems;
+  readonly #loop: ReadyLoop;
 
   /** @throws StorageFailure DAMAGED when log and state contradict each other. */
   constructor(options: ReplicaOptions, ports: ReplicaPorts) {
-    this.#options = options;
-    this.#ports = ports;
-    this.#parts = assemble(options, ports);
+    const replicated = new ReplicatedState(ports.state, ports.machines, options.newestLevel);
+    assertLogHoldsState(ports.log.recovery, replicated.applied);
+    const lifecycle = new Lifecycle({ silence: () => this.#loop.silence(STOPPING), fatal: ports.fatal });
+    const scheduler = new Scheduler(ports.timers, lifecycle, {
+      turn: () => this.#loop.turn(),
+      maintain: () => this.#loop.maintain(),
+    });
+    const context = { options, ports, replicated, lifecycle, scheduler, gate: new Gate(scheduler.wake) };
+    const membership = new Membership(context);
+    const health = new Health(context, membership);
+    const requests = new Requests(context, membership, health);
+    const storage = new Storage(context, membership, health);
+    const snapshots = new Snapshots(context, membership, storage, [health, requests]);
+    this.#context = context;
+    this.#subsystems = { membership, health, requests, storage, snapshots };
+    this.#loop = new ReadyLoop(context, this.#subsystems);
   }
 
   async start(): Promise<void> {
-    const { peerInput, membership, serving, maintenance, turn } = this.#parts;
-    await this.#ports.transport.start({
-      ...peerInput.events,
-      snapshotRequested: (from, least, done) => serving.open(from, least, done),
+    const { membership, snapshots } = this.#subsystems;
+    const { ports, scheduler } = this.#context;
+    await ports.transport.start({
+      connected: (peer) => this.#loop.connected(peer),
+      disconnected: (peer) => this.#loop.disconnected(peer),
+      received: (from, messages, clock) => this.#loop.received(from, messages, clock),
+      snapshotRequested: (from, least, done) => snapshots.server.open(from, least, done),
       membersChangeRequested: (request, done) => this.changeMembers(request, done),
       describeRequested: () => membership.describe(),
       isTwin: (peer, storeId) => membership.isTwin(peer, storeId),
     });
     membership.start();
-    maintenance.start();
-    turn.wake();
+    scheduler.housekeeping.start();
+    scheduler.wake();
   }
 
   /** Takes a command for mounted machines; the waiter is called exactly once, later. */
   propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
-    const { life, proposals, turn, maintenance, gate } = this.#parts;
-    const refusal = life.isServing ? gate.rejection : STOPPING;
-    if (refusal !== "") {
-      waiter.fail("NOT_EXECUTED", refusal, 1000);
-      return;
-    }
-    proposals.submit(command, this.#deadline(deadlineMs), waiter);
-    maintenance.hasten();
-    turn.wake();
+    this.#subsystems.requests.propose(command, deadlineMs, waiter);
   }
 
   /** Calls back when this node's state is at least as new as everything committed before the call. */
   read(deadlineMs: number, waiter: ReadWaiter): void {
-    const { life, reads, turn, maintenance, gate } = this.#parts;
-    const refusal = life.isStopped ? STOPPING : gate.staleness;
-    if (refusal !== "") {
-      waiter.fail(refusal);
-      return;
-    }
-    reads.add(waiter, this.#deadline(deadlineMs));
-    maintenance.hasten();
-    turn.wake();
+    this.#subsystems.requests.read(deadlineMs, waiter);
   }
 
   /**
@@ -71,102 +77,89 @@ export class Replica {
    * applied while `read` runs. Rejects with OperatingFailure if the gate keeps the answer in.
    */
   async reading<Answer>(read: () => Promise<Answer>): Promise<Answer> {
-    const { applier, gate } = this.#parts;
-    if (gate.distrust !== "") await this.#passGate();
-    const answer = await applier.reading(read);
+    const { gate } = this.#context;
+    const { requests, storage } = this.#subsystems;
+    if (gate.distrust !== "") await requests.passGate();
+    const answer = await storage.applier.reading(read);
     // The query may have seen entries that were applied while it ran.
-    if (gate.distrust !== "") await this.#passGate();
+    if (gate.distrust !== "") await requests.passGate();
     return answer;
-  }
-
-  #passGate(): Promise<void> {
-    const { life, gate, reads, maintenance } = this.#parts;
-    return new Promise((ready, reject) => {
-      const fail = (message: string) => reject(new OperatingFailure("NOT_EXECUTED", message, 1000));
-      if (gate.rejectsReads || life.isStopped) fail(gate.distrust);
-      else reads.addLocal({ ready, fail }, this.#deadline(Number.POSITIVE_INFINITY));
-      maintenance.hasten();
-    });
   }
 
   /** Closes this node to callers for a cause, or withdraws that cause with `undefined`. It doesn't outlast the process. */
   setGate(cause: string, closure: Closure | undefined): void {
-    this.#parts.gate.set(cause, closure);
-  }
-
-  #deadline(waitMs: number): number {
-    return this.#ports.clock.monotonic() + Math.min(waitMs, this.#options.requestDeadlineMs);
+    this.#context.gate.set(cause, closure);
   }
 
   get appliedIndex(): LogIndex {
-    return this.#parts.applier.appliedIndex;
+    return this.#context.replicated.applied.index;
   }
 
   /** The cluster id of the newest applied configuration; "" before the first. */
   get clusterId(): string {
-    return this.#parts.applier.clusterId;
+    return this.#subsystems.storage.applier.clusterId;
   }
 
   /** Whether the gate keeps this node's state from leaving it. */
   get isDistrusted(): boolean {
-    return this.#parts.gate.distrust !== "";
+    return this.#context.gate.distrust !== "";
   }
 
   /** The applied entries from `first` to `last`. Returns none if the log no longer has `first`. */
   appliedEntries(first: LogIndex, last: LogIndex): readonly Entry[] {
-    const { life, entries } = this.#parts;
+    const { lifecycle } = this.#context;
     let found: readonly Entry[] = [];
-    if (life.isStopped || this.core === undefined || first <= this.core.baseIndex) return found;
-    life.guarded(() => {
-      found = entries.range(first, Math.min(last, this.appliedIndex));
+    if (lifecycle.isStopped || this.core === undefined || first <= this.core.baseIndex) return found;
+    lifecycle.guarded(() => {
+      found = this.#subsystems.storage.entries.range(first, Math.min(last, this.appliedIndex));
     });
     return found;
   }
 
   /** Effective time of the newest applied entry, ms since the epoch. */
   get appliedTime(): number {
-    return this.#parts.replicated.time;
+    return this.#context.replicated.time;
   }
 
   /** How far the cluster's clock has been set back in total, ms. */
   get setBackMs(): number {
-    return this.#parts.replicated.setBackMs;
+    return this.#context.replicated.setBackMs;
   }
 
   /** The cluster's feature level (raft/state-machine/feature-levels.ts). Commands of a later level must wait for it. */
   get level(): number {
-    return this.#parts.replicated.level;
+    return this.#context.replicated.level;
   }
 
   /**
    * True until the node has caught up and registered its session. Meanwhile `level` may be lower than the cluster's.
    */
   get isStarting(): boolean {
-    return this.#parts.nodeStatus.isStarting;
+    return !this.#subsystems.requests.hasSession;
   }
 
   /** For checkers: everything the core knows; undefined before this node is a member. */
   get core(): RaftCore | undefined {
-    return this.#parts.membership.core;
+    return this.#subsystems.membership.core;
   }
 
   /** Records the cluster id reported at an address from PEERS or JOIN; "": none. */
   noteCluster(address: string, clusterId: string): void {
-    this.#parts.membership.noteCluster(address, clusterId);
-    this.#parts.turn.wake();
+    this.#subsystems.membership.noteCluster(address, clusterId);
+    this.#context.scheduler.wake();
   }
 
   /** Whether a connected peer advertises this address. */
   isHeard(address: string): boolean {
-    return this.#parts.membership.isHeard(address);
+    return this.#subsystems.membership.isHeard(address);
   }
 
   describe(): Description {
-    return this.#parts.membership.describe();
+    return this.#subsystems.membership.describe();
   }
 
   view(): ReplicaView {
-    return this.#parts.nodeStatus.view();
+    return this.#subsystems.health.view(this.#loop);
   }
 
   get isLeader(): boolean {
@@ -180,21 +173,21 @@ export class Replica {
 
   /** How many calls still wait for an answer here. */
   get waitingCount(): number {
-    return this.#parts.proposals.waitingCount + this.#parts.reads.count;
+    return this.#subsystems.requests.waitingCount;
   }
 
   /** Hands leadership to the given voter, else to the one that holds most of the log. */
   transferLeadership(target?: NodeId): boolean {
     const { core } = this;
-    const { life, peers, turn } = this.#parts;
-    if (core?.roleName !== "leader" || life.isStopped) return false;
-    const chosen = target ?? peers.bestSuccessor(core);
+    const { lifecycle, scheduler, ports } = this.#context;
+    if (core?.roleName !== "leader" || lifecycle.isStopped) return false;
+    const chosen = target ?? this.#subsystems.membership.peers.bestSuccessor(core);
     if (chosen === undefined) return false;
     let begun = false;
-    life.guarded(() => {
-      begun = core.transferLeadership(chosen, this.#ports.clock.monotonic());
+    lifecycle.guarded(() => {
+      begun = core.transferLeadership(chosen, ports.clock.monotonic());
     });
-    turn.wake();
+    scheduler.wake();
     return begun;
   }
 
@@ -203,13 +196,13 @@ export class Replica {
    * possibly synchronously, and reports success after the commit. Requests are safe to retry.
    */
   changeMembers(request: ChangeMembersRequest, done: (reply: ChangeMembersReply) => void): void {
-    const { life, changes, membership } = this.#parts;
+    const { membership } = this.#subsystems;
     const nowhere = { leaderAddress: "", nodeId: 0 } as const;
-    if (life.isStopping) done({ outcome: "refused", reason: STOPPING, ...nowhere });
+    if (this.#context.lifecycle.isStopping) done({ outcome: "refused", reason: STOPPING, ...nowhere });
     // A node admitted now might end up in a different cluster than the one it meant to join.
     else if (membership.core !== undefined && membership.service !== "open" && request.kind !== "dismiss") {
       done({ outcome: "notLeader", reason: membership.reason, ...nowhere });
-    } else changes.request(request, done);
+    } else membership.changes.request(request, done);
   }
 
   /**
@@ -217,21 +210,20 @@ export class Replica {
    * source.
    */
   openSnapshot(done: (answer: SnapshotAnswer) => void): void {
-    this.#parts.serving.open(undefined, this.appliedIndex, done);
+    this.#subsystems.snapshots.server.open(undefined, this.appliedIndex, done);
   }
 
   /** Takes no new commands; those that wait are still answered. */
   drain(): void {
-    this.#parts.life.drain();
+    this.#context.lifecycle.drain();
   }
 
   /** Writes a last checkpoint, fails pending calls, and stops. The caller closes the ports. */
   stop(): Promise<void> {
-    const { life, applier, serving, fetching } = this.#parts;
-    return life.stop((done) => {
-      serving.stop(STOPPING);
-      fetching.stop(STOPPING);
-      applier.checkpoint(done);
+    const { snapshots, storage } = this.#subsystems;
+    return this.#context.lifecycle.stop((done) => {
+      snapshots.stop(STOPPING);
+      storage.applier.checkpoint(done);
     });
   }
 }

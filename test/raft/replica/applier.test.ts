@@ -1,8 +1,8 @@
 import t from "tap";
 import type { Entry } from "../../../src/raft/core/types.js";
-import { Applier } from "../../../src/raft/replica/applier.js";
-import { EntryCache } from "../../../src/raft/replica/entry-cache.js";
 import { LIMITS } from "../../../src/raft/replica/options.js";
+import { Applier } from "../../../src/raft/replica/storage/applier.js";
+import { EntryCache } from "../../../src/raft/replica/storage/log.js";
 import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
@@ -56,7 +56,12 @@ function slowApplier(t: Pick<typeof import("tap").t, "fail">, list: readonly Ent
     state,
     clock: { monotonic: () => now, wall: () => now },
     observer: { entryApplied: ({ index }) => applied.push(index), checkpointWritten: () => undefined },
-    applyObserver: { applied: () => false, checkpointedAt: () => undefined, checkpointing: () => undefined },
+    applyObserver: {
+      applied: () => false,
+      checkpointedAt: () => undefined,
+      checkpointing: () => undefined,
+      isUnsaved: false,
+    },
     failed: (failure) => t.fail(failure.message),
     resumed: () => undefined,
   });

@@ -1,6 +1,6 @@
 import t from "tap";
 import type { Entry } from "../../../src/raft/core/types.js";
-import { EntryCache } from "../../../src/raft/replica/entry-cache.js";
+import { EntryCache } from "../../../src/raft/replica/storage/log.js";
 import type { LogStore } from "../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";

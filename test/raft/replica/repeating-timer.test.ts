@@ -1,5 +1,5 @@
 import t from "tap";
-import { RepeatingTimer } from "../../../src/raft/replica/repeating-timer.js";
+import { RepeatingTimer } from "../../../src/raft/replica/timers.js";
 import { VirtualTime } from "./harness/virtual-time.js";
 
 function timerOf({ isIdle }: { isIdle: boolean }) {

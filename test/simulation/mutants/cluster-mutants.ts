@@ -94,7 +94,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
           "this.#recalled = undefined;\n        this.#header.applied = { ...this.#header.applied, index: this.#header.applied.index - 1 };\n        for (const machine of this.#machines.values())\n            machine.reload();",
       },
       {
-        file: "src/raft/replica/snapshots/installer.js",
+        file: "src/raft/replica/snapshots/snapshots.js",
         find: 'invariant(index === position.index && term === position.term, "a snapshot holds the state that its header names");',
         replace: "",
       },
@@ -188,9 +188,9 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "the log is cut up to what is applied, durable in the state or not",
     patches: [
       {
-        file: "src/raft/replica/compaction.js",
-        find: "cutIfDue(core, checkpointIndex, now) {",
-        replace: "cutIfDue(core, checkpointIndex, now) {\n        checkpointIndex = core.applicableIndex;",
+        file: "src/raft/replica/storage/log.js",
+        find: "cutIfDue(core, checkpointIndex, now, pins) {",
+        replace: "cutIfDue(core, checkpointIndex, now, pins) {\n        checkpointIndex = core.applicableIndex;",
       },
     ],
   },
@@ -199,7 +199,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a built state is put in force before the log says so",
     patches: [
       {
-        file: "src/raft/replica/snapshots/installer.js",
+        file: "src/raft/replica/snapshots/snapshots.js",
         find: "this.#awaited = { snapshot, done };",
         replace: "this.#adopt({ snapshot, done });",
       },
@@ -221,7 +221,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a snapshot that was cut off counts as whole",
     patches: [
       {
-        file: "src/raft/replica/snapshots/transfer.js",
+        file: "src/raft/replica/snapshots/fetcher.js",
         find: "if (failure !== undefined)\n            this.#fail(failure.message);\n        else if (!this.#decoder.isComplete || header === undefined)",
         replace: "if (header === undefined)",
       },
@@ -230,6 +230,8 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   {
     bug: "administration",
     name: "what operators ask of a leader is never begun",
-    patches: [{ file: "src/raft/replica/replica.js", find: "changes.request(request, done);", replace: "done;" }],
+    patches: [
+      { file: "src/raft/replica/replica.js", find: "membership.changes.request(request, done);", replace: "done;" },
+    ],
   },
 ];

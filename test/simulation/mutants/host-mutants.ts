@@ -52,7 +52,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "after a stall, timers are believed before input is read",
     patches: [
       {
-        file: "src/raft/replica/leadership/election-timer.js",
+        file: "src/raft/replica/timers.js",
         find: "this.#options.timers.afterInput(() => this.#options.timers.afterInput(() => this.#believe(lateMs)));",
         replace: "this.#believe(0);",
       },
@@ -126,11 +126,11 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     bug: "lost acknowledgement",
     name: "a write counts when it begins",
     patches: [
-      { file: "src/raft/replica/core-io.js", find: "core.persisted(ticket, now);", replace: "" },
+      { file: "src/raft/replica/storage/storage.js", find: "core.persisted(ticket, now);", replace: "" },
       {
-        file: "src/raft/replica/core-io.js",
-        find: "this.#options.log.write(write.log,",
-        replace: "core.persisted(write.ticket, startedAt);\n        this.#options.log.write(write.log,",
+        file: "src/raft/replica/storage/storage.js",
+        find: "ports.log.write(write.log,",
+        replace: "core.persisted(write.ticket, startedAt);\n        ports.log.write(write.log,",
       },
     ],
   },
@@ -139,8 +139,8 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a failed write counts as done",
     patches: [
       {
-        file: "src/raft/replica/core-io.js",
-        find: "if (failure !== undefined)\n                this.#options.life.fail(failure);\n            else",
+        file: "src/raft/replica/storage/storage.js",
+        find: "if (failure !== undefined)\n                lifecycle.fail(failure);\n            else",
         replace: "",
       },
     ],
@@ -179,7 +179,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a log that ends before the state's checkpoint is taken",
     patches: [
       {
-        file: "src/raft/replica/startup-check.js",
+        file: "src/raft/replica/storage/log.js",
         find: "if (term === applied.term)\n        return;",
         replace: "return;",
       },
@@ -201,7 +201,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "a node that the majority contradicts goes on answering",
     patches: [
       {
-        file: "src/raft/replica/consistency/state-check.js",
+        file: "src/raft/replica/health/state-check.js",
         find: 'gate.set("state", reason === "" ?',
         replace: 'gate.set("state", reason === "" || (this.isOut && this.#note.failures === undefined) ?',
       },

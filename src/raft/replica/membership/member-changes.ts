@@ -13,13 +13,12 @@ import {
   type Position,
 } from "../../core/types.js";
 import { FIRST_LEVEL, logSupports } from "../../state-machine/feature-levels.js";
-import type { ChangeMembersReply, ChangeMembersRequest } from "../../transport/transport.js";
+import type { ChangeMembersReply, ChangeMembersRequest, Hello } from "../../transport/transport.js";
 import { LIMITS, type ReplicaOptions } from "../options.js";
 import type { BegunMemberChange, Clock } from "../ports.js";
-import type { PeerStatuses } from "../status/peer-status.js";
 import type { ClusterLevel } from "./cluster-level.js";
 import { OLDER_CLUSTERS_MAX } from "./foreign-clusters.js";
-import type { Membership } from "./membership.js";
+import type { PeerStatuses } from "./peers.js";
 
 /** A request that is waiting for its turn, or for its entry to commit. */
 interface Pending {
@@ -43,16 +42,29 @@ type Addition = Extract<ChangeMembersRequest, { readonly kind: "add" }>;
 type Removal = Extract<ChangeMembersRequest, { readonly kind: "remove" }>;
 type Outcome = Pick<ChangeMembersReply, "outcome"> & { readonly reason?: string };
 
+/** What changes need to know about this node's membership (membership.ts). */
+interface OwnMembership {
+  readonly core: RaftCore | undefined;
+  readonly reason: string;
+  readonly unrecordedCluster: OlderCluster | undefined;
+  readonly silence: { check(core: RaftCore, now: number): void; durationMs(member: Member): number };
+  hello(): Hello;
+  reportedAddress(member: NodeId): string | undefined;
+}
+
+interface OwnState {
+  /** Declares this node's state right. Returns why that is refused; undefined if it was done. */
+  trust(): string | undefined;
+}
+
 interface MemberChangesOptions
   extends Pick<ReplicaOptions, "electionTimeoutMs" | "learnerExpiry" | "replaceAfterSilenceMs"> {
-  readonly membership: Membership;
+  readonly membership: OwnMembership;
   readonly peers: PeerStatuses;
   readonly clock: Clock;
   readonly level: ClusterLevel;
   /** Called once for each change. */
   readonly begun: ((change: BegunMemberChange) => void) | undefined;
-  /** Declares this node's state right. Returns why that is refused; undefined if it was done. */
-  readonly trust: () => string | undefined;
   readonly wake: () => void;
 }
 
@@ -97,13 +109,13 @@ export class MemberChanges {
   }
 
   /** Starts the changes that can start, and answers those that have finished. */
-  advance(core: RaftCore, now: number): void {
+  advance(core: RaftCore, now: number, state: OwnState): void {
     this.#recordOlderCluster(core, now);
     if (this.#pending.length === 0) return;
     const settled: { readonly pending: Pending; readonly outcome: Outcome }[] = [];
     const waiting: Pending[] = [];
     for (const pending of this.#pending) {
-      const outcome = this.#advance(core, pending, now) ?? this.#expired(pending, now);
+      const outcome = this.#advance(core, pending, now, state) ?? this.#expired(pending, now);
       if (outcome === undefined) waiting.push(pending);
       else settled.push({ pending, outcome });
     }
@@ -124,10 +136,10 @@ export class MemberChanges {
     core.changeMembers({ kind: "record", history }, now);
   }
 
-  #advance(core: RaftCore, pending: Pending, now: number): Outcome | undefined {
+  #advance(core: RaftCore, pending: Pending, now: number, state: OwnState): Outcome | undefined {
     if (pending.appended !== undefined) return commitOutcome(core, pending.appended);
     const { request } = pending;
-    if (request.kind === "trust") return this.#trust(core, pending);
+    if (request.kind === "trust") return this.#trust(core, pending, state);
     if (core.roleName !== "leader") return this.#without(core, pending);
     switch (request.kind) {
       case "transfer":
@@ -148,11 +160,11 @@ export class MemberChanges {
   }
 
   /** Needs no leader, because the nodes in a tie may be unable to commit. */
-  #trust(core: RaftCore, pending: Pending): Outcome {
+  #trust(core: RaftCore, pending: Pending, state: OwnState): Outcome {
     const { nodeId } = pending;
     if (nodeId !== core.id) return { outcome: "refused", reason: `This is node ${core.id}, not node ${nodeId}.` };
     if (!isVoter(core.configuration, nodeId)) return { outcome: "refused", reason: `Node ${nodeId} is not a voter.` };
-    const reason = this.#options.trust();
+    const reason = state.trust();
     if (reason !== undefined) return { outcome: "refused", reason };
     this.#reportBegun(pending);
     return DONE;

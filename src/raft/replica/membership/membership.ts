@@ -1,11 +1,10 @@
 import { RaftCore } from "../../core/raft.js";
 import type { Configuration, LogIndex, Member, NodeId, OlderCluster } from "../../core/types.js";
 import type { Description, Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
+import type { ReplicaContext } from "../lifecycle.js";
 import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "../options.js";
-import type { Gate } from "../requests/gate.js";
-import type { PeerStatuses } from "../status/peer-status.js";
 import { Bootstrap } from "./bootstrap.js";
-import type { ClusterLevel } from "./cluster-level.js";
+import { ClusterLevel } from "./cluster-level.js";
 import {
   ForeignClusters,
   OlderClusters,
@@ -14,21 +13,21 @@ import {
   type ServiceState,
 } from "./foreign-clusters.js";
 import { Identities } from "./identities.js";
+import { MemberChanges } from "./member-changes.js";
+import { PeerStatuses } from "./peers.js";
 
-/** This node's membership: whether it is a member, its core once it is, and the peers it connects to. */
+/** This node's membership: whether it is a member, its core once it is, the peers it connects to, and changes of members. */
 export class Membership {
   readonly silence = new MemberSilence((peer) => this.#identities.connectedStore(peer));
-  readonly #options: ReplicaOptions;
-  readonly #ports: ReplicaPorts;
-  readonly #peers: PeerStatuses;
-  readonly #appliedIndex: () => LogIndex;
-  readonly #opened: (core: RaftCore) => void;
+  readonly peers = new PeerStatuses((peer) => this.maySendTo(peer));
+  readonly level: ClusterLevel;
+  readonly changes: MemberChanges;
+  readonly #context: ReplicaContext;
   readonly #identities: Identities;
   readonly #bootstrap: Bootstrap;
   readonly #addresses: PeerAddresses;
   readonly #others: ForeignClusters;
   readonly #older = new OlderClusters();
-  readonly #gate: Gate;
   /** An older cluster that was met, until the configuration records it. */
   #unrecorded: OlderCluster | undefined;
   #stopReason = "";
@@ -39,31 +38,31 @@ export class Membership {
   #listensSince: number | undefined;
   #core: RaftCore | undefined;
 
-  constructor(
-    options: ReplicaOptions,
-    ports: ReplicaPorts,
-    parts: {
-      readonly peers: PeerStatuses;
-      readonly appliedIndex: () => LogIndex;
-      readonly level: Pick<ClusterLevel, "newest" | "heldAt" | "inForce">;
-      readonly gate: Gate;
-      /** The node is stopping. */
-      readonly isEnding: () => boolean;
-      /** Called once the node is a member and its core is open. */
-      readonly opened: (core: RaftCore) => void;
-      readonly failed: (failure: Error) => void;
-    },
-  ) {
-    this.#options = options;
-    this.#ports = ports;
-    this.#peers = parts.peers;
-    this.#gate = parts.gate;
-    this.#appliedIndex = parts.appliedIndex;
-    this.#opened = parts.opened;
-    const { log, observer } = ports;
-    const { level } = parts;
+  constructor(context: ReplicaContext) {
+    const { options, ports, replicated, lifecycle, scheduler } = context;
+    const { log, observer, clock, memberChangeBegun: begun } = ports;
     const { nodeId, address, version, founders, sequencesHash = "", contacts = [], named = [] } = options;
     const { recovery, storeId } = log;
+    const level = new ClusterLevel({
+      newest: options.newestLevel,
+      isHeld: options.holdsLevel === true && !recovery.empty,
+      applied: () => ({ level: replicated.level, index: replicated.applied.index }),
+      reportedBy: (peer) => this.#identities.reportedLevel(peer),
+      heldBy: (peer) => this.#identities.levelHeldBy(peer),
+      observer,
+    });
+    this.#context = context;
+    this.level = level;
+    const { peers } = this;
+    this.changes = new MemberChanges({
+      ...options,
+      membership: this,
+      peers,
+      clock,
+      level,
+      begun,
+      wake: scheduler.wake,
+    });
     this.#addresses = new PeerAddresses({ patienceMs: LIMITS.addressPatienceMs, known: founders });
     this.#listenMs =
       options.loneFounderMs ?? (options.autoRejoin === true ? LIMITS.rejoinListenMs : LIMITS.loneFounderMs);
@@ -97,9 +96,14 @@ export class Membership {
       autoRejoin: options.autoRejoin === true,
       veto: ports.foundingObjection?.() ?? "",
     });
-    const settled = (configuration: Configuration) => this.#openCore(configuration);
-    const { isEnding, failed } = parts;
-    this.#bootstrap = new Bootstrap({ identities: this.#identities, log, observer, isEnding, settled, failed });
+    this.#bootstrap = new Bootstrap({
+      identities: this.#identities,
+      log,
+      observer,
+      isEnding: () => !lifecycle.isServing,
+      settled: (configuration) => this.#openCore(configuration),
+      failed: (failure) => lifecycle.fail(failure),
+    });
   }
 
   /** Undefined while this node is no member, and again once its id was given to another store. */
@@ -119,7 +123,7 @@ export class Membership {
   }
 
   #serviceState(): ServiceState {
-    if (this.#core !== undefined) return this.#others.serviceState(this.#core, this.#ports.clock.monotonic());
+    if (this.#core !== undefined) return this.#others.serviceState(this.#core, this.#context.ports.clock.monotonic());
     return { service: this.#bootstrap.isOutside ? "refused" : "held", reason: this.#bootstrap.reason };
   }
 
@@ -144,9 +148,9 @@ export class Membership {
     this.#unrecorded = own && this.#older.findUnrecorded(own);
     const older = this.#recorded.find(({ isDismissed }) => !isDismissed) ?? this.#unrecorded;
     const reason = older === undefined ? "" : olderClusterReason(older);
-    if (reason !== "" && reason !== this.#stopReason) this.#ports.observer.notice("error", reason);
+    if (reason !== "" && reason !== this.#stopReason) this.#context.ports.observer.notice("error", reason);
     this.#stopReason = reason;
-    this.#gate.set("older cluster", reason === "" ? undefined : { scope: "writes", reason });
+    this.#context.gate.set("older cluster", reason === "" ? undefined : { scope: "writes", reason });
     if (this.#unrecorded !== undefined && this.#unrecorded.clusterId !== before?.clusterId) this.#sendHelloToAll();
   }
 
@@ -165,8 +169,8 @@ export class Membership {
 
   /** Finds out whether this node is a member, now that the transport listens. */
   start(): void {
-    this.#ports.transport.setPeers(this.#dialled);
-    this.#listensSince = this.#ports.clock.monotonic();
+    this.#context.ports.transport.setPeers(this.#dialled);
+    this.#listensSince = this.#context.ports.clock.monotonic();
     this.#bootstrap.settle();
   }
 
@@ -212,21 +216,13 @@ export class Membership {
     return this.#identities.isCountedBy(peer);
   }
 
-  reportedLevel(peer: NodeId): number | undefined {
-    return this.#identities.reportedLevel(peer);
-  }
-
-  levelHeldBy(peer: NodeId): number | undefined {
-    return this.#identities.levelHeldBy(peer);
-  }
-
   reportedVersion(node: NodeId): Pick<Hello, "version" | "level"> | undefined {
     return this.#identities.reportedVersion(node);
   }
 
   /** The host:port that a member advertises; undefined while it is disconnected. */
   reportedAddress(member: NodeId): string | undefined {
-    return member === this.#options.nodeId ? this.#options.address : this.#identities.addressOf(member);
+    return member === this.#context.options.nodeId ? this.#context.options.address : this.#identities.addressOf(member);
   }
 
   /** Records the cluster id reported at an address from PEERS or JOIN; "": none. */
@@ -253,13 +249,15 @@ export class Membership {
   }
 
   disconnected(peer: NodeId): void {
+    this.peers.disconnected(peer);
     this.#identities.disconnected(peer);
   }
 
   /** Adopts the log's newest configuration, committed or not. */
   changed(configuration: Configuration): void {
+    this.changes.seen(configuration.members);
     if (!this.#bootstrap.adopt(configuration)) this.#core = undefined;
-    this.#addresses.adopt(configuration, this.#ports.clock.monotonic());
+    this.#addresses.adopt(configuration, this.#context.ports.clock.monotonic());
     this.#setPeers();
     this.#others.reconsider();
     this.#checkOlderClusters();
@@ -267,8 +265,10 @@ export class Membership {
     this.#sendHelloToAll();
   }
 
-  /** Records an applied configuration. It has committed, so its cluster id is final. */
-  applied(configuration: Configuration | undefined): void {
+  /** Called after apply. An applied configuration has committed, so its cluster id is final. */
+  applied(): void {
+    const { configuration } = this.#context.replicated;
+    this.level.applied();
     if (configuration === this.#applied) return;
     this.#applied = configuration;
     if (configuration === undefined || configuration.clusterId === "" || !this.#identities.named()) return;
@@ -281,14 +281,14 @@ export class Membership {
    * peers.
    */
   expire(now: number): void {
-    this.#addresses.rotate(now, (peer) => this.#peers.isConnected(peer));
+    this.#addresses.rotate(now, (peer) => this.peers.isConnected(peer));
     if (this.#listensSince !== undefined && now - this.#listensSince >= this.#listenMs) {
       this.#listensSince = undefined;
       this.#identities.finishListening();
-      if (this.#options.autoRejoin === true && this.#identities.isEmpty) this.#sendHelloToAll();
+      if (this.#context.options.autoRejoin === true && this.#identities.isEmpty) this.#sendHelloToAll();
       this.#bootstrap.settle();
     }
-    if (this.#identities.isEmpty && this.#identities.setVeto(this.#ports.foundingObjection?.() ?? "")) {
+    if (this.#identities.isEmpty && this.#identities.setVeto(this.#context.ports.foundingObjection?.() ?? "")) {
       this.#sendHelloToAll();
       this.#bootstrap.settle();
     }
@@ -301,35 +301,35 @@ export class Membership {
     const core = this.#core;
     if (core === undefined) return;
     const wanted = new Set([...core.configuration.members.map(({ id }) => id), ...core.peers]);
-    wanted.delete(this.#options.nodeId);
+    wanted.delete(this.#context.options.nodeId);
     const newcomer = this.#leaderUnknown(core);
     if (newcomer !== undefined) wanted.delete(newcomer.id);
     const dialled = [...this.#addresses.of(wanted), ...(newcomer === undefined ? [] : [newcomer])];
     if (isSame(dialled, this.#dialled)) return;
     this.#dialled = dialled;
-    this.#ports.transport.setPeers(dialled);
+    this.#context.ports.transport.setPeers(dialled);
   }
 
   /** The advertised address of a leader that joined, or was replaced, while this node was away. */
   #leaderUnknown({ leader: id }: RaftCore): PeerAddress | undefined {
-    if (id === undefined || id === this.#options.nodeId || this.counts(id)) return undefined;
+    if (id === undefined || id === this.#context.options.nodeId || this.counts(id)) return undefined;
     const address = this.#identities.requesterAddress(id);
     return address === undefined ? undefined : { id, address };
   }
 
   /** Opens the core on the recovered log. */
   #openCore(baseConfiguration: Configuration): void {
-    const appliedIndex = this.#appliedIndex();
+    const appliedIndex = this.#context.replicated.applied.index;
     // The configuration at the log's base has committed.
     if (baseConfiguration.clusterId !== "") this.#identities.named();
-    const core = openCore(this.#options, this.#ports, { baseConfiguration, appliedIndex });
+    const core = openCore(this.#context.options, this.#context.ports, { baseConfiguration, appliedIndex });
     this.#core = core;
     this.changed(core.configuration);
-    this.#opened(core);
+    this.#context.scheduler.wake();
   }
 
   #sendHelloToAll(): void {
-    for (const peer of this.#peers.connectedPeers) this.#ports.transport.send(peer, [this.hello()]);
+    for (const peer of this.peers.connectedPeers) this.#context.ports.transport.send(peer, [this.hello()]);
   }
 }
 

@@ -1,16 +1,15 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { Batch, Group } from "../../../generated/folio/log/v1/log.js";
+import { Batch, Group, SessionCommand } from "../../../generated/folio/log/v1/log.js";
 import { invariant } from "../../../lib/assert.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { NodeId, Position } from "../../core/types.js";
-import type { SessionLookup } from "../../state-machine/replicated-state.js";
+import { type OwnOutcomes, SESSION_MACHINE_ID } from "../../state-machine/replicated-state.js";
 import type { Forward, ForwardRejected, Transport } from "../../transport/transport.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import { LIMITS } from "../options.js";
 import type { Clock, ReplicaObserver } from "../ports.js";
 import type { Gate } from "./gate.js";
 import type { Proposals } from "./proposals.js";
-import type { SessionKeeper } from "./session.js";
 
 /** The attempt id of session registrations, which belong to no session. */
 const REGISTRATION_ATTEMPT = 0;
@@ -48,37 +47,6 @@ export class Dispatcher {
   leaderChanged(): void {
     this.#forwardNotBefore = Number.NEGATIVE_INFINITY;
     this.#options.sessions.leaderChanged();
-  }
-
-  /** Resends all unanswered commands, now that the leader is reachable. */
-  leaderKnown(): void {
-    this.#options.proposals.repeatAll();
-  }
-
-  /** A session that the applied state has closed is given up; another one will be registered. */
-  checkSession(isOpen: (session: number) => boolean): void {
-    const { session } = this.#options.sessions;
-    if (session === 0 || isOpen(session)) return;
-    this.#options.sessions.closed();
-    this.#options.proposals.retagAll();
-  }
-
-  /** After a snapshot replaced entries, answers pending commands from the new state, or resends them. */
-  recall(recollect: (session: number, request: number) => SessionLookup): void {
-    const { session } = this.#options.sessions;
-    if (session !== 0) this.#options.proposals.recall((request) => recollect(session, request));
-  }
-
-  /** Fails all pending commands if there is no session, since none of them can execute. Returns whether it did. */
-  failWithoutSession(message: string): boolean {
-    if (this.#options.sessions.session !== 0) return false;
-    this.#options.proposals.failQueued(message);
-    return true;
-  }
-
-  /** This node isn't serving: fails the commands that were never sent or were rejected every time. */
-  refuse(message: string): void {
-    this.#options.proposals.failQueued(message);
   }
 
   receiveForward(core: RaftCore, from: NodeId, { forwardId, group: bytes, commandCount }: Forward): void {
@@ -134,12 +102,9 @@ export class Dispatcher {
     else this.#options.transport.send(leader, [registration]);
   }
 
-  /** Entries were applied, and their callers answered as far as the gate allows. */
+  /** Entries were applied, and their callers answered. */
   applied(now: number): void {
-    const { proposals, gate } = this.#options;
-    if (gate.distrust === "") proposals.releaseWithheld();
-    else if (gate.discardsResults) proposals.discardWithheld(gate.distrust);
-    const { settledCount } = proposals;
+    const { settledCount } = this.#options.proposals;
     this.#gathering.answered(settledCount - this.#settledCount, now);
     this.#settledCount = settledCount;
   }
@@ -338,5 +303,71 @@ export class Inbox {
   takeAll(): ForwardedGroup[] {
     this.#commandCount = 0;
     return this.#groups.splice(0);
+  }
+}
+
+/** The node's session: registered through the log before it serves, and again if it was closed. */
+export class SessionKeeper {
+  /** Random per start: tells this process's registration from every other's. */
+  readonly nonce: string;
+  readonly #group: Uint8Array;
+  readonly #repeatMs: number;
+  #session = 0;
+  #sentAt = Number.NEGATIVE_INFINITY;
+
+  constructor(options: {
+    readonly nodeId: NodeId;
+    readonly storeId: string;
+    readonly nonce: string;
+    readonly repeatMs: number;
+  }) {
+    const { nodeId, storeId, nonce, repeatMs } = options;
+    this.nonce = nonce;
+    this.#repeatMs = repeatMs;
+    const payload = SessionCommand.encode({ body: { $case: "register", value: { nodeId, storeId, nonce } } }).finish();
+    const commands = [{ request: 0, machine: SESSION_MACHINE_ID, payload }];
+    this.#group = Group.encode({ session: 0, lowWater: 0, commands }).finish();
+  }
+
+  /** 0 while none is open. */
+  get session(): number {
+    return this.#session;
+  }
+
+  /** The callbacks through which apply reports this node's registration and the results of its commands. */
+  ownOutcomes(
+    callbacks: Pick<OwnOutcomes, "settled" | "commandFailed"> & { readonly opened: () => void },
+  ): OwnOutcomes {
+    const keeper = this;
+    return {
+      get session() {
+        return keeper.#session;
+      },
+      nonce: this.nonce,
+      registered: (session) => {
+        if (session === this.#session) return;
+        this.#session = session;
+        callbacks.opened();
+      },
+      settled: callbacks.settled,
+      commandFailed: (index) => callbacks.commandFailed?.(index),
+    };
+  }
+
+  closed(): void {
+    this.#session = 0;
+    this.#sentAt = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Another leader: what was sent to the old one may be lost. */
+  leaderChanged(): void {
+    this.#sentAt = Number.NEGATIVE_INFINITY;
+  }
+
+  /** The encoded group to send now; undefined if there is a session, or a registration is on its way. */
+  registrationDue(now: number): Uint8Array | undefined {
+    if (this.#session !== 0 || now - this.#sentAt < this.#repeatMs) return undefined;
+    this.#sentAt = now;
+    return this.#group;
   }
 }

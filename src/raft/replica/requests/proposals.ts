@@ -248,7 +248,6 @@ export class Proposals {
    * and the rest wait for a new tag.
    */
   recall(recollect: (request: number) => SessionLookup): void {
-    this.discardWithheld("This node's state was replaced before its result for the request was confirmed.");
     for (const pending of [...this.#waiting.values()]) {
       const memory = recollect(pending.request);
       if (memory.kind === "acted") this.settled(pending.request, memory.result);

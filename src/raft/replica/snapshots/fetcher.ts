@@ -1,12 +1,17 @@
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
-import type { StateBuilder, StateStore } from "../../storage/state-store.js";
-import type { Transport } from "../../transport/transport.js";
-import type { Lifecycle } from "../lifecycle.js";
-import type { ClusterLevel } from "../membership/cluster-level.js";
+import { levelTooOldMessage } from "../../state-machine/feature-levels.js";
+import { scanProgress } from "../../state-machine/journal.js";
+import { SnapshotDamaged, type SnapshotHeader } from "../../storage/snapshot/header.js";
+import { SnapshotDecoder, type SnapshotPart } from "../../storage/snapshot/stream.js";
+import type { StateBuilder, StateRow } from "../../storage/state-store.js";
+import type { SnapshotFetch, SnapshotSink, Transport } from "../../transport/transport.js";
+import type { ReplicaContext } from "../lifecycle.js";
+import { isDisplaced } from "../membership/identities.js";
+import type { Membership } from "../membership/membership.js";
 import { LIMITS } from "../options.js";
-import type { Clock, ReplicaObserver } from "../ports.js";
-import { type BuiltSnapshot, SnapshotTransfer } from "./transfer.js";
+import type { Clock } from "../ports.js";
+import { ChunkJoiner } from "./pieces.js";
 
 /** A snapshot is no longer needed once the leader hasn't asked for it for this many heartbeats. */
 const HEARTBEATS_MISSED_MAX = 3;
@@ -20,7 +25,9 @@ const FORGOTTEN_MS = LIMITS.snapshotRetryMs * 2 ** LIMITS.snapshotRetryDoublings
  * every heartbeat.
  */
 export class SnapshotFetcher {
-  readonly #options: SnapshotFetcherOptions;
+  readonly #context: ReplicaContext;
+  readonly #membership: Pick<Membership, "clusterId" | "level">;
+  readonly #install: Install;
   /** The stage of the state that is being built beside the current one. */
   #state: "idle" | "preparing" | "underway" | "built" | "clearing" = "idle";
   #transfer: SnapshotTransfer | undefined;
@@ -30,8 +37,10 @@ export class SnapshotFetcher {
   #failures = 0;
   #reportedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(options: SnapshotFetcherOptions) {
-    this.#options = options;
+  constructor(context: ReplicaContext, membership: Pick<Membership, "clusterId" | "level">, install: Install) {
+    this.#context = context;
+    this.#membership = membership;
+    this.#install = install;
   }
 
   /** A snapshot is on its way, or about to be in force. */
@@ -41,21 +50,22 @@ export class SnapshotFetcher {
 
   /** Whether a snapshot is in transit, or the leader still asks for one while the retry backs off. */
   isNeeded(now: number): boolean {
-    return this.isUnderway || now - this.#wantedAt < HEARTBEATS_MISSED_MAX * this.#options.heartbeatMs;
+    return this.isUnderway || now - this.#wantedAt < HEARTBEATS_MISSED_MAX * this.#context.options.heartbeatMs;
   }
 
   /** Starts a transfer if none is running, because the leader no longer has this node's next entry. */
   wanted(core: RaftCore, { from, least }: { readonly from: NodeId; readonly least: LogIndex }, now: number): void {
-    const { state, life } = this.#options;
+    const { state } = this.#context.ports;
+    const { lifecycle } = this.#context;
     this.#wantedAt = now;
     this.#leaveSilentSender(from, now);
-    if (this.#state !== "idle" || now < this.#notBefore || life.isStopping) return;
+    if (this.#state !== "idle" || now < this.#notBefore || lifecycle.isStopping) return;
     this.#state = "preparing";
     state.build(state.generation + 1, (failure, builder) => {
       if (failure !== undefined || builder === undefined) {
         this.#state = "idle";
         this.#failed(from, { index: 0, bytes: 0, startedAt: now, reason: failure?.message ?? "no room was made" });
-      } else if (life.isStopping) this.#clear(builder);
+      } else if (lifecycle.isStopping) this.#clear(builder);
       else this.#begin(core, builder, { from, least });
     });
   }
@@ -67,7 +77,7 @@ export class SnapshotFetcher {
   #leaveSilentSender(leader: NodeId, now: number): void {
     const transfer = this.#transfer;
     if (transfer === undefined || transfer.from === leader) return;
-    if (!transfer.isSilent(now, this.#options.electionTimeoutMs)) return;
+    if (!transfer.isSilent(now, this.#context.options.electionTimeoutMs)) return;
     transfer.cancel(`the sender was silent for a while, and node ${leader} leads now`);
     // The next attempt goes to another node, so no backoff is needed.
     this.#notBefore = now;
@@ -78,18 +88,19 @@ export class SnapshotFetcher {
     builder: StateBuilder,
     { from, least }: { readonly from: NodeId; readonly least: LogIndex },
   ): void {
-    const { transport, clock, clusterId, life, level, storeId } = this.#options;
+    const { transport, clock, log } = this.#context.ports;
+    const { clusterId, level } = this.#membership;
     this.#state = "underway";
     const transfer: SnapshotTransfer = new SnapshotTransfer({
       from,
       least,
-      self: { nodeId: core.id, storeId },
+      self: { nodeId: core.id, storeId: log.storeId },
       builder,
       clock,
-      clusterId: clusterId(),
+      clusterId,
       newestLevel: level.newest,
       isOvertaken: (index) => index <= core.commitIndex,
-      built: (snapshot) => life.guarded(() => this.#built(transfer, snapshot)),
+      built: (snapshot) => this.#context.lifecycle.guarded(() => this.#built(transfer, snapshot)),
       failed: (reason) => this.#transferFailed(transfer, reason),
     });
     this.#transfer = transfer;
@@ -99,7 +110,7 @@ export class SnapshotFetcher {
   #built(transfer: SnapshotTransfer, snapshot: BuiltSnapshot): void {
     this.#transfer = undefined;
     this.#state = "built";
-    this.#options.install(snapshot, (outcome) => {
+    this.#install(snapshot, (outcome) => {
       const { from, startedAt, bytes } = transfer;
       const { index } = snapshot.header.position;
       if (outcome === "overtaken") {
@@ -112,9 +123,9 @@ export class SnapshotFetcher {
       this.#state = "idle";
       this.#failures = 0;
       this.#wantedAt = Number.NEGATIVE_INFINITY;
-      const durationMs = this.#options.clock.monotonic() - startedAt;
+      const durationMs = this.#context.ports.clock.monotonic() - startedAt;
       const moved = { direction: "fetched", peer: from, index, bytes, durationMs, failure: undefined } as const;
-      this.#options.observer.snapshotMoved(moved);
+      this.#context.ports.observer.snapshotMoved(moved);
     });
   }
 
@@ -129,13 +140,20 @@ export class SnapshotFetcher {
     peer: NodeId,
     { index, bytes, startedAt, reason }: { index: LogIndex; bytes: number; startedAt: number; reason: string },
   ): void {
-    const now = this.#options.clock.monotonic();
+    const now = this.#context.ports.clock.monotonic();
     if (startedAt - this.#notBefore > FORGOTTEN_MS) this.#failures = 0;
     const pauseMs = LIMITS.snapshotRetryMs * 2 ** Math.min(this.#failures, LIMITS.snapshotRetryDoublingsMax);
     this.#failures++;
     this.#notBefore = now + pauseMs;
     const durationMs = now - startedAt;
-    this.#options.observer.snapshotMoved({ direction: "fetched", peer, index, bytes, durationMs, failure: reason });
+    this.#context.ports.observer.snapshotMoved({
+      direction: "fetched",
+      peer,
+      index,
+      bytes,
+      durationMs,
+      failure: reason,
+    });
   }
 
   #clear(builder: StateBuilder): void {
@@ -163,7 +181,7 @@ export class SnapshotFetcher {
     const details = { bytes, bytesPerSecond: Math.round((bytes * 1000) / elapsedMs), share, leftSeconds };
     const left = leftSeconds === undefined ? "" : `, about ${leftSeconds} s left`;
     const percent = Math.floor(share * 100);
-    this.#options.observer.notice("info", `fetching the state from node ${from}: ${percent} %${left}`, details);
+    this.#context.ports.observer.notice("info", `fetching the state from node ${from}: ${percent} %${left}`, details);
   }
 
   /** Cancels a transfer because the node is stopping. An install that has begun still completes. */
@@ -172,18 +190,166 @@ export class SnapshotFetcher {
   }
 }
 
-export interface SnapshotFetcherOptions {
-  readonly storeId: string;
-  readonly transport: Transport;
-  readonly state: StateStore;
-  readonly life: Lifecycle;
-  readonly level: Pick<ClusterLevel, "newest">;
+/** Called once, when a snapshot is installed or no longer needed. */
+export type InstallDone = (outcome: "inForce" | "overtaken") => void;
+
+type Install = (snapshot: BuiltSnapshot, done: InstallDone) => void;
+
+/** A complete and durable state, built beside the current one. */
+export interface BuiltSnapshot {
+  readonly header: SnapshotHeader;
+  readonly builder: StateBuilder;
+}
+
+interface SnapshotTransferOptions {
+  readonly from: NodeId;
+  readonly least: LogIndex;
+  readonly self: { readonly nodeId: NodeId; readonly storeId: string };
+  readonly builder: StateBuilder;
+  /** The expected cluster id; "": any that the leader sends. */
+  readonly clusterId: string;
+  /** The newest level that this node knows (raft/state-machine/feature-levels.ts). */
+  readonly newestLevel: number;
+  /** Whether this node has already committed up to the index. */
+  readonly isOvertaken: (index: LogIndex) => boolean;
   readonly clock: Clock;
-  readonly observer: ReplicaObserver;
-  readonly electionTimeoutMs: number;
-  readonly heartbeatMs: number;
-  /** This node's committed cluster id; "" until it has one. */
-  readonly clusterId: () => string;
-  /** Installs the built state. `done` is called once, when it is installed or no longer needed. */
-  readonly install: (snapshot: BuiltSnapshot, done: (outcome: "inForce" | "overtaken") => void) => void;
+  readonly built: (snapshot: BuiltSnapshot) => void;
+  /** Reports the reason. The caller must discard the builder. */
+  readonly failed: (reason: string) => void;
+}
+
+/** One snapshot on its way from a peer into a state that is built aside. Ends once, as `built` or as `failed`. */
+export class SnapshotTransfer implements SnapshotSink {
+  readonly from: NodeId;
+  readonly builder: StateBuilder;
+  readonly startedAt: number;
+  readonly #options: SnapshotTransferOptions;
+  readonly #joiner = new ChunkJoiner();
+  readonly #decoder = new SnapshotDecoder();
+  #fetch: SnapshotFetch | undefined;
+  #header: SnapshotHeader | undefined;
+  #bytes = 0;
+  #share = 0;
+  /** Since when this node has waited for the sender; undefined while it processes a chunk. */
+  #awaitedSince: number | undefined;
+  #isOver = false;
+
+  constructor(options: SnapshotTransferOptions) {
+    this.#options = options;
+    this.from = options.from;
+    this.builder = options.builder;
+    this.startedAt = options.clock.monotonic();
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The estimated progress, from 0 to 1. */
+  get share(): number {
+    return this.#share;
+  }
+
+  /** The index of the snapshot's last entry; 0 until the header arrives. */
+  get index(): LogIndex {
+    return this.#header?.position.index ?? 0;
+  }
+
+  start(transport: Pick<Transport, "fetchSnapshot">): void {
+    this.#awaitedSince = this.#options.clock.monotonic();
+    this.#fetch = transport.fetchSnapshot(this.from, this.#options.least, this);
+  }
+
+  chunk(bytes: Uint8Array, taken: () => void): void {
+    if (this.#isOver) return;
+    this.#awaitedSince = undefined;
+    this.#bytes += bytes.length;
+    const part = this.#decoded(bytes);
+    if (part === undefined) return;
+    if (part.kind === "rows") {
+      this.#share = scanProgress(part.rows.at(-1)?.key ?? "", this.index);
+      this.#add(part.rows, taken);
+    } else if (part.kind === "header") this.#begin(part.header, taken);
+    else this.#awaitNext(taken);
+  }
+
+  /** Decodes a message. Any damage fails the whole transfer. */
+  #decoded(bytes: Uint8Array): SnapshotPart | { readonly kind: "piece" } | undefined {
+    try {
+      const chunk = this.#joiner.take(bytes);
+      return chunk === undefined ? { kind: "piece" } : this.#decoder.take(chunk);
+    } catch (error) {
+      if (!(error instanceof SnapshotDamaged)) throw error;
+      this.#fail(error.message);
+      return undefined;
+    }
+  }
+
+  #begin(header: SnapshotHeader, taken: () => void): void {
+    const { clusterId, position, level } = header;
+    this.#header = header;
+    if (this.#options.clusterId !== "" && clusterId !== this.#options.clusterId) {
+      this.#fail(`it is of cluster ${clusterId}, and this node belongs to ${this.#options.clusterId}`);
+    } else if (level > this.#options.newestLevel) {
+      this.#fail(levelTooOldMessage("this node", this.#options.newestLevel, level));
+    } else if (position.index < this.#options.least) {
+      this.#fail(`it ends at entry ${position.index}, and ${this.#options.least} is needed`);
+    } else if (isDisplaced(header.configuration, this.#options.self)) {
+      // Installing it would silence this node for good, although a later entry may have added it again.
+      this.#fail(`at its entry ${position.index}, this node's id belongs to another store`);
+    } else if (this.#options.isOvertaken(position.index)) {
+      this.#fail("this node caught up without it");
+    } else this.#awaitNext(taken);
+  }
+
+  #add(rows: readonly StateRow[], taken: () => void): void {
+    this.builder.add(rows, (failure) => {
+      if (this.#isOver) return;
+      if (failure !== undefined) this.#fail(failure.message);
+      else this.#awaitNext(taken);
+    });
+  }
+
+  #awaitNext(taken: () => void): void {
+    this.#awaitedSince = this.#options.clock.monotonic();
+    taken();
+  }
+
+  ended(failure: Error | undefined): void {
+    if (this.#isOver) return;
+    this.#awaitedSince = undefined;
+    const header = this.#header;
+    if (failure !== undefined) this.#fail(failure.message);
+    else if (!this.#decoder.isComplete || header === undefined) this.#fail("it broke off before its end");
+    else {
+      this.builder.finish((unfinished) => {
+        if (this.#isOver) return;
+        if (unfinished !== undefined) this.#fail(unfinished.message);
+        else {
+          this.#isOver = true;
+          this.#options.built({ header, builder: this.builder });
+        }
+      });
+    }
+  }
+
+  endIfStalled(now: number): void {
+    if (this.isSilent(now, LIMITS.snapshotStallMs)) this.#fail("the sender was silent for too long");
+  }
+
+  /** Whether the sender has sent nothing for this long. */
+  isSilent(now: number, forMs: number): boolean {
+    return this.#awaitedSince !== undefined && now - this.#awaitedSince >= forMs;
+  }
+
+  cancel(reason: string): void {
+    this.#fail(reason);
+  }
+
+  #fail(reason: string): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#fetch?.cancel();
+    this.#options.failed(reason);
+  }
 }

@@ -6,15 +6,14 @@ import { levelTooOldMessage } from "../../state-machine/feature-levels.js";
 import type { StorageFailure } from "../../storage/log-store.js";
 import type { SnapshotHeader } from "../../storage/snapshot/header.js";
 import { SnapshotEncoder } from "../../storage/snapshot/stream.js";
-import type { StateStore, StateView } from "../../storage/state-store.js";
+import type { StateView } from "../../storage/state-store.js";
 import type { SnapshotAnswer, SnapshotSource } from "../../transport/transport.js";
-import type { Applier } from "../applier.js";
-import type { ByteRateLimiter } from "../byte-rate-limiter.js";
-import type { Lifecycle } from "../lifecycle.js";
-import type { ClusterLevel } from "../membership/cluster-level.js";
-import { LIMITS } from "../options.js";
-import type { Clock, ReplicaObserver } from "../ports.js";
-import type { Gate } from "../requests/gate.js";
+import type { ReplicaContext } from "../lifecycle.js";
+import type { Membership } from "../membership/membership.js";
+import { DEFAULTS, LIMITS } from "../options.js";
+import type { Clock } from "../ports.js";
+import type { Applier } from "../storage/applier.js";
+import { ByteRateLimiter } from "../timers.js";
 import { PIECES_LEVEL, splitChunk } from "./pieces.js";
 
 /**
@@ -31,15 +30,23 @@ interface Pin {
 
 /** Hands out consistent copies of this node's state, to peers that are behind and for backups. */
 export class SnapshotServer {
-  readonly #options: SnapshotServerOptions;
+  readonly #context: ReplicaContext;
+  readonly #membership: Pick<Membership, "core" | "level">;
+  readonly #applier: Applier;
+  /** Shared by all snapshots that this node sends. */
+  readonly #rateLimiter: ByteRateLimiter;
   /** The open sources and their receivers; undefined: a backup. */
   readonly #open = new Map<CheckpointSource, NodeId | undefined>();
   /** Requests that wait for their checkpoint, of each kind. */
   readonly #preparing = { peer: 0, backup: 0 };
   #pins: readonly Pin[] = [];
 
-  constructor(options: SnapshotServerOptions) {
-    this.#options = options;
+  constructor(context: ReplicaContext, membership: Pick<Membership, "core" | "level">, applier: Applier) {
+    this.#context = context;
+    this.#membership = membership;
+    this.#applier = applier;
+    const bytesPerSecond = context.options.snapshotBytesPerSecond ?? DEFAULTS.snapshotBytesPerSecond;
+    this.#rateLimiter = new ByteRateLimiter(bytesPerSecond, context.ports);
   }
 
   /**
@@ -55,10 +62,9 @@ export class SnapshotServer {
       done({ refusal });
       return;
     }
-    const { life, applier } = this.#options;
     this.#preparing[kind]++;
-    life.guarded(() =>
-      applier.checkpoint(() => {
+    this.#context.lifecycle.guarded(() =>
+      this.#applier.checkpoint(() => {
         this.#preparing[kind]--;
         // The state may have been replaced, or the node asked to stop, while this waited for its checkpoint.
         const reason = this.#refusal(kind, least);
@@ -70,14 +76,14 @@ export class SnapshotServer {
 
   /** A peer whose level is unknown finds the required one in the snapshot's header. */
   #levelRefusal(peer: NodeId | undefined): string | undefined {
-    const { level } = this.#options;
+    const { level } = this.#membership;
     const known = peer === undefined ? undefined : level.reportedBy(peer);
     if (known === undefined || known >= level.inForce) return undefined;
     return levelTooOldMessage(`node ${peer}`, known, level.inForce);
   }
 
   #isVoter(peer: NodeId | undefined): boolean {
-    const configuration = this.#options.core()?.configuration;
+    const configuration = this.#membership.core?.configuration;
     return peer !== undefined && configuration !== undefined && isVoter(configuration, peer);
   }
 
@@ -90,10 +96,11 @@ export class SnapshotServer {
   }
 
   #inability(least: LogIndex): string | undefined {
-    const { life, applier, core, gate } = this.#options;
-    if (life.isStopping) return "this node is shutting down";
+    const { lifecycle, gate } = this.#context;
+    const applier = this.#applier;
+    if (lifecycle.isStopping) return "this node is shutting down";
     if (gate.distrust !== "") return "this node's state may be wrong";
-    if (core() === undefined || applier.clusterId === "") return "this node has no state of a cluster";
+    if (this.#membership.core === undefined || applier.clusterId === "") return "this node has no state of a cluster";
     if (applier.appliedIndex >= least) return undefined;
     return `this node has applied entries up to ${applier.appliedIndex}, and ${least} is asked for`;
   }
@@ -108,27 +115,28 @@ export class SnapshotServer {
   }
 
   #openSource(peer: NodeId | undefined): SnapshotSource {
-    const { applier, state, clock, rateLimiter, nodeId, version, core, life } = this.#options;
-    const { position, configuration, level } = applier.checkpointed;
-    const currentTerm = core()?.term;
+    const { state, clock } = this.#context.ports;
+    const { nodeId, version } = this.#context.options;
+    const { position, configuration, level } = this.#applier.checkpointed;
+    const currentTerm = this.#membership.core?.term;
     invariant(configuration !== undefined && currentTerm !== undefined, "a member has applied its membership");
     const { clusterId } = configuration;
     const source = new CheckpointSource({
       header: { clusterId, position, currentTerm, configuration, time: clock.wall(), nodeId, version, level },
       view: state.openView(),
-      splitsChunks: peer !== undefined && (this.#options.level.reportedBy(peer) ?? level) >= PIECES_LEVEL,
-      rateLimiter,
+      splitsChunks: peer !== undefined && (this.#membership.level.reportedBy(peer) ?? level) >= PIECES_LEVEL,
+      rateLimiter: this.#rateLimiter,
       clock,
       over: (ended, failure) => this.#ended(ended, failure),
       // If this node kept leading, no peer that needs a snapshot could catch up.
-      unreadable: (failure) => life.fail(failure),
+      unreadable: (failure) => this.#context.lifecycle.fail(failure),
     });
     this.#open.set(source, peer);
     return source;
   }
 
   #ended(source: CheckpointSource, failure: string | undefined): void {
-    const { clock, observer } = this.#options;
+    const { clock, observer } = this.#context.ports;
     const peer = this.#open.get(source);
     this.#open.delete(source);
     const { index } = source.header.position;
@@ -150,11 +158,11 @@ export class SnapshotServer {
 
   /** Ends transfers whose receiver has stalled. */
   expire(now: number): void {
-    if (this.#options.gate.rejectsReads) this.stop("this node's state may be wrong");
+    if (this.#context.gate.rejectsReads) this.stop("this node's state may be wrong");
     for (const source of [...this.#open.keys()]) {
       if (source.isStalled(now)) source.end("the receiver did not ask for the next part in time");
     }
-    const core = this.#options.core();
+    const { core } = this.#membership;
     for (const pin of this.#pins) {
       const matchIndex = core?.matchIndexOf(pin.peer) ?? 0;
       if (matchIndex <= pin.index) continue;
@@ -167,30 +175,16 @@ export class SnapshotServer {
   #isBehind(core: RaftCore, { peer, index }: Pin): boolean {
     const matchIndex = core.matchIndexOf(peer);
     if (matchIndex === undefined) return false;
-    return matchIndex < index || core.lastIndex - matchIndex > this.#options.logTailEntries;
+    return (
+      matchIndex < index ||
+      core.lastIndex - matchIndex > (this.#context.options.logTailEntries ?? DEFAULTS.logTailEntries)
+    );
   }
 
   /** Ends all transfers. */
   stop(reason: string): void {
     for (const source of [...this.#open.keys()]) source.end(reason);
   }
-}
-
-export interface SnapshotServerOptions {
-  readonly nodeId: NodeId;
-  readonly version: string;
-  readonly core: () => RaftCore | undefined;
-  readonly life: Lifecycle;
-  readonly applier: Applier;
-  readonly gate: Gate;
-  readonly state: StateStore;
-  readonly level: ClusterLevel;
-  /** The entries that compaction always keeps. */
-  readonly logTailEntries: number;
-  /** Shared by all snapshots that this node sends. */
-  readonly rateLimiter: ByteRateLimiter;
-  readonly clock: Clock;
-  readonly observer: ReplicaObserver;
 }
 
 type Answer = (failure: Error | undefined, chunk: Uint8Array | undefined) => void;

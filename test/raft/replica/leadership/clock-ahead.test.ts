@@ -1,5 +1,5 @@
 import t from "tap";
-import { ClockAhead } from "../../../../src/raft/replica/leadership/clock-ahead.js";
+import { ClockAhead } from "../../../../src/raft/replica/health/guards.js";
 
 t.test("the log says once that the cluster's clock is ahead, and once that it is not any more", (t) => {
   let wall = 1_000_000;

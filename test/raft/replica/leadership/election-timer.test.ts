@@ -1,6 +1,6 @@
 import t from "tap";
-import { ElectionTimer } from "../../../../src/raft/replica/leadership/election-timer.js";
 import type { ReplicaObserver } from "../../../../src/raft/replica/ports.js";
+import { ElectionTimer } from "../../../../src/raft/replica/timers.js";
 import { VirtualCluster } from "../harness/virtual-cluster.js";
 
 const SILENT: ReplicaObserver = {

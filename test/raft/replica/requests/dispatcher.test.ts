@@ -1,8 +1,7 @@
 import t from "tap";
-import { Dispatcher } from "../../../../src/raft/replica/requests/dispatcher.js";
+import { Dispatcher, SessionKeeper } from "../../../../src/raft/replica/requests/dispatcher.js";
 import { Gate } from "../../../../src/raft/replica/requests/gate.js";
 import { Proposals } from "../../../../src/raft/replica/requests/proposals.js";
-import { SessionKeeper } from "../../../../src/raft/replica/requests/session.js";
 import type { Forward, ForwardRejected } from "../../../../src/raft/transport/transport.js";
 import { type Answer, VirtualCluster } from "../harness/virtual-cluster.js";
 
@@ -176,7 +175,7 @@ function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwa
   });
   proposals.submit({ machine: 7, payload: new Uint8Array(1) }, 60_000, { settle: () => {}, fail: () => {} });
   dispatch.forward(1, 0);
-  dispatch.leaderKnown();
+  proposals.repeatAll();
   return { dispatch, forwards };
 }
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import { type BuiltSnapshot, SnapshotTransfer } from "../../../../src/raft/replica/snapshots/transfer.js";
+import { type BuiltSnapshot, SnapshotTransfer } from "../../../../src/raft/replica/snapshots/fetcher.js";
 import type { StorageFailure } from "../../../../src/raft/storage/log-store.js";
 import { StorageFailure as Failure } from "../../../../src/raft/storage/log-store.js";
 import type { SnapshotHeader } from "../../../../src/raft/storage/snapshot/header.js";

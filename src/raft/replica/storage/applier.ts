@@ -1,10 +1,10 @@
-import { invariant } from "../../lib/assert.js";
-import type { Configuration, LogIndex, Position } from "../core/types.js";
-import type { OwnOutcomes, ReplicatedState } from "../state-machine/replicated-state.js";
-import type { StateStore } from "../storage/state-store.js";
-import type { EntryCache } from "./entry-cache.js";
-import { LIMITS } from "./options.js";
-import type { Clock, ReplicaObserver } from "./ports.js";
+import { invariant } from "../../../lib/assert.js";
+import type { Configuration, LogIndex, Position } from "../../core/types.js";
+import type { OwnOutcomes, ReplicatedState } from "../../state-machine/replicated-state.js";
+import type { StateStore } from "../../storage/state-store.js";
+import { LIMITS } from "../options.js";
+import type { Clock, ReplicaObserver } from "../ports.js";
+import type { EntryCache } from "./log.js";
 
 /** The state store's last durable checkpoint. */
 export interface Checkpointed {
@@ -30,6 +30,8 @@ export interface ApplyObserver {
   applied(entry: AppliedEntry): boolean;
   /** The state store holds exactly the state at `index`, with no checkpoint in flight. */
   checkpointedAt(index: LogIndex): void;
+  /** The observer has something to save, so a checkpoint is due even if nothing was applied. */
+  readonly isUnsaved: boolean;
   /** A checkpoint is about to be written. */
   checkpointing(): void;
 }
@@ -70,8 +72,6 @@ export class Applier {
   #atBoundary = false;
   /** The state is about to be replaced: nothing is applied, and no checkpoint begins. */
   #isHeld = false;
-  /** A checkpoint is due even if nothing was applied. */
-  #isWanted = false;
 
   constructor(options: ApplierOptions) {
     this.#options = options;
@@ -179,15 +179,10 @@ export class Applier {
     });
   }
 
-  /** Makes a checkpoint due, because the state's note has changed. */
-  wantCheckpoint(): void {
-    this.#isWanted = true;
-  }
-
   /** Writes a checkpoint if one is due: everything that apply depends on, in one synced batch. */
   checkpointIfDue(): void {
     const due =
-      this.#isWanted ||
+      this.#options.applyObserver.isUnsaved ||
       this.#options.state.overlayBytes >= LIMITS.checkpointBytes ||
       this.#options.clock.monotonic() - this.#checkpointAt >= LIMITS.checkpointIntervalMs;
     const isFree = this.#underWay === undefined && !this.#isHeld && !this.#options.state.checkpointing;
@@ -238,11 +233,10 @@ export class Applier {
 
   #begin(done: () => void): void {
     const taken = this.#whatIsApplied();
-    if (taken.position.index === this.#checkpointed.position.index && !this.#isWanted) {
+    if (taken.position.index === this.#checkpointed.position.index && !this.#options.applyObserver.isUnsaved) {
       done();
       return;
     }
-    this.#isWanted = false;
     this.#options.applyObserver.checkpointing();
     this.#options.replicated.flush();
     const bytes = this.#options.state.overlayBytes;

@@ -2,7 +2,6 @@ import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, Member, NodeId, RoleName, Term } from "../../core/types.js";
 import type { PeerStatus } from "../../transport/transport.js";
 import type { Membership } from "../membership/membership.js";
-import type { PeerStatuses } from "./peer-status.js";
 
 export interface MemberReport {
   readonly id: NodeId;
@@ -104,14 +103,15 @@ export function nonMemberView(self: OwnView): ReplicaView {
 export function viewOf(
   core: RaftCore,
   self: OwnView,
-  { peers, reportedVersion }: { readonly peers: PeerStatuses; readonly reportedVersion: Membership["reportedVersion"] },
+  membership: Pick<Membership, "peers" | "reportedVersion">,
 ): ReplicaView {
+  const { peers } = membership;
   const own = statusOf(core, self, {});
   const reportedBy = (id: NodeId) => (id === self.nodeId ? own : peers.statusOf(id));
   const leaderStatus = core.leader === undefined ? undefined : reportedBy(core.leader);
   const report = ({ id, kind, address }: Member): MemberReport => {
     const status = reportedBy(id);
-    const software = reportedVersion(id);
+    const software = membership.reportedVersion(id);
     return {
       id,
       kind,

@@ -1,11 +1,10 @@
 import { voterIds } from "../../core/quorum.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
-import type { ReplicatedState } from "../../state-machine/replicated-state.js";
-import type { StateStore } from "../../storage/state-store.js";
 import type { Confirmation, PeerStatus, StateDigest } from "../../transport/transport.js";
+import type { ReplicaContext } from "../lifecycle.js";
 import { LIMITS } from "../options.js";
-import type { Clock, ReplicaObserver, StateDivergence } from "../ports.js";
-import type { Closure, Gate } from "../requests/gate.js";
+import type { StateDivergence } from "../ports.js";
+import type { Closure } from "../requests/gate.js";
 import { Comparison, type Difference, type Jury, type SavedComparison, setBounded } from "./comparison.js";
 
 const KINDS = ["entries", "rows"] as const;
@@ -37,23 +36,13 @@ interface Note {
 const UNCONFIRMED: Confirmation = { confirmedIndex: 0, ruling: 0 };
 const NOT_COMPARED: SavedComparison = { ...UNCONFIRMED, undecided: [] };
 
-interface StateCheckOptions {
-  readonly nodeId: NodeId;
-  readonly replicated: ReplicatedState;
-  readonly state: StateStore;
-  readonly gate: Gate;
-  readonly clock: Clock;
-  readonly observer: ReplicaObserver;
-  /** The peers should hear of a change at once, and a checkpoint should save it. */
-  readonly changed: () => void;
-}
-
 /**
  * Decides whether this node's state may be shown to callers, and closes the gate while it may be wrong. One instance
  * serves one state: a snapshot starts over. README.md in this folder has the rules.
  */
 export class StateCheck {
-  readonly #options: StateCheckOptions;
+  readonly #context: ReplicaContext;
+  readonly #changed: () => void;
   readonly #note: Note;
   readonly #comparisons: Readonly<Record<Kind, Comparison>>;
   /** The newest entries' digests, as a ring. Few are ever compared, so they are computed on demand. */
@@ -69,17 +58,19 @@ export class StateCheck {
   #reason = "";
   #isRejecting = false;
 
-  constructor(options: StateCheckOptions) {
-    this.#options = options;
-    const note = readNote(options);
+  /** @param changed the peers should hear of a change at once, and a checkpoint should save it */
+  constructor(context: ReplicaContext, changed: () => void) {
+    this.#context = context;
+    this.#changed = changed;
+    const { observer } = context.ports;
+    const note = readNote(context);
     this.#note = note;
     this.#comparisons = { entries: this.#comparison("entries"), rows: this.#comparison("rows") };
-    this.#remember(options.replicated.applied.index);
+    this.#remember(context.replicated.applied.index);
     if (note.rowsDigest !== undefined) this.#keep("rows", note.rowsDigest);
     this.#comparisons.rows.taken(note.rowsDigest?.index ?? 0);
-    for (const what of KINDS)
-      for (const found of note[what].undecided) options.observer.stateDiverged({ ...found, what });
-    if (note.out !== undefined) options.observer.stateDiverged(note.out);
+    for (const what of KINDS) for (const found of note[what].undecided) observer.stateDiverged({ ...found, what });
+    if (note.out !== undefined) observer.stateDiverged(note.out);
     this.judge();
   }
 
@@ -89,8 +80,8 @@ export class StateCheck {
       reportsKept: LIMITS.digestsKept,
       digestAt: (index: LogIndex) => this.#digestAt(what, index),
       found: (difference: Difference) => {
-        this.#options.observer.stateDiverged({ ...difference, what });
-        this.#options.changed();
+        this.#context.ports.observer.stateDiverged({ ...difference, what });
+        this.#changed();
       },
     };
     return new Comparison(options, this.#note[what]);
@@ -109,7 +100,7 @@ export class StateCheck {
   /** The fields of this node's status message. */
   get reported(): Pick<PeerStatus, "stateDigest" | "rowsDigest" | "stateReport"> {
     const { entries, rows } = this.#newestKept;
-    const { index } = this.#options.replicated.applied;
+    const { index } = this.#context.replicated.applied;
     return {
       ...(entries === undefined ? {} : { stateDigest: toWire(entries) }),
       ...(rows === undefined ? {} : { rowsDigest: toWire(rows) }),
@@ -133,14 +124,14 @@ export class StateCheck {
   applied(index: LogIndex): void {
     const wasAwaited = this.#remember(index);
     if (index % LIMITS.digestIntervalEntries === 0) {
-      this.#keep("entries", { index, hash: toHex(this.#options.replicated.digest.hash) });
+      this.#keep("entries", { index, hash: toHex(this.#context.replicated.digest.hash) });
     }
-    if (index === this.#note.failures?.last && !this.isOut) this.#options.changed();
+    if (index === this.#note.failures?.last && !this.isOut) this.#changed();
     if (wasAwaited || this.#reason !== "") this.judge();
   }
 
   #remember(index: LogIndex): boolean {
-    this.#recent[index % LIMITS.recentDigestsKept] = { index, compute: this.#options.replicated.captureDigest() };
+    this.#recent[index % LIMITS.recentDigestsKept] = { index, compute: this.#context.replicated.captureDigest() };
     return this.#comparisons.entries.taken(index);
   }
 
@@ -148,7 +139,7 @@ export class StateCheck {
     this.#keep("rows", { index, hash: toHex(hash) });
     this.#comparisons.rows.taken(index);
     this.judge();
-    this.#options.changed();
+    this.#changed();
   }
 
   #keep(what: Kind, digest: Digest): void {
@@ -180,9 +171,9 @@ export class StateCheck {
   }
 
   get #jury(): Jury {
-    const { nodeId: self, replicated } = this.#options;
+    const { options, replicated } = this.#context;
     const voters = replicated.configuration === undefined ? [] : voterIds(replicated.configuration);
-    return { self, voters, copiedIndex: this.#note.copiedIndex, out: this.#outPeers };
+    return { self: options.nodeId, voters, copiedIndex: this.#note.copiedIndex, out: this.#outPeers };
   }
 
   /** Draws the conclusions from everything heard so far. Also called periodically, because a pause only lasts so long. */
@@ -199,7 +190,7 @@ export class StateCheck {
     const { confirmedIndex } = entries.confirmation;
     if (note.copiedIndex > 0 && confirmedIndex >= note.copiedIndex) {
       note.copiedIndex = 0;
-      this.#options.changed();
+      this.#changed();
     }
     if (note.failures !== undefined && jury.voters.length > 0) {
       const { first, last } = note.failures;
@@ -211,7 +202,7 @@ export class StateCheck {
   #goOut(divergence: StateDivergence): void {
     const { what, index, peer } = divergence;
     const first = this.#comparisons[what].confirmation.confirmedIndex + 1;
-    const last = this.#note.silentSince ?? this.#options.replicated.applied.index;
+    const last = this.#note.silentSince ?? this.#context.replicated.applied.index;
     const answers =
       first <= last
         ? `Its answers for entries ${first} to ${last} may have been wrong.`
@@ -223,7 +214,8 @@ export class StateCheck {
   }
 
   #setGate(): void {
-    const { gate, clock, observer, replicated, changed } = this.#options;
+    const { gate, replicated } = this.#context;
+    const { clock, observer } = this.#context.ports;
     const reason = this.#note.out?.reason ?? this.#doubt();
     const now = clock.monotonic();
     this.#doubtSince = reason === "" ? undefined : (this.#doubtSince ?? now);
@@ -235,7 +227,7 @@ export class StateCheck {
     const isRejecting = scope !== "pause";
     if (isRejecting && (!this.#isRejecting || reason !== this.#reason)) observer.notice("error", reason);
     if (this.#isRejecting && !isRejecting) observer.notice("info", "This node's state is confirmed. It serves again.");
-    if (reason !== this.#reason) changed();
+    if (reason !== this.#reason) this.#changed();
     this.#isRejecting = isRejecting;
     this.#reason = reason;
   }
@@ -257,7 +249,8 @@ export class StateCheck {
 
   /** An operator declares this node's state right. Returns why that is refused; undefined if it was done. */
   trust(): string | undefined {
-    const { nodeId, observer } = this.#options;
+    const { nodeId } = this.#context.options;
+    const { observer } = this.#context.ports;
     const { out, failures } = this.#note;
     if (this.#reason === "") return `Node ${nodeId}'s state isn't in doubt, so there is nothing to settle.`;
     // After `folio recover --new-cluster`, a state that was contradicted may be the only one left.
@@ -276,7 +269,7 @@ export class StateCheck {
 
   /** Puts the note into the checkpoint that is about to be written. */
   save(): void {
-    const { index, hash } = this.#options.replicated.digest;
+    const { index, hash } = this.#context.replicated.digest;
     const saved = (what: Kind) => ({
       ...this.#comparisons[what].confirmation,
       undecided: this.isOut ? [] : this.#undecided[what],
@@ -288,13 +281,13 @@ export class StateCheck {
       entries: saved("entries"),
       rows: saved("rows"),
     };
-    this.#options.state.writeNote(Buffer.from(JSON.stringify(note)));
+    this.#context.ports.state.writeNote(Buffer.from(JSON.stringify(note)));
   }
 }
 
 /** A state without a note is new or was written by an older version. One with an empty note came as a snapshot. */
-function readNote({ state, replicated }: StateCheckOptions): Note {
-  const bytes = state.readNote();
+function readNote({ ports, replicated }: ReplicaContext): Note {
+  const bytes = ports.state.readNote();
   const { index, hash } = replicated.digest;
   const applied = { index, hash: toHex(hash) };
   if (bytes === undefined || bytes.length === 0) {

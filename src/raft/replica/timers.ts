@@ -1,6 +1,64 @@
-import type { RaftCore } from "../../core/raft.js";
-import type { Term } from "../../core/types.js";
-import type { Clock, ReplicaObserver, Timer, Timers } from "../ports.js";
+import type { RaftCore } from "../core/raft.js";
+import type { Term } from "../core/types.js";
+import type { Clock, ReplicaObserver, Timer, Timers } from "./ports.js";
+
+interface RepeatingTimerOptions {
+  readonly timers: Timers;
+  readonly intervalMs: number;
+  readonly idleIntervalMs: number;
+  readonly run: () => void;
+}
+
+/**
+ * A periodic timer that slows down while the node is idle. Input that arrived during a stall is handled first, so that
+ * no deadline expires while its response is waiting to be read.
+ */
+export class RepeatingTimer {
+  readonly #options: RepeatingTimerOptions;
+  #timer: Timer | undefined;
+  /** The timer is set to the longer interval. */
+  #isIdle = false;
+  #isCancelled = false;
+
+  constructor(options: RepeatingTimerOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#sleep(this.#options.intervalMs);
+  }
+
+  /** Allows the longer interval before the next call. Must be repeated in every call. */
+  idle(): void {
+    this.#isIdle = true;
+  }
+
+  /** Returns to the short interval, because work is pending. */
+  hasten(): void {
+    if (!this.#isIdle || this.#isCancelled) return;
+    this.#isIdle = false;
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.#sleep(this.#options.intervalMs);
+  }
+
+  #sleep(delayMs: number): void {
+    this.#timer = this.#options.timers.after(delayMs, () => {
+      this.#timer = undefined;
+      this.#options.timers.afterInput(() => {
+        if (this.#isCancelled) return;
+        this.#isIdle = false;
+        this.#options.run();
+        if (!this.#isCancelled) this.#sleep(this.#isIdle ? this.#options.idleIntervalMs : this.#options.intervalMs);
+      });
+    });
+  }
+
+  cancel(): void {
+    this.#isCancelled = true;
+    this.#timer?.cancel();
+  }
+}
 
 interface ElectionTimerOptions {
   readonly timers: Timers;
@@ -100,5 +158,29 @@ export class ElectionTimer {
       this.#options.observer.notice("warn", "The event loop stood still.", { lateMs: Math.round(lateMs) });
     }
     this.#options.due();
+  }
+}
+
+/** Limits the bytes per second across all senders. The first chunk passes at once, later ones when they are due. */
+export class ByteRateLimiter {
+  readonly #bytesPerSecond: number;
+  readonly #clock: Clock;
+  readonly #timers: Timers;
+  /** The time at which the next bytes may pass, in monotonic ms. */
+  #freeAt = Number.NEGATIVE_INFINITY;
+
+  constructor(bytesPerSecond: number, ports: { readonly clock: Clock; readonly timers: Timers }) {
+    this.#bytesPerSecond = bytesPerSecond;
+    this.#clock = ports.clock;
+    this.#timers = ports.timers;
+  }
+
+  /** Calls `pass` when the bytes are due. It is never called synchronously, so other work can run in between. */
+  spend(bytes: number, pass: () => void): void {
+    const now = this.#clock.monotonic();
+    const dueAt = Math.max(now, this.#freeAt);
+    this.#freeAt = dueAt + (bytes * 1000) / this.#bytesPerSecond;
+    if (dueAt <= now) this.#timers.afterInput(pass);
+    else this.#timers.after(dueAt - now, pass);
   }
 }

@@ -1,0 +1,313 @@
+import { majority, voterIds } from "../../core/quorum.js";
+import type { RaftCore } from "../../core/raft.js";
+import type { LogIndex, NodeId } from "../../core/types.js";
+import type { PeerStatuses } from "../membership/peers.js";
+import { LIMITS } from "../options.js";
+import type { Clock, ReplicaObserver } from "../ports.js";
+import type { Gate } from "../requests/gate.js";
+
+interface SkewGuardOptions {
+  readonly nodeId: NodeId;
+  readonly skewMaxMs: number;
+  readonly windowMs: number;
+  readonly observer: ReplicaObserver;
+}
+
+/** Makes a leader with a skewed clock transfer leadership, and stamp no entries meanwhile. */
+export class SkewGuard {
+  readonly #options: SkewGuardOptions;
+  readonly #clocks: ClockOffsets;
+  #isSkewed = false;
+  /**
+   * Transfer attempts per voter since another node last led. If a target starts a term but wins no votes, this node is
+   * re-elected and tries the next one.
+   */
+  readonly #attempts = new Map<NodeId, number>();
+  /** The term and the local clock offset (wall minus monotonic) at the last check. */
+  #watchedTerm = 0;
+  #watchedWallMs = 0;
+
+  constructor(options: SkewGuardOptions) {
+    this.#options = options;
+    this.#clocks = new ClockOffsets({ windowMs: options.windowMs });
+  }
+
+  /** @param peerWall the peer's wall clock as its frame carried it */
+  heard(peer: NodeId, now: number, peerWall: number): void {
+    this.#clocks.sample(peer, now, peerWall);
+  }
+
+  /**
+   * Whether the leader's clock is too skewed to stamp an entry. Call it before each stamp, because a stamp in the
+   * future is permanent. A new term or a jump of the local clock triggers a check at once.
+   */
+  forbidsStamp(core: RaftCore, at: Moment): boolean {
+    const leapMs = Math.abs(at.wall - at.now - this.#watchedWallMs);
+    if (core.term !== this.#watchedTerm || leapMs > this.#options.skewMaxMs / 4) this.watch(core, at);
+    return this.#isSkewed;
+  }
+
+  /** Checks the clocks. Called periodically. */
+  watch(core: RaftCore, at: Moment): void {
+    this.#watchedTerm = core.term;
+    this.#watchedWallMs = at.wall - at.now;
+    if (core.leader !== undefined && core.leader !== this.#options.nodeId) this.#attempts.clear();
+    const voters = voterIds(core.configuration);
+    const offsetMs = core.roleName === "leader" ? this.#clocks.medianOffset(this.#options.nodeId, voters, at) : 0;
+    const isSkewed = Math.abs(offsetMs) > this.#options.skewMaxMs;
+    if (isSkewed !== this.#isSkewed) {
+      this.#isSkewed = isSkewed;
+      const text = isSkewed
+        ? "This leader's clock strays from the cluster's"
+        : "This node leads with a steady clock or not at all";
+      this.#options.observer.notice(isSkewed ? "error" : "info", `${text}.`, { offsetMs: Math.round(offsetMs) });
+    }
+    if (!isSkewed) return;
+    const steady = voters.filter((voter) => {
+      const voterOffsetMs = voter === this.#options.nodeId ? undefined : this.#clocks.offsetOf(voter, at);
+      return voterOffsetMs !== undefined && Math.abs(voterOffsetMs - offsetMs) <= this.#options.skewMaxMs;
+    });
+    // A voter heard recently may be gone by now. Prefer the longest log, and try the others before retrying one that
+    // failed to take over.
+    const attemptsOf = (voter: NodeId) => this.#attempts.get(voter) ?? 0;
+    const matchOf = (voter: NodeId) => core.matchIndexOf(voter) ?? 0;
+    const steadier = steady.sort((a, b) => attemptsOf(a) - attemptsOf(b) || matchOf(b) - matchOf(a))[0];
+    if (steadier === undefined || !core.transferLeadership(steadier, at.now)) return;
+    this.#attempts.set(steadier, attemptsOf(steadier) + 1);
+  }
+}
+
+interface Sample {
+  readonly at: number;
+  /** The peer's wall clock minus our monotonic one, in ms, less the time the frame took. */
+  readonly offsetMs: number;
+}
+
+/** The same instant on this node's monotonic and wall clocks, in ms. */
+export interface Moment {
+  readonly now: number;
+  readonly wall: number;
+}
+
+const SAMPLES_PER_PEER_MAX = 16;
+
+/**
+ * Estimates how far the peers' wall clocks are from this node's. Every frame carries its sender's clock. Delays and
+ * local pauses only make a clock look late, so the highest recent sample is the best. Samples are stored relative to
+ * the monotonic clock, so a jump of the local wall clock shows at once.
+ */
+export class ClockOffsets {
+  readonly #windowMs: number;
+  readonly #samples = new Map<NodeId, Sample[]>();
+
+  constructor(options: { readonly windowMs: number }) {
+    this.#windowMs = options.windowMs;
+  }
+
+  /**
+   * @param now monotonic ms
+   * @param peerWall the sender's wall clock as the frame carried it
+   */
+  sample(peer: NodeId, now: number, peerWall: number): void {
+    const offsetMs = peerWall - now;
+    const samples = this.#samples.get(peer) ?? [];
+    const newest = samples.at(-1);
+    // One sample per sixteenth of the window is enough; the best of it stays.
+    if (newest !== undefined && now - newest.at < this.#windowMs / SAMPLES_PER_PEER_MAX) {
+      if (offsetMs > newest.offsetMs) samples[samples.length - 1] = { at: newest.at, offsetMs };
+    } else {
+      samples.push({ at: now, offsetMs });
+      if (samples.length > SAMPLES_PER_PEER_MAX) samples.shift();
+    }
+    this.#samples.set(peer, samples);
+  }
+
+  /** The peer's wall clock minus ours, in ms; undefined when the peer was not heard lately. */
+  offsetOf(peer: NodeId, { now, wall }: Moment): number | undefined {
+    const recent = (this.#samples.get(peer) ?? []).filter((sample) => now - sample.at <= this.#windowMs);
+    if (recent.length === 0) return undefined;
+    return Math.max(...recent.map((sample) => sample.offsetMs)) - (wall - now);
+  }
+
+  /**
+   * The median of the voters' clocks minus ours, in ms, our own (0) included; 0 while fewer than a
+   * majority of them are heard, since then nothing can be said.
+   */
+  medianOffset(self: NodeId, voters: readonly NodeId[], at: Moment): number {
+    const offsets: number[] = [];
+    for (const voter of voters) {
+      const offset = voter === self ? 0 : this.offsetOf(voter, at);
+      if (offset !== undefined) offsets.push(offset);
+    }
+    if (offsets.length * 2 <= voters.length) return 0;
+    offsets.sort((a, b) => a - b);
+    const middle = Math.floor((offsets.length - 1) / 2);
+    const low = offsets[middle] ?? 0;
+    const high = offsets[offsets.length - 1 - middle] ?? 0;
+    // With an even count, use the middle clock nearer to ours, in the leader's favour.
+    return Math.abs(low) < Math.abs(high) ? low : high;
+  }
+}
+
+const DAY_MS = 86_400_000;
+
+interface ClockAheadOptions {
+  /** How far a leader's clock may be from the median; this node's may be as far on the other side. */
+  readonly skewMaxMs: number;
+  /** Effective time of the newest applied entry, ms since the epoch. */
+  readonly stampedAt: () => number;
+  readonly clock: Pick<Clock, "wall">;
+  readonly observer: Pick<ReplicaObserver, "notice">;
+}
+
+/**
+ * Entry time never goes back by itself: after all clocks were ahead, or with a clock that is behind here, numbers get a
+ * future date. The node warns its operator and keeps serving.
+ */
+export class ClockAhead {
+  readonly #toleranceMs: number;
+  readonly #options: ClockAheadOptions;
+  #isReported = false;
+
+  constructor(options: ClockAheadOptions) {
+    this.#options = options;
+    this.#toleranceMs = 2 * options.skewMaxMs;
+  }
+
+  /** How far the cluster's time is ahead of this node's clock. */
+  get aheadMs(): number {
+    return Math.max(0, this.#options.stampedAt() - this.#options.clock.wall());
+  }
+
+  /** A warning for operators; "" if the clocks agree. */
+  get warning(): string {
+    const { aheadMs } = this;
+    if (aheadMs <= this.#toleranceMs) return "";
+    const far = aheadMs >= 2 * DAY_MS ? `${Math.round(aheadMs / DAY_MS)} days` : `${Math.round(aheadMs / 1000)} s`;
+    return (
+      `The cluster's clock is ${far} ahead of this node's, and numbers are dated by it. ` +
+      "Set the clocks of all nodes right, then the cluster's: `folio clock set-back`."
+    );
+  }
+
+  /** Called periodically. */
+  watch(): void {
+    const { warning } = this;
+    if (this.#isReported === (warning !== "")) return;
+    this.#isReported = warning !== "";
+    if (this.#isReported) this.#options.observer.notice("warn", warning);
+    else this.#options.observer.notice("info", "The cluster's clock is not ahead of this node's any more.");
+  }
+}
+
+interface DiskGuardOptions {
+  readonly peers: PeerStatuses;
+  readonly observer: ReplicaObserver;
+  /** How long others may be ahead of this node's own disk. */
+  readonly patienceMs: number;
+}
+
+/**
+ * Transfers leadership when the leader's own disk is the bottleneck. A leader packs no entry during a write and only
+ * applies what it holds durably, so a very slow disk would delay all callers although a majority has the entries.
+ */
+export class DiskGuard {
+  readonly #options: DiskGuardOptions;
+  /** The write that followers have overtaken: the local durable index, and since when in monotonic ms. */
+  #overtaken: { readonly durableIndex: LogIndex; since: number } | undefined;
+  /** Hand-overs begun since another node led. After a failed one, the next voter gets a turn. */
+  #attempts = 0;
+
+  constructor(options: DiskGuardOptions) {
+    this.#options = options;
+  }
+
+  /** Called periodically. */
+  watch(core: RaftCore, now: number): void {
+    const { durableIndex, commitIndex, leader } = core;
+    if (leader !== undefined && leader !== core.id) this.#attempts = 0;
+    if (core.roleName !== "leader" || commitIndex <= durableIndex) {
+      this.#overtaken = undefined;
+      return;
+    }
+    if (this.#overtaken?.durableIndex !== durableIndex) this.#overtaken = { durableIndex, since: now };
+    const behindMs = now - this.#overtaken.since;
+    if (behindMs < this.#options.patienceMs) return;
+    const ahead = this.#options.peers
+      .successors(core)
+      .filter((voter) => (core.matchIndexOf(voter) ?? 0) >= commitIndex);
+    const successor = ahead[this.#attempts % ahead.length];
+    if (successor === undefined || !core.transferLeadership(successor, now)) return;
+    this.#attempts++;
+    this.#overtaken.since = now;
+    const text = "This leader's disk is behind those of a majority: it hands over.";
+    this.#options.observer.notice("warn", text, { behindMs: Math.round(behindMs), successor });
+  }
+}
+
+/** How many election timeouts a reachable majority may stay without a leader before a node that is out campaigns. */
+const LAST_RESORT_TIMEOUTS = 10;
+
+/** Keeps a node that a majority contradicts from leading. */
+export class Abstention {
+  readonly #peers: PeerStatuses;
+  readonly #electionTimeoutMs: number;
+  /** Since when a majority has been reachable without a leader, in monotonic ms. */
+  #stuckSince: number | undefined;
+  #attemptAt = Number.NEGATIVE_INFINITY;
+  #attempts = 0;
+
+  constructor(peers: PeerStatuses, electionTimeoutMs: number) {
+    this.#peers = peers;
+    this.#electionTimeoutMs = electionTimeoutMs;
+  }
+
+  /** Called in every turn, before the core ticks. */
+  watch(core: RaftCore, isOut: boolean, now: number): void {
+    core.abstains = isOut && !this.#isLastResort(core, now);
+    if (!isOut || core.roleName !== "leader" || now < this.#attemptAt) return;
+    const successors = this.#peers.successors(core);
+    const successor = successors[this.#attempts % successors.length];
+    if (successor === undefined || !core.transferLeadership(successor, now)) return;
+    this.#attempts++;
+    // No entry is appended during a hand-over, so failing ones must leave time for the other nodes' commands.
+    this.#attemptAt = now + 2 * this.#electionTimeoutMs;
+  }
+
+  /** If this node's log is the longest, no other can win its vote. It then leads just long enough to pass the log on. */
+  #isLastResort(core: RaftCore, now: number): boolean {
+    const voters = voterIds(core.configuration);
+    const reachable = voters.filter((id) => id === core.id || this.#peers.isReachable(id));
+    const isStuck = !core.hasQuorum && reachable.length >= majority(voters.length);
+    this.#stuckSince = isStuck ? (this.#stuckSince ?? now) : undefined;
+    return now - (this.#stuckSince ?? now) >= LAST_RESORT_TIMEOUTS * this.#electionTimeoutMs;
+  }
+}
+
+const STALLED = `The node's disk has not finished a write for more than ${LIMITS.diskStallMs / 1000} s.`;
+
+/** Notices a log write that neither ends nor fails. The node still answers heartbeats then, but applies nothing. */
+export class DiskStall {
+  readonly #observer: Pick<ReplicaObserver, "notice">;
+  readonly #gate: Gate;
+  #watchedAt = 0;
+  #isStalled = false;
+
+  constructor(observer: Pick<ReplicaObserver, "notice">, gate: Gate) {
+    this.#gate = gate;
+    this.#observer = observer;
+  }
+
+  /** Called periodically. @param since when the write in flight began */
+  watch(now: number, since: number | undefined): void {
+    // Use the previous call's time: after a pause, timers fire before a finished write is reported.
+    const isStalled = since !== undefined && this.#watchedAt - since >= LIMITS.diskStallMs;
+    this.#watchedAt = now;
+    if (isStalled === this.#isStalled) return;
+    this.#isStalled = isStalled;
+    // The others would execute a command, and this node could not say with what result.
+    this.#gate.set("disk", isStalled ? { scope: "writes", reason: STALLED } : undefined);
+    if (isStalled) this.#observer.notice("warn", `${STALLED} The node is not ready until it does.`);
+    else this.#observer.notice("info", "The node's disk writes again.");
+  }
+}

@@ -1,0 +1,231 @@
+import { isVoter } from "../../core/quorum.js";
+import type { RaftCore } from "../../core/raft.js";
+import type { Configuration, LogIndex, NodeId } from "../../core/types.js";
+import { StorageFailure } from "../../storage/log-store.js";
+import type { PeerStatus } from "../../transport/transport.js";
+import { type ReplicaContext, STOPPING } from "../lifecycle.js";
+import type { Membership } from "../membership/membership.js";
+import { LIMITS } from "../options.js";
+import type { AppliedEntry, ApplyObserver } from "../storage/applier.js";
+import { Abstention, ClockAhead, DiskGuard, DiskStall, SkewGuard } from "./guards.js";
+import { nonMemberView, type ReplicaView, type SelfReport, statusOf, viewOf } from "./report.js";
+import { RowsDigest } from "./rows-digest.js";
+import { StateCheck } from "./state-check.js";
+
+/** How long after an applied entry the status is sent more often, so that a lost message is soon repeated. */
+const BUSY_MS = 1000;
+
+/** What the node's readiness depends on in other subsystems. */
+export interface Progress {
+  readonly hasSession: boolean;
+  readonly isFetching: boolean;
+}
+
+/** Judges this node's state, clock and disk, and exchanges status messages with the peers. */
+export class Health implements ApplyObserver {
+  isUnsaved = false;
+  readonly #context: ReplicaContext;
+  readonly #membership: Membership;
+  readonly #rows: RowsDigest;
+  readonly #skew: SkewGuard;
+  readonly #clockAhead: ClockAhead;
+  readonly #slowDisk: DiskGuard;
+  readonly #stalledDisk: DiskStall;
+  readonly #abstention: Abstention;
+  #check: StateCheck;
+  #statusSentAt = Number.NEGATIVE_INFINITY;
+  #reportedIndex: LogIndex = 0;
+  #busyUntil = Number.NEGATIVE_INFINITY;
+
+  constructor(context: ReplicaContext, membership: Membership) {
+    const { nodeId, electionTimeoutMs, maxClockSkewMs: skewMaxMs } = context.options;
+    const { clock, observer } = context.ports;
+    const { peers } = membership;
+    this.#context = context;
+    this.#membership = membership;
+    this.#check = this.#newCheck();
+    this.#rows = new RowsDigest(context, (digest) => this.#check.rowsHashed(digest));
+    this.#skew = new SkewGuard({ nodeId, skewMaxMs, windowMs: 8 * electionTimeoutMs, observer });
+    this.#clockAhead = new ClockAhead({ skewMaxMs, stampedAt: () => context.replicated.time, clock, observer });
+    this.#slowDisk = new DiskGuard({ peers, observer, patienceMs: 2 * electionTimeoutMs });
+    this.#stalledDisk = new DiskStall(observer, context.gate);
+    this.#abstention = new Abstention(peers, electionTimeoutMs);
+  }
+
+  #newCheck(): StateCheck {
+    return new StateCheck(this.#context, () => {
+      this.#statusSentAt = Number.NEGATIVE_INFINITY;
+      this.isUnsaved = true;
+      this.#context.scheduler.wake();
+    });
+  }
+
+  applied(entry: AppliedEntry): boolean {
+    this.#check.applied(entry.index);
+    return this.#rows.isDue(entry);
+  }
+
+  checkpointing(): void {
+    this.isUnsaved = false;
+    this.#check.save();
+  }
+
+  checkpointedAt(index: LogIndex): void {
+    this.#rows.take(index);
+  }
+
+  commandFailed(index: LogIndex): void {
+    this.#check.commandFailed(index);
+  }
+
+  /** Declares this node's state right. Returns why that is refused; undefined if it was done. */
+  trust(): string | undefined {
+    return this.#check.trust();
+  }
+
+  stateReplaced(): void {
+    this.#check = this.#newCheck();
+  }
+
+  membersChanged({ members }: Configuration): void {
+    this.#check.retain(members.map(({ id }) => id));
+  }
+
+  heardClock(peer: NodeId, now: number, peerWall: number): void {
+    this.#skew.heard(peer, now, peerWall);
+  }
+
+  heardStatus(core: RaftCore, from: NodeId, status: PeerStatus): void {
+    this.#membership.peers.heard(from, status);
+    if (this.#membership.counts(from)) this.#check.heard(from, status);
+    // A leader with an older configuration may mean another store by this id.
+    const lost = this.#membership.isCountedBy(from) ? lostEntries(from, status, core) : undefined;
+    if (lost !== undefined) this.#context.lifecycle.fail(lost);
+  }
+
+  /** Keeps a node that is out from leading. Called in every turn, before the core ticks. */
+  restrain(core: RaftCore, now: number): void {
+    this.#abstention.watch(core, this.#check.isOut, now);
+  }
+
+  /** Whether this leader's clock is too skewed to stamp an entry. */
+  forbidsStamp(core: RaftCore, now: number): boolean {
+    return this.#skew.forbidsStamp(core, { now, wall: this.#context.ports.clock.wall() });
+  }
+
+  /** Called periodically, also without a core. */
+  watchDisk(now: number, writingSince: number | undefined): void {
+    this.#stalledDisk.watch(now, writingSince);
+  }
+
+  /** Called periodically. */
+  watch(core: RaftCore, now: number, progress: Progress): void {
+    this.#skew.watch(core, { now, wall: this.#context.ports.clock.wall() });
+    this.#slowDisk.watch(core, now);
+    this.#clockAhead.watch();
+    this.#check.judge();
+    this.report(core, now, progress);
+  }
+
+  /** Entries were applied lately, so the peers' digests must be compared soon. */
+  isBusy(now: number): boolean {
+    return now < this.#busyUntil;
+  }
+
+  /** Sends the status to all peers if that is due. */
+  report(core: RaftCore, now: number, progress: Progress): void {
+    const { replicated, scheduler } = this.#context;
+    if (replicated.applied.index !== this.#reportedIndex) {
+      this.#reportedIndex = replicated.applied.index;
+      this.#busyUntil = now + BUSY_MS;
+      scheduler.housekeeping.hasten();
+    }
+    if (now - this.#statusSentAt < (this.isBusy(now) ? LIMITS.busyStatusIntervalMs : LIMITS.statusIntervalMs)) return;
+    this.#statusSentAt = now;
+    this.sendStatus(this.#membership.peers.connectedPeers, core, progress);
+  }
+
+  /** A peer that reconnects gets the status at once, to learn what it had acknowledged. */
+  sendStatus(peers: readonly NodeId[], core: RaftCore, progress: Progress): void {
+    const status = statusOf(core, this.#selfReport(progress), this.#check.reported);
+    for (const peer of peers) this.#context.ports.transport.send(peer, [status]);
+  }
+
+  view(progress: Progress): ReplicaView {
+    const membership = this.#membership;
+    const timeAheadMs = this.#clockAhead.aheadMs;
+    const warning = this.#clockAhead.warning || membership.warning;
+    const self = { ...this.#selfReport(progress), level: membership.level.inForce, timeAheadMs, warning };
+    return membership.core === undefined ? nonMemberView(self) : viewOf(membership.core, self, membership);
+  }
+
+  #selfReport(progress: Progress): SelfReport {
+    const { nodeId, restAddress, grpcAddress } = this.#context.options;
+    const appliedIndex = this.#context.replicated.applied.index;
+    return { nodeId, restAddress, grpcAddress, appliedIndex, reason: this.#reasonUnready(progress) };
+  }
+
+  #reasonUnready({ isFetching, hasSession }: Progress): string {
+    const { lifecycle, gate, options } = this.#context;
+    if (!lifecycle.isServing) return STOPPING;
+    const { core, reason } = this.#membership;
+    if (reason !== "" || core === undefined) return reason;
+    if (gate.rejection !== "") return gate.rejection;
+    if (core.leader === undefined && !isHandover(core)) return this.#reasonLeaderless();
+    // A voter would start an election, but a learner keeps naming its last leader.
+    if (!core.hasQuorum && !isVoter(core.configuration, core.id)) return "The leader has not been heard for a while.";
+    if (isFetching) return "The node is too far behind, and fetches a snapshot.";
+    if (!hasSession) return this.#reasonUnregistered(core);
+    const lacksVote = options.awaitsVote === true && !isVoter(core.configuration, core.id);
+    return lacksVote ? "The node has caught up, and is waiting to become a voter." : "";
+  }
+
+  /** The node's session only opens once it has applied all the entries it missed. */
+  #reasonUnregistered({ commitIndex }: RaftCore): string {
+    const applied = this.#context.replicated.applied.index;
+    if (applied === commitIndex) return "The node has not registered its session yet.";
+    return `The node applies what it missed: it is at entry ${applied} of ${commitIndex}.`;
+  }
+
+  /** A node that was removed while it was down never hears from a leader again. */
+  #reasonLeaderless(): string {
+    const { peersWithoutThisStore, rejoinAdvice } = this.#membership;
+    if (peersWithoutThisStore.length === 0) return "No leader is known.";
+    const peers = peersWithoutThisStore.map((peer) => `node ${peer}`).join(" and ");
+    return (
+      `No leader is known, and the membership that ${peers} uses does not have this node: it was removed while it ` +
+      `was away. ${rejoinAdvice}`
+    );
+  }
+
+  stop(): void {
+    this.#rows.stop();
+  }
+}
+
+/**
+ * An election that starts while the leader is still heard is a planned one, and calls just wait for it. Reporting it
+ * would make all nodes unready at once, and leave a load balancer without a target.
+ */
+function isHandover({ state }: RaftCore): boolean {
+  return state.now - state.leaderHeardAt < state.options.electionTimeoutMs;
+}
+
+/**
+ * Detects a log that is shorter than what this store acknowledged. Entries and term were durable when it did, and
+ * nothing may shorten the log below that match within the leader's term. In a later term, another leader may have. A
+ * node in an earlier term has also lost the term, and perhaps its vote.
+ */
+function lostEntries(from: NodeId, status: PeerStatus, core: RaftCore): StorageFailure | undefined {
+  if (status.role !== "leader" || core.term > status.term) return undefined;
+  // A snapshot takes the place of the log right now: it holds what was acknowledged.
+  if (core.baseIndex > core.durableIndex) return undefined;
+  const matchIndex = status.matches.find(({ nodeId }) => nodeId === core.id)?.matchIndex ?? 0;
+  if (matchIndex <= core.durableIndex) return undefined;
+  return new StorageFailure(
+    "DAMAGED",
+    `node ${from} knows that this node acknowledged entry ${matchIndex}, but its log ends at entry ` +
+      `${core.durableIndex}: the end of the log was lost, so the node must not take part. Way out: \`folio repair --rejoin\` ` +
+      "sets its directory aside and lets it come back as a new member",
+  );
+}

@@ -1,0 +1,195 @@
+import { OperatingFailure } from "../../../lib/errors.js";
+import type { RaftCore } from "../../core/raft.js";
+import type { NodeId, ReadOutcome } from "../../core/types.js";
+import type { OwnOutcomes } from "../../state-machine/replicated-state.js";
+import type { Forward, ForwardRejected } from "../../transport/transport.js";
+import type { Health } from "../health/health.js";
+import { type ReplicaContext, STOPPING } from "../lifecycle.js";
+import type { Membership } from "../membership/membership.js";
+import { Dispatcher, SessionKeeper } from "./dispatcher.js";
+import { Proposals, type ProposedCommand, type Waiter } from "./proposals.js";
+import { Reads, type ReadWaiter } from "./reads.js";
+
+type HealthChecks = Pick<Health, "commandFailed" | "forbidsStamp">;
+
+/** Carries commands and reads from their callers to the log and back, as far as the gate allows. */
+export class Requests {
+  /** Receives this node's registration and the results of its commands during apply. */
+  readonly ownOutcomes: OwnOutcomes;
+  readonly #context: ReplicaContext;
+  readonly #membership: Membership;
+  readonly #health: HealthChecks;
+  readonly #proposals: Proposals;
+  readonly #reads: Reads;
+  readonly #sessions: SessionKeeper;
+  readonly #dispatcher: Dispatcher;
+
+  constructor(context: ReplicaContext, membership: Membership, health: HealthChecks) {
+    const { gate, options, ports } = context;
+    const { nodeId, electionTimeoutMs, heartbeatMs } = options;
+    const { log, transport, clock, observer, randomness } = ports;
+    const { level } = membership;
+    const firstId = randomness.uint32() * 2 ** 20 + 1;
+    const proposals = new Proposals({ retryMs: 4 * electionTimeoutMs, firstId });
+    const repeatMs = 2 * electionTimeoutMs;
+    const sessions = new SessionKeeper({ nodeId, storeId: log.storeId, nonce: randomness.id(), repeatMs });
+    this.#context = context;
+    this.#membership = membership;
+    this.#health = health;
+    this.#proposals = proposals;
+    this.#sessions = sessions;
+    this.#reads = new Reads({ retryMs: electionTimeoutMs, firstId });
+    this.#dispatcher = new Dispatcher({
+      nodeId,
+      heartbeatMs,
+      proposals,
+      sessions,
+      transport,
+      clock,
+      observer,
+      level,
+      gate,
+    });
+    this.ownOutcomes = sessions.ownOutcomes({
+      // Commands sent under a session that this batch of entries closed will never execute.
+      opened: () => this.leaderChanged(membership.core?.leader),
+      commandFailed: (index) => health.commandFailed(index),
+      settled: (request, result) =>
+        gate.distrust === "" ? proposals.settled(request, result) : proposals.withhold(request, result),
+    });
+  }
+
+  /** A node registers its session after it has applied all that it missed. */
+  get hasSession(): boolean {
+    return this.#sessions.session !== 0;
+  }
+
+  get waitingCount(): number {
+    return this.#proposals.waitingCount + this.#reads.count;
+  }
+
+  propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
+    const { lifecycle, gate } = this.#context;
+    const refusal = lifecycle.isServing ? gate.rejection : STOPPING;
+    if (refusal === "") this.#proposals.submit(command, this.#accept(deadlineMs), waiter);
+    else waiter.fail("NOT_EXECUTED", refusal, 1000);
+  }
+
+  read(deadlineMs: number, waiter: ReadWaiter): void {
+    const { lifecycle, gate } = this.#context;
+    const refusal = lifecycle.isStopped ? STOPPING : gate.staleness;
+    if (refusal === "") this.#reads.add(waiter, this.#accept(deadlineMs));
+    else waiter.fail(refusal);
+  }
+
+  /** Resolves once the gate lets an answer from the current state out. Rejects with OperatingFailure. */
+  passGate(): Promise<void> {
+    const { lifecycle, gate, ports } = this.#context;
+    const { generation } = ports.state;
+    const reason = gate.distrust;
+    return new Promise((resolve, reject) => {
+      const fail = (message: string) => reject(new OperatingFailure("NOT_EXECUTED", message, 1000));
+      // A snapshot opens the gate, but says nothing for an answer from the state that it replaced.
+      const ready = () => (ports.state.generation === generation ? resolve() : fail(reason));
+      if (gate.rejectsReads || lifecycle.isStopped) fail(reason);
+      else this.#reads.addLocal({ ready, fail }, this.#accept(Number.POSITIVE_INFINITY));
+    });
+  }
+
+  /** Schedules the work for a new call, and returns its deadline. */
+  #accept(waitMs: number): number {
+    const { scheduler, ports, options } = this.#context;
+    scheduler.housekeeping.hasten();
+    scheduler.wake();
+    return ports.clock.monotonic() + Math.min(waitMs, options.requestDeadlineMs);
+  }
+
+  received(core: RaftCore, from: NodeId, message: Forward | ForwardRejected, now: number): void {
+    if (message.type === "forward") this.#dispatcher.receiveForward(core, from, message);
+    else this.#dispatcher.receiveRejection(message, now);
+  }
+
+  /** If the node isn't serving, unsent commands fail as not executed. Those in flight are answered once applied. */
+  rejectIfClosed(): void {
+    const { gate } = this.#context;
+    if (gate.rejection !== "") this.#proposals.failQueued(gate.rejection);
+    if (gate.rejectsReads) this.#reads.failAll(gate.rejection);
+    if (this.#membership.service !== "refused") return;
+    this.#rejectAsOutsider();
+    if (this.#membership.core !== undefined) this.#dispatcher.rejectInbox(this.#membership.core);
+  }
+
+  #rejectAsOutsider(): void {
+    this.#proposals.failQueued(this.#membership.reason);
+    this.#reads.failAll(this.#membership.reason);
+  }
+
+  /** Packs or forwards the waiting commands, and asks for one read index for all waiting reads. */
+  dispatch(core: RaftCore, now: number, node: { readonly isWriting: boolean; readonly needsSnapshot: boolean }): void {
+    if (this.#membership.service !== "open") return;
+    const { lifecycle, scheduler, replicated } = this.#context;
+    const { isMember, peers } = this.#membership;
+    const dispatcher = this.#dispatcher;
+    if (this.hasSession && !replicated.isSessionOpen(this.#sessions.session)) {
+      this.#sessions.closed();
+      this.#proposals.retagAll();
+    }
+    // A removed node's commands in flight may still execute until its removal is applied, which closes its session.
+    if (!isMember && !this.hasSession) this.#rejectAsOutsider();
+    // A node that is far behind wouldn't see its own registration until it has caught up.
+    if (lifecycle.isServing && isMember && !node.needsSnapshot) dispatcher.register(core, now);
+    if (core.roleName !== "leader") {
+      dispatcher.rejectInbox(core);
+      const { leader } = core;
+      if (leader !== undefined && isMember && peers.isConnected(leader)) dispatcher.forward(leader, now);
+    } else if (this.#health.forbidsStamp(core, now)) {
+      dispatcher.refuseForSkew(core);
+    } else if (!node.isWriting) {
+      if (dispatcher.isGathering(now)) scheduler.wake();
+      else dispatcher.pack(core, now);
+    }
+    const readId = this.#reads.nextAsk(now);
+    if (readId !== undefined) core.readIndex(readId, now);
+  }
+
+  readAnswered(outcome: ReadOutcome, now: number): void {
+    this.#reads.outcome(outcome, now);
+  }
+
+  /** Called after apply: completes the reads, and the results that waited for the gate. */
+  answer(now: number): void {
+    const { gate, replicated } = this.#context;
+    if (gate.distrust === "") this.#proposals.releaseWithheld();
+    else if (gate.discardsResults) this.#proposals.discardWithheld(gate.distrust);
+    this.#dispatcher.applied(now);
+    if (gate.distrust === "") this.#reads.applied(replicated.applied.index);
+  }
+
+  /** Resends what is unanswered, because messages to the previous leader or on the previous stream may be lost. */
+  leaderChanged(leader: NodeId | undefined): void {
+    this.#dispatcher.leaderChanged();
+    if (leader === undefined) return;
+    this.#proposals.repeatAll();
+    this.#reads.leaderKnown();
+    this.#context.scheduler.wake();
+  }
+
+  /** A snapshot replaced entries. Answers pending commands from the new state, or resends them. */
+  stateReplaced(): void {
+    const { session } = this.#sessions;
+    this.#proposals.discardWithheld("This node's state was replaced before its result for the request was confirmed.");
+    if (session !== 0) this.#proposals.recall((request) => this.#context.replicated.recall(session, request));
+    this.#reads.leaderKnown();
+  }
+
+  expire(now: number): void {
+    const { core } = this.#membership;
+    this.#proposals.expire(now, { repeatUnanswered: core !== undefined && core.roleName !== "leader" });
+    this.#reads.expire(now);
+  }
+
+  failAll(reason: string): void {
+    this.#proposals.failAll(reason);
+    this.#reads.failAll(reason);
+  }
+}

@@ -1,0 +1,107 @@
+import { invariant } from "../../../lib/assert.js";
+import type { RaftCore } from "../../core/raft.js";
+import type { LogCut, LogIndex } from "../../core/types.js";
+import type { ReplicaContext } from "../lifecycle.js";
+import type { Membership } from "../membership/membership.js";
+import type { SnapshotsOfLog, Storage } from "../storage/storage.js";
+import { type BuiltSnapshot, type InstallDone, SnapshotFetcher } from "./fetcher.js";
+import { SnapshotServer } from "./server.js";
+
+/** A subsystem that holds something derived from the state. */
+interface StateUser {
+  stateReplaced(): void;
+}
+
+interface Install {
+  readonly snapshot: BuiltSnapshot;
+  readonly done: InstallDone;
+}
+
+/**
+ * Sends, fetches and installs snapshots. An install takes effect with one write of the log, whose base record names the
+ * state's new generation. Nothing is applied and no checkpoint is in flight from before that write until the store holds
+ * the new state, so a crash leaves the old state with the old log, or the new one with the new.
+ */
+export class Snapshots implements SnapshotsOfLog {
+  readonly server: SnapshotServer;
+  readonly fetcher: SnapshotFetcher;
+  readonly #context: ReplicaContext;
+  readonly #membership: Membership;
+  readonly #storage: Storage;
+  readonly #users: readonly StateUser[];
+  /** The install that waits for its write. */
+  #awaited: Install | undefined;
+
+  constructor(context: ReplicaContext, membership: Membership, storage: Storage, users: readonly StateUser[]) {
+    this.#context = context;
+    this.#membership = membership;
+    this.#storage = storage;
+    this.#users = users;
+    this.server = new SnapshotServer(context, membership, storage.applier);
+    this.fetcher = new SnapshotFetcher(context, membership, (snapshot, done) => {
+      storage.applier.hold(() => context.lifecycle.guarded(() => this.#install({ snapshot, done })));
+    });
+  }
+
+  #install({ snapshot, done }: Install): void {
+    const { core } = this.#membership;
+    if (core === undefined || this.#context.lifecycle.isStopped || !this.#installInCore(core, snapshot)) {
+      this.#storage.applier.release();
+      done("overtaken");
+      return;
+    }
+    this.#awaited = { snapshot, done };
+    this.#context.scheduler.wake();
+  }
+
+  #installInCore(core: RaftCore, { header, builder }: BuiltSnapshot): boolean {
+    const { position, configuration, currentTerm: term } = header;
+    const installed = { position, term, configuration, stateGeneration: builder.generation };
+    const outcome = core.installSnapshot(installed, this.#context.ports.clock.monotonic());
+    if (outcome === "overtaken") return false;
+    this.#storage.entries.snapshotInstalled(position.index, { keepsTail: outcome === "tailKept" });
+    return true;
+  }
+
+  /** Adopts the snapshot if the log's new base refers to it. */
+  baseWritten({ stateGeneration }: LogCut): void {
+    const awaited = this.#awaited;
+    if (awaited === undefined || stateGeneration !== awaited.snapshot.builder.generation) return;
+    this.#awaited = undefined;
+    // A node that failed meanwhile starts on the new state.
+    if (!this.#context.lifecycle.isStopped) this.#adopt(awaited);
+  }
+
+  #adopt({ snapshot, done }: Install): void {
+    const { ports, replicated } = this.#context;
+    const { applier } = this.#storage;
+    const { position } = snapshot.header;
+    const before = replicated.applied.index;
+    ports.state.adopt(snapshot.builder);
+    replicated.reload();
+    const { index, term } = replicated.applied;
+    invariant(index === position.index && term === position.term, "a snapshot holds the state that its header names");
+    invariant(index >= before, "lastApplied never goes back");
+    applier.replaced();
+    this.#membership.applied();
+    for (const user of this.#users) user.stateReplaced();
+    applier.release();
+    done("inForce");
+  }
+
+  pinnedAt(core: RaftCore): LogIndex | undefined {
+    return this.server.pinnedAt(core);
+  }
+
+  /** Ends stalled transfers. */
+  expire(now: number): void {
+    this.server.expire(now);
+    this.fetcher.expire(now);
+  }
+
+  /** Ends all transfers. An install that has begun still completes. */
+  stop(reason: string): void {
+    this.server.stop(reason);
+    this.fetcher.stop(reason);
+  }
+}

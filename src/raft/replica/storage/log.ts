@@ -1,0 +1,180 @@
+import { invariant } from "../../../lib/assert.js";
+import { entrySize } from "../../core/log.js";
+import type { RaftCore } from "../../core/raft.js";
+import type { Entry, LogCut, LogIndex, Position } from "../../core/types.js";
+import { type LogRecovery, type LogStore, StorageFailure } from "../../storage/log-store.js";
+import { LIMITS } from "../options.js";
+import type { ReplicaObserver } from "../ports.js";
+
+/**
+ * Recent entries in memory, consecutive; older ones are read from the log. Entries that are not
+ * durable yet are here and nowhere else, so only durable and applied ones may leave.
+ */
+export class EntryCache {
+  readonly #log: LogStore;
+  readonly #bytesMax: number;
+  /** entries[0] has index #first. */
+  #entries: Entry[] = [];
+  #first: LogIndex;
+  #bytes = 0;
+
+  constructor(log: LogStore, options: { readonly nextIndex: LogIndex; readonly bytesMax: number }) {
+    this.#log = log;
+    this.#first = options.nextIndex;
+    this.#bytesMax = options.bytesMax;
+  }
+
+  /** Adds an entry that joined the log. It replaces the one at its index and everything after. */
+  add(entry: Entry): void {
+    const place = entry.index - this.#first;
+    invariant(place <= this.#entries.length, () => `entry ${entry.index} follows the cached ones`);
+    if (place < 0) {
+      // A divergent tail that began before the cache: all of the cache is gone with it.
+      this.#entries = [];
+      this.#bytes = 0;
+      this.#first = entry.index;
+    } else {
+      for (const removed of this.#entries.splice(place)) this.#bytes -= entrySize(removed);
+    }
+    this.#entries.push(entry);
+    this.#bytes += entrySize(entry);
+  }
+
+  /**
+   * Drops the entries that a snapshot up to `index` covers. Without `keepsTail`, later entries belong to a divergent
+   * log and go too.
+   */
+  snapshotInstalled(index: LogIndex, { keepsTail }: { readonly keepsTail: boolean }): void {
+    // Cached entries that begin later, or go on behind it, stay in their place.
+    if (keepsTail && this.#first + this.#entries.length > index) return;
+    this.#entries = [];
+    this.#bytes = 0;
+    this.#first = index + 1;
+  }
+
+  /** Entries first … last, inclusive, from memory or else from the log (synchronously). */
+  range(first: LogIndex, last: LogIndex): Entry[] {
+    if (first > last) return [];
+    if (first >= this.#first) {
+      const entries = this.#entries.slice(first - this.#first, last + 1 - this.#first);
+      invariant(entries.length === last + 1 - first, () => `entries ${first} to ${last} are in the cache`);
+      return entries;
+    }
+    const stored = this.#log.read(first, Math.min(last, this.#first - 1));
+    return last < this.#first ? stored : stored.concat(this.range(this.#first, last));
+  }
+
+  /** Evicts the oldest entries beyond the limit, but none after `index`. */
+  trim(index: LogIndex): void {
+    if (this.#bytes <= this.#bytesMax) return;
+    let count = 0;
+    // Down to three quarters at once, so that shifting the array is rare.
+    const target = this.#bytesMax * 0.75;
+    for (const entry of this.#entries) {
+      if (entry.index > index || this.#bytes <= target) break;
+      this.#bytes -= entrySize(entry);
+      count++;
+    }
+    this.#entries.splice(0, count);
+    this.#first += count;
+  }
+}
+
+interface CompactionOptions {
+  readonly entriesMax: number;
+  readonly bytesMax: number;
+  readonly tailEntries: number;
+  readonly observer: ReplicaObserver;
+}
+
+export interface LogPins {
+  /** The lowest index that a snapshot in transit still needs; undefined: none. */
+  pinnedAt(core: RaftCore): LogIndex | undefined;
+}
+
+/**
+ * Compacts the log below the durable checkpoint once it is large, keeping a tail for peers that lag a little. Entries
+ * after a snapshot in transit are kept too, up to a hard limit, so that a slow receiver can't make the log grow without
+ * bound.
+ */
+export class Compaction {
+  readonly #options: CompactionOptions;
+  /** The checkpoint for which the target was last computed. */
+  #lookedAt: LogIndex = 0;
+  /** The index to compact to, over several writes. */
+  #target: LogIndex = 0;
+  /** The cut that is not durable yet: at most one. */
+  #outstanding: { readonly from: LogIndex } | undefined;
+
+  constructor(options: CompactionOptions) {
+    this.#options = options;
+  }
+
+  /** @param checkpointIndex what is durable in the state store: no entry above it is ever cut */
+  cutIfDue(core: RaftCore, checkpointIndex: LogIndex, now: number, pins: LogPins): void {
+    if (this.#outstanding !== undefined) return;
+    if (checkpointIndex !== this.#lookedAt) {
+      this.#lookedAt = checkpointIndex;
+      this.#target = Math.max(this.#target, this.#wanted(core, checkpointIndex, pins));
+    }
+    const from = core.baseIndex;
+    if (this.#target <= from) return;
+    this.#outstanding = { from };
+    core.compact(Math.min(this.#target, from + LIMITS.cutEntriesMax), now);
+  }
+
+  /** Called when the log's new base is durable, after a compaction or a snapshot. */
+  baseWritten(base: LogCut): void {
+    const cut = this.#outstanding;
+    this.#outstanding = undefined;
+    if (cut === undefined || base.stateGeneration !== undefined) return;
+    const baseIndex = base.position.index;
+    this.#options.observer.logCut({ baseIndex, entries: baseIndex - cut.from });
+  }
+
+  #wanted(core: RaftCore, checkpointIndex: LogIndex, pins: LogPins): LogIndex {
+    const base = core.baseIndex;
+    if (checkpointIndex <= base) return base;
+    const { log } = core.state;
+    const entries = checkpointIndex - base;
+    const bytes = log.bytesBetween(base, checkpointIndex);
+    if (entries <= this.#options.entriesMax && bytes <= this.#options.bytesMax) return base;
+    let target = Math.max(base, checkpointIndex - this.#options.tailEntries);
+    // Entries may be large: the tail is a fraction of the log by bytes, too.
+    while (target < checkpointIndex && log.bytesBetween(target, checkpointIndex) > this.#options.bytesMax / 2) target++;
+    const pinned = pins.pinnedAt(core);
+    const isPinned =
+      entries <= LIMITS.pinnedEntriesFactor * this.#options.entriesMax &&
+      bytes <= LIMITS.pinnedBytesFactor * this.#options.bytesMax;
+    return pinned === undefined || !isPinned ? target : Math.max(base, Math.min(target, pinned));
+  }
+}
+
+const WAY_OUT =
+  "so this node must not take part. Way out: `folio repair --rejoin` sets its directory aside and lets it come back as a new " +
+  "member; for a node that is alone, `folio restore` makes a new cluster from a backup";
+
+/**
+ * Checks the log and the state against each other. A log that ends before the checkpoint has lost acknowledged entries.
+ * A state from before the log's base has lost all or some of its data.
+ * @throws StorageFailure DAMAGED
+ */
+export function assertLogHoldsState({ base, terms }: LogRecovery, applied: Position): void {
+  if (applied.index < base.index) {
+    throw contradiction(
+      `the log begins behind entry ${base.index}, but the state is of entry ${applied.index} of term ${applied.term}: the ` +
+        "state that the log continues from is lost",
+    );
+  }
+  const term = applied.index === base.index ? base.term : terms[applied.index - base.index - 1];
+  if (term === applied.term) return;
+  const found = term === undefined ? `ends at entry ${base.index + terms.length}` : `has term ${term} there`;
+  throw contradiction(
+    `the state was checkpointed at entry ${applied.index} of term ${applied.term}, but the log ${found}: entries that this ` +
+      "node acknowledged are lost",
+  );
+}
+
+function contradiction(finding: string): StorageFailure {
+  return new StorageFailure("DAMAGED", `${finding}, ${WAY_OUT}`);
+}
