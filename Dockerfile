@@ -24,7 +24,7 @@ LABEL org.opencontainers.image.title="Folio" \
   org.opencontainers.image.version="0.1.0" \
   org.opencontainers.image.licenses="MIT"
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
-RUN node --version && groupadd --gid 1000 node && useradd --uid 1000 --gid node node && install -d -o node -g node /data
+RUN node --version && groupadd --gid 1000 node && useradd --uid 1000 --gid node node && install -d -o node -g node /data /archive
 # The flag keeps a quiet node fast: docs/performance.md
 RUN printf '#!/bin/sh\nexec node --no-memory-reducer /folio/dist/bin/folio/main.js "$@"\n' > /usr/local/bin/folio && chmod +x /usr/local/bin/folio
 WORKDIR /folio

@@ -15,6 +15,7 @@ x-logging: &logging
   options: { max-size: 10m, max-file: "3" }
 
 x-env-file: &env-file
+  - { path: cluster/earlier-images.env, required: false }
   - { path: .env, required: false }
 
 x-node: &node
@@ -43,8 +44,20 @@ x-node: &node
     start_period: 120s
     retries: 3
 
+# These lines of .env are for Compose itself. If they reached the nodes, changing one would restart them all at once.
+x-not-for-nodes: &not-for-nodes
+  COMPOSE_PROFILES: ""
+  FOLIO_BACKUP_KEY: ""
+  FOLIO_GRAFANA_PASSWORD: ""
+  FOLIO_KEEP_BACKUPS: ""
+
+x-archive: &archive
+  # Or s3://bucket/path. An empty value turns the archive off.
+  BACKUP_TO: ${BACKUP_TO-/archive}
+
 # HOST and the ports are fixed, because .env may also be used for a node outside of a container.
 x-settings: &settings
+  <<: [*not-for-nodes, *archive]
   HOST: 0.0.0.0
   PORT: "8080"
   GRPC_PORT: "9090"
@@ -53,7 +66,7 @@ x-settings: &settings
   SEQUENCES_FILE: /etc/folio/sequences.yaml
   AUTO_REJOIN: ${AUTO_REJOIN:-true}
   # The proxy checks /ready twice a second.
-  SHUTDOWN_DRAIN_MS: ${SHUTDOWN_DRAIN_MS:-1000}
+  SHUTDOWN_DRAIN_MS: ${FOLIO_SHUTDOWN_DRAIN_MS:-${SHUTDOWN_DRAIN_MS:-1000}}
   # These can also come from the shell or an --env-file.
   FOLIO_API_KEYS:
   FOLIO_ADMIN_API_KEYS:
@@ -74,8 +87,15 @@ x-voter: &voter
   LEAVE: "false"
   # These nodes create the cluster. The others join it.
   PEERS: ${FOLIO_PEERS:-1=folio-1:7070,2=folio-2:7070,3=folio-3:7070}
+  # Earlier images don't start with both PEERS and JOIN.
+  JOIN: ""
   # If the first three lose their volumes, they find these and don't create a second cluster.
-  JOIN: folio-4:7070,folio-5:7070
+  OTHER_PEERS: folio-4:7070,folio-5:7070
+
+x-later-voter: &later-voter
+  <<: *voter
+  # Earlier images must find their own id here.
+  PEERS: ${FOLIO_PEERS:-1=folio-1:7070,2=folio-2:7070,3=folio-3:7070,4=folio-4:7070,5=folio-5:7070}
 
 x-learner: &learner
   <<: *settings
@@ -111,7 +131,7 @@ services:
       NODE_ID: "1"
       ADVERTISE_ADDRESS: folio-1
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}0:8080", "127.0.0.1:9090:9090"]
-    volumes: ["folio-1:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-1:}/tls"]
+    volumes: ["folio-1:/data", "archive:/archive", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-1:}/tls"]
 
   folio-2:
     <<: *node
@@ -120,7 +140,7 @@ services:
       NODE_ID: "2"
       ADVERTISE_ADDRESS: folio-2
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}1:8080", "127.0.0.1:9091:9090"]
-    volumes: ["folio-2:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-2:}/tls"]
+    volumes: ["folio-2:/data", "archive:/archive", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-2:}/tls"]
 
   folio-3:
     <<: *node
@@ -129,27 +149,27 @@ services:
       NODE_ID: "3"
       ADVERTISE_ADDRESS: folio-3
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}2:8080", "127.0.0.1:9092:9090"]
-    volumes: ["folio-3:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-3:}/tls"]
+    volumes: ["folio-3:/data", "archive:/archive", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-3:}/tls"]
 
   folio-4:
     <<: *node
     profiles: [five]
     environment:
-      <<: *voter
+      <<: *later-voter
       NODE_ID: "4"
       ADVERTISE_ADDRESS: folio-4
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}3:8080", "127.0.0.1:9093:9090"]
-    volumes: ["folio-4:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-4:}/tls"]
+    volumes: ["folio-4:/data", "archive:/archive", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-4:}/tls"]
 
   folio-5:
     <<: *node
     profiles: [five]
     environment:
-      <<: *voter
+      <<: *later-voter
       NODE_ID: "5"
       ADVERTISE_ADDRESS: folio-5
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}4:8080", "127.0.0.1:9094:9090"]
-    volumes: ["folio-5:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-5:}/tls"]
+    volumes: ["folio-5:/data", "archive:/archive", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-5:}/tls"]
 
   # None without --scale, and at most ten (the ports below). They serve reads and forward draws, but never vote.
   learner:
@@ -163,7 +183,7 @@ services:
       ADVERTISE_ADDRESS: auto
       LEAVE: "true"
     # Each container keeps its data in its own anonymous volume.
-    volumes: [/tmp, &learner-certificate "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-auto:}/tls"]
+    volumes: ["archive:/archive", /tmp, &learner-certificate "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-auto:}/tls"]
     ports: ["127.0.0.1:8090-8099:8080", "127.0.0.1:9100-9109:9090"]
 
   # Stock and four stores, on the ports the old inventory system used. cluster/stores.env moves the nodes above to other ports.
@@ -175,7 +195,7 @@ services:
       INVENTORY_PORT: "8081"
       INVENTORY_METRICS_PORT: "9080"
     ports: ["127.0.0.1:8081:8081", "127.0.0.1:9080:9080"]
-    volumes: ["stock:/data", /tmp, *learner-certificate]
+    volumes: ["stock:/data", "archive:/archive", /tmp, *learner-certificate]
     networks: { default: { aliases: [inventory-management-system] } }
 
   store-s1:
@@ -187,7 +207,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8083:8083", "127.0.0.1:3010:3010"]
-    volumes: ["store-s1:/data", /tmp, *learner-certificate]
+    volumes: ["store-s1:/data", "archive:/archive", /tmp, *learner-certificate]
 
   store-s2:
     <<: *shop
@@ -198,7 +218,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8084:8083", "127.0.0.1:3011:3010"]
-    volumes: ["store-s2:/data", /tmp, *learner-certificate]
+    volumes: ["store-s2:/data", "archive:/archive", /tmp, *learner-certificate]
 
   store-s3:
     <<: *shop
@@ -209,7 +229,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8085:8083", "127.0.0.1:3012:3010"]
-    volumes: ["store-s3:/data", /tmp, *learner-certificate]
+    volumes: ["store-s3:/data", "archive:/archive", /tmp, *learner-certificate]
 
   store-s4:
     <<: *shop
@@ -220,7 +240,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8086:8083", "127.0.0.1:3013:3010"]
-    volumes: ["store-s4:/data", /tmp, *learner-certificate]
+    volumes: ["store-s4:/data", "archive:/archive", /tmp, *learner-certificate]
 
   # Keeps seven daily backups; docs/operations/containers.md#back-up-and-restore
   backup:
@@ -229,13 +249,18 @@ services:
     init: true
     profiles: [backups]
     # It exits if its first backup fails, for example because no node is up yet.
+    depends_on: { folio-1: &ready { condition: service_healthy }, folio-2: *ready, folio-3: *ready }
     restart: unless-stopped
     logging: *logging
     read_only: true
     command: [backup, /data, --every, 24h, --keep, "7"]
-    healthcheck: { disable: true }
+    healthcheck:
+      test: [CMD-SHELL, "find /data -maxdepth 1 -name 'folio-*.backup' -mmin -1500 | grep -q ."]
+      interval: 5s
+      start_period: 30m
     env_file: *env-file
     environment:
+      <<: *not-for-nodes
       FOLIO_SERVER: folio-1:8080,folio-2:8080,folio-3:8080
       # Default: the first of ADMIN_API_KEYS.
       FOLIO_API_KEY: ${FOLIO_BACKUP_KEY:-}
@@ -247,11 +272,14 @@ services:
     pull_policy: never
     profiles: [restore]
     logging: *logging
-    network_mode: none
     read_only: true
     command: [restore, --help]
     healthcheck: { disable: true }
+    env_file: *env-file
+    environment:
+      <<: [*not-for-nodes, *archive]
     volumes:
+      - archive:/archive
       - backups:/backups:ro
       - folio-1:/data
       - folio-2:/nodes/2
@@ -322,6 +350,7 @@ configs:
     file: ${FOLIO_SEQUENCES_FILE:-${SEQUENCES_FILE:-./cluster/sequences.yaml}}
 
 volumes:
+  archive:
   # Compose never deletes an external volume, but doesn't create it either.
   backups:
     name: ${COMPOSE_PROJECT_NAME}_backups

@@ -6,12 +6,14 @@ usage() {
   cat <<'END'
 Usage: cluster/compose.sh COMMAND
 
-  upgrade                              build the image, then restart the nodes that changed, one at a time
-  restore [FILE] --safety-distance N   replace the cluster with a backup; asks first, unless you add --yes
-                                       FILE: on this machine or in the backups' volume; default: the newest there
-                                       Other options, such as --keep-keys, go to `folio restore`
-  certs [HOSTS]                        create or renew certificates in ./certs
-                                       HOSTS: more names that clients use, comma-separated
+  upgrade                                build the image, then restart the nodes that changed, one at a time
+  restore [SOURCE] --safety-distance N   replace the cluster with a backup; asks first, unless you add --yes
+  restore [SOURCE] --dry-run             only verify and describe the backup
+                                         SOURCE: a file on this machine or in the backups' volume, /archive, or s3://...
+                                         Default: the archive, or without one the newest file in that volume
+                                         Other options, such as --until and --keep-keys, go to `folio restore`
+  certs [HOSTS]                          create or renew certificates in ./certs
+                                         HOSTS: more names that clients use, comma-separated
 
 Compose's own variables apply, such as COMPOSE_ENV_FILES and COMPOSE_PROJECT_NAME.
 END
@@ -47,6 +49,13 @@ wait_for_voters() {
   done
 }
 
+# With FOLIO_KEEP_BACKUPS, Compose doesn't create this volume, for example on a new machine.
+create_backups_volume() {
+  project=$(compose config | sed -n 's/^name: //p')
+  docker volume inspect "${project}_backups" >/dev/null 2>&1 ||
+    docker volume create --label "com.docker.compose.project=$project" --label com.docker.compose.volume=backups "${project}_backups" >/dev/null
+}
+
 upgrade() {
   [ -n "$(services 'folio-[0-9]+')" ] || fail "there is no cluster to upgrade: run docker compose up -d --wait"
   docker compose build
@@ -69,45 +78,83 @@ upgrade() {
   [ "$learners" -eq 0 ] || compose up -d --no-deps --scale "learner=$((learners))" learner
 }
 
-# Runs a shell command in the `restore` service, with $backup set. A file on this machine arrives on stdin.
-with_backup() {
-  script=$1
-  shift
-  if [ -f "$file" ]; then
-    compose run --rm -T --entrypoint sh restore -ec "backup=/tmp/folio.backup; cat >\$backup; $script" sh "$@" <"$file"
+# Runs a shell command in the `restore` service.
+in_restore() { compose run --rm -T --entrypoint sh restore -ec "$@"; }
+
+# Prefers the archive, unless it doesn't know the backups' cluster: then a new cluster has started since they were made.
+default_source() {
+  in_restore '
+    archive=${FOLIO_BACKUP_TO:-$BACKUP_TO}
+    case $archive in s3://*) exec echo "$archive" ;; esac
+    [ -n "$archive" ] && [ -n "$(ls "$archive")" ] || exec echo /backups
+    cluster=$(folio restore /backups --dry-run -o json 2>/dev/null | grep -oE "[0-9a-f]{32}" | head -n 1)
+    [ ! -d "$archive/$cluster" ] || exec echo "$archive"
+    echo "The archive belongs to another cluster than the backups. To restore the archive instead, name $archive." >&2
+    echo /backups' </dev/null
+}
+
+# Runs `folio restore` on $source. A file on this machine arrives on stdin.
+folio_restore() {
+  set -- --data-dir /data --node-id 1 --address folio-1:7070 --no-next-steps -o table "$@"
+  if [ -n "$local_file" ]; then
+    in_restore 'cat >/tmp/folio.backup; exec folio restore /tmp/folio.backup "$@"' sh "$@" <"$local_file"
   else
-    compose run --rm -T -e "backup=/backups/${file#/backups/}" --entrypoint sh restore -ec "$script" sh "$@" </dev/null
+    compose run --rm -T restore restore "$source" "$@" </dev/null
   fi
 }
 
 restore() {
-  file='' answer=''
-  case ${1:--} in -*) ;; *) file=$1 && shift ;; esac
-  if [ -f "$caller/$file" ]; then file=$caller/$file; fi
+  source='' local_file='' answer='' is_dry_run=''
+  case ${1:--} in -*) ;; *) source=$1 && shift ;; esac
   for option; do
     shift
-    if [ "$option" = --yes ]; then answer=yes; else set -- "$@" "$option"; fi
+    case $option in
+      --yes) answer=yes ;;
+      --dry-run) is_dry_run=yes ;;
+      -h | --help) usage && exit ;;
+      -V | --version | --) fail "restore has no option $option" 2 ;;
+      *) set -- "$@" "$option" ;;
+    esac
   done
-  case " $* " in *' --safety-distance'[\ =]*) ;; *) fail "add --safety-distance N: more than any sequence has drawn since the backup" 2 ;; esac
-  command='folio restore "$backup" --data-dir /data --node-id 1 --address folio-1:7070 -o table "$@"'
-  with_backup "$command --dry-run" "$@"
+  case " $* " in
+    *' --safety-distance'[\ =]*) ;;
+    *) [ -n "$is_dry_run" ] || fail "add --safety-distance N: more than any sequence has drawn since the backup, or auto" 2 ;;
+  esac
+  [ -n "$(docker image ls --quiet folio:local)" ] || docker compose build
+  create_backups_volume
+  for path in "$source" "$caller/$source"; do
+    if [ -f "$path" ]; then local_file=$path; fi
+  done
+  case $source in
+    '') source=$(default_source) ;;
+    /* | s3://*) ;;
+    *) source=/backups/$source ;;
+  esac
+  folio_restore "$@" --dry-run
+  [ -z "$is_dry_run" ] || exit 0
   if [ -z "$answer" ]; then
     printf 'This stops all nodes and replaces their data with this backup. Type "yes": ' >&2
     read -r answer || true
   fi
   [ "$answer" = yes ] || fail "nothing was changed" 2
-  nodes=$(voters)
-  compose rm --stop --force --volumes $nodes $(services 'learner|stock|store-.*')
-  # A node that kept its data would still belong to the old cluster.
-  with_backup 'aside=before-restore-$(date -u +%Y%m%dT%H%M%SZ)
-    for volume in /data /nodes/*; do
-      names=$(ls "$volume" | grep -v -e ^before-restore- -e ^lost+found) || continue
-      (cd "$volume" && mkdir "$aside" && mv $names "$aside")
-    done
-    '"$command"' >/tmp/report
-    sed "/^Start the node/,\$d" /tmp/report' "$@"
-  compose up -d --wait --wait-timeout 300 $nodes
-  echo "The cluster is restored. Each node's volume keeps its old data in before-restore-*, until you delete it."
+  nodes=$(voters) others=$(services 'learner|stock|store-.*')
+  running=$(compose ps --quiet --status running $nodes $others)
+  compose stop $nodes $others
+  status=0
+  folio_restore "$@" --replace /nodes/2 /nodes/3 /nodes/4 /nodes/5 || status=$?
+  case $status in
+    0) ;;
+    # With these codes, `folio restore` has refused before it changed anything.
+    2 | 4)
+      [ -z "$running" ] || docker start $running >/dev/null
+      fail "nothing was restored, and the nodes that were running have been started again" "$status"
+      ;;
+    *) fail "the restore failed, and the nodes are stopped: fix the cause and run it again" "$status" ;;
+  esac
+  # Learners keep the old cluster's data in their containers.
+  compose rm --force --volumes $nodes $others
+  compose up -d --wait --wait-timeout 300 $nodes || fail "the data is restored, but the nodes aren't ready: see docker compose logs folio-1"
+  echo "The cluster is restored."
 }
 
 # As root, so that only root can read ca.key, and only the image's user the nodes' keys.

@@ -34,11 +34,11 @@ metadata:
   labels: { app.kubernetes.io/name: folio }
 data:
   # Any variable of docs/configuration.md. Nodes read it when they start.
-  # The nodes in PEERS create the cluster, unless they find one among those in JOIN.
-  AUTO_REJOIN: "true"
-  JOIN: folio-4.folio-peers:7070,folio-5.folio-peers:7070
-  LOG_LEVEL: info
+  # The nodes in PEERS create the cluster, unless they find one, here or at OTHER_PEERS.
   PEERS: 1=folio-1.folio-peers:7070,2=folio-2.folio-peers:7070,3=folio-3.folio-peers:7070
+  AUTO_REJOIN: "true"
+  LOG_LEVEL: info
+  OTHER_PEERS: folio-4.folio-peers:7070,folio-5.folio-peers:7070
   SHUTDOWN_DRAIN_MS: "5000"
 ---
 # How the nodes find each other, even before they are ready.
@@ -84,7 +84,7 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: folio, app.kubernetes.io/component: voter }
       # Nodes read the ConfigMap at startup, so this checksum triggers a rolling restart when it changes.
-      annotations: { checksum/config: 201172bcd987cd4a3bd117419402e5378996c36bc89ca8f917550ee0636688ae }
+      annotations: { checksum/config: d457f27d239e9f96544cad69998fbd6d152611ec96892ff93b9f98d7a5ca38ce }
     spec:
       # Longer than a node takes to hand leadership over, drain and close.
       terminationGracePeriodSeconds: 30

@@ -13,7 +13,7 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: folio, app.kubernetes.io/component: learner }
       # Nodes read the ConfigMap at startup, so this checksum triggers a rolling restart when it changes.
-      annotations: { checksum/config: 201172bcd987cd4a3bd117419402e5378996c36bc89ca8f917550ee0636688ae }
+      annotations: { checksum/config: d457f27d239e9f96544cad69998fbd6d152611ec96892ff93b9f98d7a5ca38ce }
     spec:
       # A learner leaves the cluster when it is stopped.
       terminationGracePeriodSeconds: 30

@@ -49,7 +49,9 @@ spec:
             - --output=table
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
             - { name: backups, mountPath: /backups, readOnly: true }
       volumes:
         - { name: data, persistentVolumeClaim: { claimName: data-folio-1 } }
+        - { name: tmp, emptyDir: {} }
         - { name: backups, persistentVolumeClaim: { claimName: folio-backups } }

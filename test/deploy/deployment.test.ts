@@ -28,6 +28,14 @@ function startedBy(file: Compose, profile: string | undefined): [string, Compose
   );
 }
 
+/** Compose's own variables are set to "", so that .env can't change them. */
+const FOR_COMPOSE = ["COMPOSE_PROFILES", "FOLIO_BACKUP_KEY", "FOLIO_GRAFANA_PASSWORD", "FOLIO_KEEP_BACKUPS"];
+
+function unreadVariables(node: ComposeNode): readonly string[] {
+  const known = [...variableNames, ...FOR_COMPOSE, "NODE_ENV", "FOLIO_CONTAINER", "FOLIO_SERVER"];
+  return Object.keys(environmentOf(node)).filter((variable) => !known.includes(variable));
+}
+
 const clusters = [
   { title: "three nodes", nodes: startedBy(three, undefined), size: 3 },
   { title: "five nodes", nodes: startedBy(five, "five"), size: 5 },
@@ -63,10 +71,8 @@ for (const { title, nodes, size } of clusters) {
   });
 
   t.test(`${title}: every variable is one that a node reads`, (t) => {
-    const known: readonly string[] = [...variableNames, "NODE_ENV", "FOLIO_CONTAINER", "FOLIO_SERVER"];
     for (const [name, node] of nodes) {
-      const unknown = Object.keys(environmentOf(node)).filter((variable) => !known.includes(variable));
-      t.strictSame(unknown, [], name);
+      t.strictSame(unreadVariables(node), [], name);
     }
     t.end();
   });
@@ -82,7 +88,7 @@ for (const { title, nodes, size } of clusters) {
 
   t.test(`${title}: each node has a volume of its own, time to stop, and a check of its readiness`, (t) => {
     for (const [name, node] of nodes) {
-      t.strictSame(node.volumes, [`${name}:/data`, "/tmp", "/tls"]);
+      t.strictSame(node.volumes, [`${name}:/data`, "archive:/archive", "/tmp", "/tls"]);
       t.equal(node.read_only, true, "nothing else is written");
       t.ok(name in three.volumes, "the volume is declared");
       t.match(node.stop_grace_period, /^[1-9]\d+s$/);
@@ -116,7 +122,11 @@ t.test("stores and their centre are published where callers of the old system lo
       inside,
       name,
     );
-    t.strictSame(node.volumes, [`${name}:/data`, "/tmp", "/tls"], "what a store sold outlives its container");
+    t.strictSame(
+      node.volumes,
+      [`${name}:/data`, "archive:/archive", "/tmp", "/tls"],
+      "what a store sold outlives its container",
+    );
   }
   t.end();
 });
@@ -177,13 +187,13 @@ t.test("--scale learner=N starts learners that ask any founder to let them in an
   );
   t.equal(config.advertiseAddress, "172.18.0.7", "the container's own address: its name means all of them");
   t.strictSame(learner.depends_on, founders, "they stop before those who remove them");
-  t.strictSame(learner.volumes, ["/tmp", "/tls"], "a named volume would be shared by all of them");
-  t.match(learner.stop_grace_period, /^[1-9]\d+s$/);
-  const known: readonly string[] = [...variableNames, "NODE_ENV", "FOLIO_CONTAINER", "FOLIO_SERVER"];
   t.strictSame(
-    Object.keys(environmentOf(learner)).filter((variable) => !known.includes(variable)),
-    [],
+    learner.volumes,
+    ["archive:/archive", "/tmp", "/tls"],
+    "a named volume for data would be shared by all of them",
   );
+  t.match(learner.stop_grace_period, /^[1-9]\d+s$/);
+  t.strictSame(unreadVariables(learner), []);
   t.end();
 });
 
@@ -224,6 +234,27 @@ t.test("a copy of .env.example with all its settings suits every node", async (t
     t.same([nodeId, host, dataDir, peers], [own.nodeId, own.host, own.dataDir, own.peers], name);
     t.match(config, { timeZone: "Europe/Berlin", autoCreate: false, apiKeys: [{ name: "erp" }] }, name);
   }
+});
+
+t.test("Compose's own lines in .env change no node, so they restart none", async (t) => {
+  const dotEnv = Object.fromEntries(FOR_COMPOSE.map((name) => [name, "true"]));
+  for (const [name, node] of Object.entries(compose(dotEnv).services)) {
+    const before = three.services[name];
+    if (before?.environment?.["NODE_ID"]) t.same(environmentOf(node, dotEnv), environmentOf(before), name);
+  }
+});
+
+t.test("every node and the restore use one archive, unless .env names another or none", async (t) => {
+  const targets = (dotEnv: NodeJS.ProcessEnv) =>
+    Object.entries(compose(dotEnv).services)
+      .filter(([name, { environment }]) => name === "restore" || environment?.["NODE_ID"])
+      .map(([, service]) => environmentOf(service, dotEnv)["BACKUP_TO"]);
+  t.same(targets({}), Array(12).fill("/archive"));
+  t.same(targets({ BACKUP_TO: "s3://a/b" }), Array(12).fill("s3://a/b"));
+  t.same(targets({ FOLIO_BACKUP_TO: "s3://a/b" }), Array(12).fill("s3://a/b"));
+  t.same(targets({ BACKUP_TO: "" }), Array(12).fill(""));
+  t.equal(three.volumes["archive"], null, "`down --volumes` deletes it");
+  t.match(instructions("RUN").join("\n"), /install -d -o node .* \/archive/, "the image's user may write there");
 });
 
 t.test("no key is built in: without one, administrators are refused; nothing is open that nobody asked for", (t) => {

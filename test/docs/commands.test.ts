@@ -52,7 +52,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
   },
   {
     page: "docs/operations/containers.md",
-    line: /^(helm|kubectl|for node|folio certs) /,
+    line: /^(helm|kubectl|for node|folio certs|cluster\/kubernetes\/show-backup.sh) /,
     test: "test/deploy/kubernetes/page.ts",
     word: "page.unused",
   },

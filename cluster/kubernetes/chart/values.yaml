@@ -18,18 +18,24 @@ sequences: ""
 tls: false
 # The most learners that the autoscaler may start; 0: none.
 learners: 0
-# The backups' volume, RELEASE-backups, survives upgrades and `helm uninstall`.
 backups:
-  # As in cron; "": no backups. They use the first of ADMIN_API_KEYS, or FOLIO_API_KEY in the secret RELEASE-backup.
+  # The archive for continuous backup, as s3://bucket/path; "": none.
+  to: ""
+  # A secret with the archive's AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, outside AWS, AWS_ENDPOINT_URL.
+  secret: ""
+  # Backup files, as in cron; "": none. Their volume, RELEASE-backups, survives upgrades and `helm uninstall`.
+  # They use the first of ADMIN_API_KEYS, or FOLIO_API_KEY in the secret RELEASE-backup.
   schedule: ""
   keep: 7
   storage: 20Gi
-# `helm install` restores from the backups' volume if safetyDistance is set. Upgrades ignore these values.
+# `helm install` restores if safetyDistance is set. These values apply once, and upgrades ignore them.
 restore:
-  # How many numbers each counter skips: more than any sequence has drawn since the backup.
+  # How many numbers each counter skips: more than any sequence has drawn since the backup. auto: what the archive proposes.
   safetyDistance: null
-  # A file in that volume; "": the newest.
+  # A file in the backups' volume; "": the archive, or without one the newest file.
   file: ""
+  # The time up to which the archive is replayed; "": its end.
+  until: ""
   # false: the backup's API keys are revoked.
   keepKeys: false
 # The ingress's host name, with its certificate in the secret RELEASE-ingress; "": no ingress.

@@ -2,7 +2,7 @@ import { Command, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { CertificateError } from "../../lib/tls/certificates.js";
-import { parseJoin } from "../../node/config/parsers.js";
+import { parseAddresses } from "../../node/config/parsers.js";
 import { askLeader } from "../../node/join/leader-client.js";
 import type { Member } from "../../raft/core/types.js";
 import { PeerClient } from "../../raft/transport/grpc/client.js";
@@ -66,7 +66,7 @@ function asUsage(error: unknown): never {
 
 function addresses(text: string): readonly string[] {
   for (const part of text.split(",")) peerAddress(part.trim());
-  return parseJoin(text);
+  return parseAddresses("JOIN", text);
 }
 
 interface RepairReport {

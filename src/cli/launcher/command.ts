@@ -232,7 +232,7 @@ const samples = fileURLToPath(new URL("../../../cluster/sequences.yaml", import.
 /** Variables that the launcher sets for each node. All others are passed on from this command's environment. */
 const decidedHere: readonly string[] = [
   ...["NODE_ID", "HOST", "ADVERTISE_ADDRESS", "PORT", "GRPC_PORT", "PEER_PORT", "PEERS", "JOIN", "VOTER", "LEAVE"],
-  ...["DATA_DIR", "ADMIN_API_KEYS", "PEER_TLS_DIR", "TLS_DIR"],
+  ...["OTHER_PEERS", "DATA_DIR", "ADMIN_API_KEYS", "PEER_TLS_DIR", "TLS_DIR"],
   ...["STORE_ID", "STORE_PORT", "STORE_PAGE_PORT", ...SERVICE_PORTS],
 ];
 

@@ -7,7 +7,7 @@ import { withSecretFiles } from "../../node/config/secret-files.js";
 const PREFIX = "FOLIO_";
 /** The Compose file sets these for each container, and one .env for all of them must not override that. */
 const PER_CONTAINER =
-  /^(NODE_ID|HOST|ADVERTISE_ADDRESS|(GRPC_|PEER_)?PORT|PEERS|JOIN|VOTER|LEAVE|DATA_DIR|SEQUENCES_FILE)$/;
+  /^(NODE_ID|HOST|ADVERTISE_ADDRESS|(GRPC_|PEER_)?PORT|(OTHER_)?PEERS|JOIN|VOTER|LEAVE|DATA_DIR|SEQUENCES_FILE)$/;
 
 /** Adapts the environment of a process in Folio's image, in place. */
 export function adaptToContainer(env: NodeJS.ProcessEnv): void {

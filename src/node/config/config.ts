@@ -13,8 +13,8 @@ import {
   type Interfaces,
   nodeIdMax,
   ownAddress,
+  parseAddresses,
   parseArchive,
-  parseJoin,
   parseKeys,
   parsePeers,
   plainEnvironment,
@@ -165,7 +165,7 @@ export interface Config extends ShopConfig {
   readonly leave: boolean;
   /** At each start, a node that was removed or has lost its data asks to be a member again. */
   readonly autoRejoin: boolean;
-  /** A founder's JOIN: further addresses at which its cluster may already exist. */
+  /** More addresses at which the cluster may already exist: OTHER_PEERS, and a founder's JOIN. */
   readonly otherAddresses: readonly string[];
   /** Learners with automatic ids are removed after this much silence; 0: never. */
   readonly learnerExpiryMs: number;
@@ -249,6 +249,7 @@ const environmentSchema = Type.Object({
   PEER_PORT: port(7070),
   PEERS: optional("\\S", "id=host:port, comma-separated"),
   JOIN: described(Type.String({ default: "" }), "peer addresses as host:port, comma-separated"),
+  OTHER_PEERS: described(Type.String({ default: "" }), "peer addresses as host:port, comma-separated"),
   VOTER: flag(true),
   LEAVE: flag(false),
   AUTO_REJOIN: flag(false),
@@ -430,14 +431,15 @@ function parseContacts(
   variables: Environment,
   nodeId: Config["nodeId"],
 ): Pick<Place, "peers" | "join" | "otherAddresses"> {
-  const join = parseJoin(variables.JOIN);
+  const join = parseAddresses("JOIN", variables.JOIN);
+  const otherAddresses = parseAddresses("OTHER_PEERS", variables.OTHER_PEERS);
   if (!variables.AUTO_REJOIN || variables.PEERS === undefined) {
     const peers = join.length > 0 ? [] : parsePeers(variables.PEERS ?? presetPeers(variables.PEER_PORT));
-    return { peers, join, otherAddresses: [] };
+    return { peers, join, otherAddresses };
   }
   const peers = parsePeers(variables.PEERS);
-  if (peers.some(({ id }) => id === nodeId)) return { peers, join: [], otherAddresses: join };
-  return { peers: [], join: [...new Set([...peers.map(({ address }) => address), ...join])], otherAddresses: [] };
+  if (peers.some(({ id }) => id === nodeId)) return { peers, join: [], otherAddresses: [...join, ...otherAddresses] };
+  return { peers: [], join: [...new Set([...peers.map(({ address }) => address), ...join])], otherAddresses };
 }
 
 /** The node's id, its addresses, and how it finds the cluster. */

@@ -87,13 +87,13 @@ export function parsePeers(value: string): readonly Founder[] {
 }
 
 /** @throws ConfigError if the text is not host:port, comma-separated; "" is no address at all */
-export function parseJoin(value: string): readonly string[] {
+export function parseAddresses(name: "JOIN" | "OTHER_PEERS", value: string): readonly string[] {
   const addresses = plainList(value);
   const wrong = addresses.find((address) => !isPeerAddress(address));
   if (wrong !== undefined) {
     throw new ConfigError(
-      "JOIN",
-      `JOIN holds ${quoted(wrong)}; expected peer addresses as host:port, comma-separated, such as 10.0.0.1:7070,10.0.0.2:7070${bracketed(wrong)}.`,
+      name,
+      `${name} holds ${quoted(wrong)}; expected peer addresses as host:port, comma-separated, such as 10.0.0.1:7070,10.0.0.2:7070${bracketed(wrong)}.`,
     );
   }
   return [...new Set(addresses)];

@@ -17,6 +17,7 @@ const composed = parse(
   readFileSync(fileURLToPath(new URL("../../../../docker-compose.yml", import.meta.url)), "utf8"),
   {
     merge: true,
+    maxAliasCount: -1,
   },
 ) as { readonly services: { readonly learner: { readonly environment: NodeJS.ProcessEnv } } };
 const { NODE_ID, VOTER, LEAVE } = composed.services.learner.environment;

@@ -27,6 +27,8 @@ const TLS_SETTINGS = "FOLIO_CERTS=./certs\nPEER_TLS_DIR=/tls\nTLS_DIR=/tls\nTLS_
 
 const rest = (id: number) => `http://127.0.0.1:${localPorts(id).rest}`;
 
+const containersOf = (ids: readonly number[]) => ids.flatMap((id) => runningOf(`folio-${id}`));
+
 /** One attempt, on a new connection. @returns the counter, or what went wrong */
 async function draw(id: number, prefix = "SG", key = CLIENT_KEY): Promise<number | string> {
   try {
@@ -111,8 +113,17 @@ async function start(cluster: Cluster): Promise<void> {
   t.match(await draw(1, "SG", ""), "node 1: 401", "draws need a key");
 }
 
+async function backUp(cluster: Cluster): Promise<void> {
+  await cluster.type(/--profile backups/);
+  await cluster.type(/ cp /);
+  cluster.t.match(readdirSync(join(cluster.folder, "backups")), [/^folio-.*\.backup$/]);
+}
+
 async function growAndShrink(cluster: Cluster): Promise<void> {
+  const before = containersOf(THREE);
+  await cluster.type(/KEEP_BACKUPS/);
   await cluster.underLoad(THREE, () => cluster.type(/--profile five/));
+  cluster.t.same(containersOf(THREE), before, "the first three were not restarted");
   await cluster.hasVoters([1, 2, 3, 4, 5]);
   await cluster.terminal.type("docker compose exec folio-1 folio members transfer 5");
   await cluster.underLoad(THREE, async () => {
@@ -127,7 +138,7 @@ async function loseVolume(cluster: Cluster): Promise<void> {
   await cluster.underLoad([1, 2], async () => {
     await cluster.terminal.type("docker compose kill folio-3 && docker compose rm -fv folio-3");
     await cluster.terminal.type("docker volume rm folio_folio-3");
-    await cluster.type(/^docker compose up -d --wait$/);
+    await cluster.type(/--wait folio-3$/);
   });
   await cluster.hasVoters(THREE);
 }
@@ -147,21 +158,49 @@ async function upgrade(cluster: Cluster): Promise<void> {
   await cluster.hasVoters(THREE);
 }
 
-async function backUpAndRestore(cluster: Cluster): Promise<void> {
-  const { t, folder, terminal } = cluster;
-  await cluster.type(/--profile backups/);
-  await eventually("there is a backup", async () => /"file"/.test(await terminal.read("docker compose logs backup")));
-  await cluster.type(/KEEP_BACKUPS/);
-  await cluster.type(/ cp /);
-  t.match(readdirSync(join(folder, "backups")), [/^folio-.*\.backup$/]);
-  const declined = await terminal.attempt(page.find(/ restore /), "no\n");
+const RESTORE = /restore --safety-distance/;
+
+async function previewRestore(cluster: Cluster): Promise<void> {
+  const { t, terminal } = cluster;
+  const before = containersOf(THREE);
+  t.match(await cluster.type(/--dry-run/), /\/archive\/.*proposed_safety_distance/s);
+  t.notMatch(await terminal.type(`${page.find(RESTORE)} --dry-run --yes`), "is restored");
+  const declined = await terminal.attempt(page.find(RESTORE), "no\n");
   t.match(declined, { code: 2, output: /taken_at.*Type "yes".*nothing was changed/s });
+  t.same(containersOf(THREE), before, "no node was touched");
   await cluster.hasVoters(THREE);
-  // The nodes' volumes are lost, and an empty cluster takes their place.
-  await terminal.type("docker compose --profile backups down --volumes --timeout 1");
+}
+
+async function loseAllVolumes(cluster: Cluster): Promise<void> {
+  const { t, terminal } = cluster;
+  await terminal.type("docker compose --profile '*' down --timeout 1");
+  await terminal.type("docker volume rm folio_folio-1 folio_folio-2 folio_folio-3 && docker compose up -d");
+  const reason = () => fetch(`${rest(1)}/ready`).then((response) => response.text(), String);
+  await eventually("the nodes wait for a restore", async () => /folio restore/.test(await reason()));
+  t.match(await draw(1), "node 1: 503");
+  await cluster.type(RESTORE, "yes\n");
+  await cluster.hasVoters(THREE);
+}
+
+/** Only the daily file and .env are left, which says that the backups' volume exists. */
+async function restoreOnNewMachine(cluster: Cluster): Promise<void> {
+  const { t, folder, terminal } = cluster;
+  await cluster.type(/down --volumes/);
+  t.equal(await terminal.read("docker volume ls --quiet --filter name=^folio_"), "folio_backups");
+  await terminal.type("docker volume rm folio_backups");
+  const [file] = readdirSync(join(folder, "backups"));
+  const restore = `cluster/compose.sh restore backups/${file} --safety-distance 10000 --yes`;
+  await terminal.type(restore);
+  await cluster.hasVoters(THREE);
+  t.match(await terminal.attempt(restore), { code: 4, output: "nothing was restored" }, "the same restore is refused");
   await cluster.type(/^docker compose up -d --wait$/);
-  await cluster.type(/ restore /, "yes\n");
   await cluster.hasVoters(THREE);
+}
+
+async function startAfresh(cluster: Cluster): Promise<void> {
+  await cluster.type(/down --volumes/);
+  await cluster.type(/^docker compose up -d --wait$/);
+  cluster.t.equal(await draw(1), 1);
 }
 
 async function continueWithSurvivor(cluster: Cluster): Promise<void> {
@@ -179,9 +218,9 @@ t.test("Compose does what the page says", { skip }, async (t) => {
   if (reason !== undefined) throw new Error(reason);
   const cluster = new Cluster(t);
   try {
-    for (const step of [start, growAndShrink, loseVolume, upgrade, backUpAndRestore, continueWithSurvivor]) {
-      await step(cluster);
-    }
+    const routine = [start, backUp, growAndShrink, loseVolume, upgrade, previewRestore];
+    const disasters = [loseAllVolumes, restoreOnNewMachine, continueWithSurvivor, startAfresh];
+    for (const step of [...routine, ...disasters]) await step(cluster);
   } catch (error) {
     t.comment((await cluster.terminal.attempt("docker compose --profile '*' logs --tail 10 | cut -c -300")).output);
     throw error;

@@ -4,72 +4,15 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { parseAllDocuments } from "yaml";
 import { until } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
+import { byName, type Container, type Resource, render, resourcesIn } from "./render.js";
 
 const manifests = join(root, "cluster/kubernetes");
-const chart = join(manifests, "chart");
 const hasHelm = spawnSync("helm", ["version"]).status === 0;
 const skip = hasHelm || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: there is no Helm here";
 
-interface Resource {
-  readonly kind: string;
-  readonly metadata: { readonly name: string };
-  readonly data?: Readonly<Record<string, string>>;
-  readonly spec?: { readonly replicas?: number; readonly template?: PodTemplate };
-}
-
-interface PodTemplate {
-  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
-  readonly spec: PodSpec;
-}
-
-interface Container {
-  readonly name: string;
-  readonly command?: readonly string[];
-  readonly env: readonly { readonly name: string; readonly value?: string }[];
-  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[];
-  readonly livenessProbe?: Probe;
-  readonly readinessProbe?: Probe;
-  readonly startupProbe?: Probe;
-}
-
-interface Probe {
-  readonly httpGet: { readonly scheme?: string };
-}
-
-interface PodSpec {
-  readonly initContainers?: readonly Container[];
-  readonly containers: readonly Container[];
-  readonly volumes?: readonly {
-    readonly name: string;
-    readonly projected?: { readonly sources: readonly object[] };
-    readonly secret?: object;
-  }[];
-}
-
-function resourcesIn(text: string): readonly Resource[] {
-  return parseAllDocuments(text).flatMap((document) => {
-    if (document.errors.length > 0) throw document.errors[0];
-    const resource = document.toJS() as Resource | null;
-    return resource === null ? [] : [resource];
-  });
-}
-
 const read = (...path: readonly string[]) => readFileSync(join(...path), "utf8");
-
-function render(values: object, release = "folio"): readonly Resource[] {
-  const { status, stdout, stderr } = spawnSync("helm", ["template", release, chart, "--values", "-"], {
-    input: JSON.stringify(values),
-    encoding: "utf8",
-  });
-  if (status !== 0) throw new Error(stderr);
-  return resourcesIn(stdout);
-}
-
-const byName = (resources: readonly Resource[]) =>
-  Object.fromEntries(resources.map((one) => [`${one.kind} ${one.metadata.name}`, one]));
 
 t.test("the plain manifests are what cluster/kubernetes/render.sh writes", { skip }, async (t) => {
   const folder = t.testdir();
@@ -86,6 +29,10 @@ t.test("values that make no sense are rejected by name", { skip }, async (t) => 
   t.throws(() => render({ replica: 5 }), /replica/);
   t.throws(() => render({ backups: { keeps: 5 } }), /keeps/);
   t.throws(() => render({ restore: { file: "folio.backup" } }), /restore.safetyDistance is missing/);
+  t.throws(() => render({ restore: { safetyDistance: "many" } }), /safetyDistance/);
+  t.throws(() => render({ restore: { safetyDistance: 1, file: "a", until: "2026-01-01T00:00Z" } }), /only one of them/);
+  t.throws(() => render({ backups: { to: "/archive" } }), /backups.to/);
+  t.throws(() => render({ settings: { BACKUP_TO: "s3://bucket" } }), /expected backups.to/);
 });
 
 t.test("a wildcard host renders, and so does a restore of one file", { skip }, async (t) => {
@@ -97,14 +44,20 @@ t.test("a wildcard host renders, and so does a restore of one file", { skip }, a
 });
 
 t.test("five nodes, settings and another name reach all that they concern", { skip }, (t) => {
-  const settings = { LOG_ENTRIES_MAX: 1_000_000, LOG_REQUESTS: true, TIME_ZONE: "Europe/Berlin" };
+  const settings = {
+    LOG_ENTRIES_MAX: 1_000_000,
+    LOG_REQUESTS: true,
+    TIME_ZONE: "Europe/Berlin",
+    OTEL_TRACES_SAMPLER_ARG: 0.1,
+  };
   const resources = render({ voters: [1, 2, 3, 4, 5], settings }, "numbers");
   t.notOk(JSON.stringify(resources).includes('"folio-'), "nothing has the name of another release");
   const found = byName(resources);
   t.equal(found["StatefulSet numbers"]?.spec?.replicas, 5);
   t.match(found["ConfigMap numbers"]?.data, {
-    PEERS: /^1=numbers-1\.numbers-peers:7070,.+,3=numbers-3\.numbers-peers:7070$/,
-    JOIN: "numbers-4.numbers-peers:7070,numbers-5.numbers-peers:7070",
+    PEERS: /^1=numbers-1\.numbers-peers:7070,.+,5=numbers-5\.numbers-peers:7070$/,
+    OTEL_TRACES_SAMPLER_ARG: /^0\.1$/,
+    OTHER_PEERS: "numbers-4.numbers-peers:7070,numbers-5.numbers-peers:7070",
     LOG_ENTRIES_MAX: "1000000",
     LOG_REQUESTS: "true",
     TIME_ZONE: "Europe/Berlin",
@@ -140,6 +93,24 @@ t.test("another setting restarts every node, and no upgrade changes how many lea
   const [learners] = podsOf(render({ learners: 5 })).filter(({ kind }) => kind === "Deployment");
   t.equal(learners?.spec.replicas, undefined, "that is the autoscaler's");
   t.end();
+});
+
+t.test("growing and shrinking restart no node", { skip }, async (t) => {
+  const [three, ...others] = [3, 1, 5, 7].map((replicas) => podsOf(render({ replicas })).map(({ pod }) => pod));
+  t.same(others, [three, three, three]);
+});
+
+t.test("nodes and restores get the archive together with its secret", { skip }, async (t) => {
+  const backups = { to: "s3://bucket/folio", secret: "s3" };
+  const found = byName(render({ backups, learners: 1, restore: { safetyDistance: "auto" } }));
+  for (const name of ["StatefulSet folio", "Deployment folio-learner", "Job folio-restore"]) {
+    const [container] = found[name]?.spec?.template?.spec.containers ?? [];
+    t.match(container?.env, [{ name: "BACKUP_TO", value: backups.to }], name);
+    t.same(container?.envFrom?.at(-1), { secretRef: { name: "s3" } }, name);
+  }
+  const job = found["Job folio-restore"]?.spec?.template?.spec;
+  t.match(job?.containers, [{ args: ["restore", backups.to, "--safety-distance=auto"] }]);
+  t.notMatch(JSON.stringify(job?.volumes), "folio-backups", "it needs no volume of backups");
 });
 
 t.test("probes speak as the port does", { skip }, (t) => {

@@ -13,7 +13,8 @@ import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal
 
 const page = new PageCommands("Kubernetes");
 const IMAGE = process.env["FOLIO_TEST_IMAGE"] ?? "folio:local";
-const PLACEHOLDERS: Readonly<Record<string, string>> = { KEY: ADMIN_KEY, CLIENT_KEY, IMAGE };
+const [S3_KEY, S3_SECRET, S3_URL] = ["an-s3-key", "an-s3-secret", "http://s3:8333"];
+const PLACEHOLDERS: Readonly<Record<string, string>> = { KEY: ADMIN_KEY, CLIENT_KEY, IMAGE, S3_KEY, S3_SECRET, S3_URL };
 const THREE = [1, 2, 3];
 const SERVICE = ["folio"];
 const FIRST_PODS = THREE.map((id) => `folio-${id}.folio-peers`);
@@ -42,7 +43,7 @@ class Release {
 
   /** Types the page's command that matches. */
   type(pattern: RegExp, options = ""): Promise<string> {
-    const line = page.find(pattern).replaceAll(/(?<==)[A-Z_]+\b/g, (word) => PLACEHOLDERS[word] ?? word);
+    const line = page.find(pattern).replaceAll(/(?<==)[A-Z0-9_]+\b/g, (word) => PLACEHOLDERS[word] ?? word);
     return this.terminal.type(`${line} ${options}`.trim());
   }
 
@@ -174,6 +175,9 @@ async function loseVolume(release: Release): Promise<void> {
   await release.hasVoters(THREE);
 }
 
+const RESTORE = /^helm install .*restore=/;
+const REINSTALL = "helm install folio cluster/kubernetes/chart -f values.yaml";
+
 async function backUpAndRestore(release: Release): Promise<void> {
   const { t, terminal } = release;
   const larger = await terminal.attempt(
@@ -184,12 +188,60 @@ async function backUpAndRestore(release: Release): Promise<void> {
   await release.type(/create job/);
   await terminal.type("kubectl wait --for condition=Complete job/first-backup --timeout 300s");
   await release.type(/get values/);
+  const [file] = /folio-\w+\.backup/.exec(await release.type(/show-backup/)) ?? [];
+  t.match(await terminal.attempt(`${page.find(/show-backup/)} --set restore.file=typo`), {
+    code: 1,
+    output: "no file",
+  });
   await release.untilDrawing(SERVICE);
   await release.type(/uninstall/);
-  const early = await terminal.attempt(page.find(/restore.safetyDistance/));
+  const early = await terminal.attempt(page.find(RESTORE));
   t.match(early, { code: 1, output: "still belongs to the old cluster" });
   await release.type(/delete pvc/);
-  await release.type(/restore.safetyDistance/);
+  await terminal.type(`${REINSTALL} --wait --set restore.safetyDistance=2000,restore.file=${file}`);
+  await release.hasVoters(THREE);
+}
+
+/** Runs this machine's SeaweedFS in a pod, since the cluster may reach neither this machine nor a registry. */
+async function startS3({ terminal }: Release): Promise<void> {
+  const server =
+    "/tmp/weed server -dir=/tmp -ip=127.0.0.1 -ip.bind=0.0.0.0 -s3 -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=32";
+  const command = ["sh", "-c", `until [ -x /tmp/weed ]; do sleep 1; done; exec ${server}`];
+  const env = [
+    { name: "AWS_ACCESS_KEY_ID", value: S3_KEY },
+    { name: "AWS_SECRET_ACCESS_KEY", value: S3_SECRET },
+  ];
+  const spec = { terminationGracePeriodSeconds: 1, containers: [{ name: "s3", image: IMAGE, command, env }] };
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "s3", labels: { app: "s3" } }, spec };
+  await terminal.read("kubectl create -f - && kubectl expose pod s3 --port 8333", JSON.stringify(pod));
+  await terminal.read("kubectl wait --for condition=Ready pod/s3 --timeout 300s");
+  await terminal.read(`kubectl exec -i s3 -- sh -c 'cat >/tmp/weed && chmod +x /tmp/weed' <"$(command -v weed)"`);
+  const bucket = "kubectl exec -i s3 -- timeout 20 /tmp/weed shell -master 127.0.0.1:9333";
+  await eventually("the bucket exists", async () => {
+    const { output } = await terminal.attempt(bucket, "s3.bucket.create -name backups\ns3.bucket.list\n");
+    return /backups\s+size/.test(output);
+  });
+}
+
+/** The release's values still name the file of the last restore. */
+async function restoreFromArchive(release: Release): Promise<void> {
+  const { t, terminal } = release;
+  await startS3(release);
+  await release.type(/secret generic folio-s3/);
+  await release.underLoad(SERVICE, () => release.type(/backups.to/, "--timeout 10m"));
+  await release.type(/get values/);
+  t.match(await release.type(/show-backup/), /s3:\/\/backups\/folio.*proposed_safety_distance/s);
+  await release.type(/uninstall/);
+  const plan = (options = "") => terminal.attempt(`${REINSTALL} --dry-run=server ${options}`);
+  const { code, output } = await plan();
+  t.same([code, /name: folio-restore$/m.test(output)], [0, false], "a plain reinstall keeps the volumes");
+  t.match(output, "Nothing was restored");
+  await release.type(/delete pvc/);
+  t.match(await plan(), { code: 1, output: "they apply once" });
+  t.match(await plan("--set restore.safetyDistance=1000"), { code: 1, output: "restore.file is left" });
+  await terminal.read(`kubectl create job folio-upgrade --image ${IMAGE} -- timeout 600 tail -f /dev/null`);
+  t.match(await release.type(RESTORE), "s3://backups/folio/");
+  t.equal(await terminal.read("kubectl get job folio-upgrade --ignore-not-found"), "", "a leftover hook is deleted");
   await release.hasVoters(THREE);
   const counters = (await release.untilDrawing(SERVICE)).filter(isNumber).map((line) => line.split(" ")[1]);
   t.equal(new Set(counters).size, counters.length, "no number was issued twice");
@@ -205,7 +257,15 @@ t.test("Kubernetes does what the page says", { skip }, async (t) => {
   const release = new Release(t, namespace);
   await release.terminal.read(`kubectl create namespace ${namespace}`);
   try {
-    for (const step of [install, deleteLeader, upgrade, growAndShrink, loseVolume, backUpAndRestore])
+    for (const step of [
+      install,
+      deleteLeader,
+      upgrade,
+      growAndShrink,
+      loseVolume,
+      backUpAndRestore,
+      restoreFromArchive,
+    ])
       await step(release);
   } catch (error) {
     const logs =

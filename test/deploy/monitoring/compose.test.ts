@@ -5,7 +5,8 @@ import { parse } from "yaml";
 import { MONITORING } from "./prometheus.js";
 
 const root = join(MONITORING, "../..");
-const read = (path: string): unknown => parse(readFileSync(join(root, path), "utf8"), { merge: true });
+const read = (path: string): unknown =>
+  parse(readFileSync(join(root, path), "utf8"), { merge: true, maxAliasCount: -1 });
 
 interface Service {
   readonly image: string;

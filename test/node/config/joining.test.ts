@@ -11,6 +11,15 @@ t.test("with AUTO_REJOIN, founders and later nodes share PEERS and JOIN", async 
   t.same([joiner.peers, joiner.join, joiner.learnerExpiryMs], [[], ["a:7070", "b:7070", "c:7070"], 0]);
 });
 
+t.test("OTHER_PEERS adds addresses to probe, and doesn't turn a founder into a joiner", async (t) => {
+  const founder = { PEERS: "1=a:7070,2=b:7070", OTHER_PEERS: "c:7070" };
+  for (const AUTO_REJOIN of ["true", "false"]) {
+    const { peers, join, otherAddresses } = loadConfig({ ...founder, AUTO_REJOIN });
+    t.same([peers.length, join, otherAddresses], [2, [], ["c:7070"]]);
+  }
+  t.throws(() => loadConfig({ ...founder, OTHER_PEERS: "3=c:7070" }), /^OTHER_PEERS holds .*host:port/);
+});
+
 t.test("a node that joins founds nothing, and becomes a voter unless told otherwise", (t) => {
   const config = loadConfig({ ...joining, JOIN: "folio-1:7070, [::1]:7071,folio-1:7070" });
   t.match(config, { nodeId: 4, peers: [], voter: true, leave: false, dataDir: "./data/node-4" });

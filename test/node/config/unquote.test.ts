@@ -15,6 +15,7 @@ t.test("quotes, blanks and carriage returns around a value are no part of it, wh
       LEAVE: "false",
     },
     ...{ API_KEYS: "k1,k2", ADMIN_API_KEYS: "k3", MONITORING_KEYS: "k4", HOLD_LEVEL: "true" },
+    OTHER_PEERS: "folio-4:7070,folio-5:7070",
     BACKUP_TO: "s3://backups/folio",
     BACKUP_KEEP_DAYS: "30",
     AWS_ACCESS_KEY_ID: "id",

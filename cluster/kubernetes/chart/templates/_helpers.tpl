@@ -8,9 +8,9 @@
 {{- .Values.replicas | default (len $voters) | int }}
 {{- end }}
 
-{{- /* The ids of the nodes that create the cluster. They stay the same as it grows and shrinks, so that no pod restarts. */}}
-{{- define "folio.founders" }}{{ seq (min 3 (include "folio.replicas" .) | int) }}{{ end }}
-{{- define "folio.joiners" }}{{ seq 4 (max 5 (include "folio.replicas" .) | int) }}{{ end }}
+{{- /* The ids of the nodes that stay as the cluster grows and shrinks, and of those that come and go. */}}
+{{- define "folio.firstVoters" }}{{ seq (min 3 (include "folio.replicas" .) | int) }}{{ end }}
+{{- define "folio.laterVoters" }}{{ seq 4 (max 5 (include "folio.replicas" .) | int) }}{{ end }}
 
 {{- /* Takes the chart's context, ids separated by spaces, and a port. */}}
 {{- define "folio.addresses" }}
@@ -18,16 +18,23 @@
 {{- regexReplaceAll "[0-9]+" (index . 1) (printf "%s-${0}.%s-peers:%d" $name $name (index . 2)) | replace " " "," }}
 {{- end }}
 
-{{- define "folio.settings" }}
+{{- /* Earlier images must find their own id in PEERS, and don't start if JOIN is set too. */}}
+{{- define "folio.peers" }}
 {{- $peers := list }}
-{{- range splitList " " (include "folio.founders" .) }}
+{{- range splitList " " (seq (include "folio.replicas" . | int)) }}
 {{- $peers = append $peers (printf "%s=%s" . (include "folio.addresses" (list $ . 7070))) }}
 {{- end }}
-{{- $settings := dict "PEERS" (join "," $peers) "JOIN" (include "folio.addresses" (list . (include "folio.joiners" .) 7070)) "AUTO_REJOIN" "true" }}
+{{- join "," $peers }}
+{{- end }}
+
+{{- /* The settings whose change restarts the pods. PEERS isn't one of them: running nodes know the members. */}}
+{{- define "folio.settings" }}
+{{- $settings := dict "OTHER_PEERS" (include "folio.addresses" (list . "4 5" 7070)) "AUTO_REJOIN" "true" }}
+{{- if .Values.settings.BACKUP_TO }}{{ fail "settings.BACKUP_TO is set; expected backups.to, which restores use too" }}{{ end }}
 {{- if .Values.sequences }}{{ $_ := set $settings "SEQUENCES_FILE" "/etc/folio/sequences.yaml" }}{{ end }}
 {{- range $name, $value := .Values.settings }}
-{{- /* Numbers from a file are floats: a million would become 1e+06. */}}
-{{- if kindIs "float64" $value }}{{ $_ := set $settings $name (printf "%.0f" $value) }}
+{{- /* Numbers from a file are floats, and toString would write a million as 1e+06. */}}
+{{- if kindIs "float64" $value }}{{ $_ := set $settings $name (toJson $value) }}
 {{- else if not (kindIs "invalid" $value) }}{{ $_ := set $settings $name (toString $value) }}
 {{- end }}
 {{- end }}
@@ -99,7 +106,14 @@ volumeMounts:
   - { name: tls, mountPath: /tls, readOnly: true }
 {{- end }}
 {{ include "folio.envFrom" . }}
+{{- with .Values.backups.secret }}
+  - secretRef: { name: {{ quote . }} }
+{{- end }}
 env:
+{{- /* Not in the ConfigMap, so that a pod gets the address together with the credentials. */}}
+{{- with .Values.backups.to }}
+  - { name: BACKUP_TO, value: {{ quote . }} }
+{{- end }}
   # Required, so that open access is a choice: "" lets any client draw.
   - name: API_KEYS
     valueFrom: { secretKeyRef: { name: {{ .Release.Name }}, key: API_KEYS } }
@@ -119,4 +133,22 @@ env:
 {{- define "folio.authority" -}}
 - name: tls
   secret: { secretName: {{ .Release.Name }}-node-1, optional: true, items: [{ key: ca.crt, path: ca.crt }] }
+{{- end }}
+
+{{- /* The restore values in one spelling; {} if none is set. */}}
+{{- define "folio.restore" }}
+{{- $restore := .Values.restore | default dict }}
+{{- $set := dict }}
+{{- if not (kindIs "invalid" $restore.safetyDistance) }}
+{{- $_ := set $set "safetyDistance" (toJson $restore.safetyDistance | trimAll "\"") }}
+{{- end }}
+{{- range $name := list "file" "until" "keepKeys" }}
+{{- with get $restore $name }}{{ $_ := set $set $name (toString . | trimPrefix "/backups/") }}{{ end }}
+{{- end }}
+{{- toJson $set }}
+{{- end }}
+
+{{- /* The restore values that were applied last, from templates/restored.yaml; {} if there was no restore. */}}
+{{- define "folio.restored" }}
+{{- dig "data" "values" "{}" (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-restored" .Release.Name)) }}
 {{- end }}

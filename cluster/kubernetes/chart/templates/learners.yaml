@@ -23,7 +23,7 @@ spec:
           {{- include "folio.node" . | nindent 10 }}
             - { name: NODE_ID, value: auto }
             - { name: PEERS, value: "" }
-            - { name: JOIN, value: {{ include "folio.addresses" (list . (include "folio.founders" .) 7070) | quote }} }
+            - { name: JOIN, value: {{ include "folio.addresses" (list . (include "folio.firstVoters" .) 7070) | quote }} }
             - { name: VOTER, value: "false" }
             - { name: LEAVE, value: "true" }
             - name: ADVERTISE_ADDRESS

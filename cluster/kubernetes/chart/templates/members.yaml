@@ -1,6 +1,24 @@
 {{- $replicas := include "folio.replicas" . | int }}
 {{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) | int }}
 {{- range $task := list "upgrade" "rollback" }}
+{{- if and $.Release.IsInstall (lookup "batch/v1" "Job" $.Release.Namespace (printf "%s-%s" $.Release.Name $task)) }}
+---
+# Hooks survive `helm uninstall`, and one that still waits would resize the new cluster. This job replaces it, and runs no pod.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $.Release.Name }}-{{ $task }}
+  annotations: { helm.sh/hook: pre-install, helm.sh/hook-weight: "-2", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded" }
+spec:
+  completions: 0
+  template:
+    spec:
+      restartPolicy: Never
+      {{- include "folio.pod" $ | nindent 6 }}
+      containers:
+        - name: none
+          {{- include "folio.container" $ | nindent 10 }}
+{{- end }}
 ---
 # Before pods change, removes the voters that are about to go, which would otherwise still count toward the majority.
 apiVersion: batch/v1
@@ -28,17 +46,22 @@ spec:
           {{- include "folio.container" $ | nindent 10 }}
           {{- include "folio.envFrom" $ | nindent 10 }}
           env:
-            - { name: FOLIO_SERVER, value: {{ include "folio.addresses" (list $ (include "folio.founders" $) 8080) | quote }} }
+            - { name: FOLIO_SERVER, value: {{ include "folio.addresses" (list $ (include "folio.firstVoters" $) 8080) | quote }} }
           command:
             - sh
             - -ec
             - |
+              if ! command -v folio >/dev/null; then
+                echo 'This image is too old to check or remove voters. To shrink the cluster, use a newer one.'
+                exit {{ if and (eq $task "upgrade") (gt $running $replicas) }}1{{ else }}0{{ end }}
+              fi
               folio members -o csv --deadline 45000 >/tmp/members
               voters=$(grep -c ,voter, /tmp/members)
               if [ "$voters" -gt {{ $replicas }} ]; then exec folio members resize {{ $replicas }} --deadline 240000; fi
               {{- if eq $task "upgrade" }}
               # Kubernetes would replace healthy pods while another is down. An even count means that a voter is rejoining.
-              expected=$((voters | 1))
+              # Never fewer than there are pods, or this would remove the voters that join meanwhile.
+              expected=$(((voters | 1) > {{ $running }} ? voters | 1 : {{ $running }}))
               exec folio members resize $((expected < {{ $replicas }} ? expected : {{ $replicas }})) --deadline 240000
               {{- end }}
           volumeMounts:

@@ -25,7 +25,10 @@ metadata:
   labels: { app.kubernetes.io/name: {{ .Release.Name }} }
 data:
   # Any variable of docs/configuration.md. Nodes read it when they start.
-  # The nodes in PEERS create the cluster, unless they find one among those in JOIN.
+  # The nodes in PEERS create the cluster, unless they find one, here or at OTHER_PEERS.
+  {{- if not .Values.settings.PEERS }}
+  PEERS: {{ include "folio.peers" . }}
+  {{- end }}
   {{- include "folio.settings" . | nindent 2 }}
 {{- if .Values.sequences }}
 ---
@@ -127,7 +130,7 @@ spec:
         - name: certificates
           projected:
             sources:
-{{- range splitList " " (cat (include "folio.founders" .) (include "folio.joiners" .)) }}
+{{- range splitList " " (cat (include "folio.firstVoters" .) (include "folio.laterVoters" .)) }}
               - secret:
                   name: {{ $.Release.Name }}-node-{{ . }}
                   optional: {{ gt (atoi .) 3 }}

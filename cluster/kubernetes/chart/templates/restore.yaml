@@ -1,16 +1,36 @@
-{{- $restore := .Values.restore | default dict }}
-{{- if kindIs "invalid" $restore.safetyDistance }}
-{{- if or $restore.file $restore.keepKeys }}
+{{- $name := .Release.Name }}
+{{- $restore := include "folio.restore" . | fromJson }}
+{{- $restored := include "folio.restored" . | fromJson }}
+{{- $isPreview := (.Values.restore | default dict).preview }}
+{{- $isApplied := and $restore (deepEqual $restore $restored) }}
+{{- $volumes := list }}
+{{- range untilStep 1 8 1 }}
+{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name .) }}{{ $volumes = append $volumes . }}{{ end }}
+{{- end }}
+{{- /* The first volume alone may be left from a restore that failed. */}}
+{{- $isReinstall := and $isApplied (has 1 $volumes) (has 2 $volumes) (has 3 $volumes) }}
+{{- if and $restore (not $restore.safetyDistance) (not $isPreview) }}
 {{- fail "restore.safetyDistance is missing; expected more than any sequence has drawn since the backup" }}
 {{- end }}
-{{- else if .Release.IsInstall }}
-{{- $name := .Release.Name }}
-{{- range untilStep 2 8 1 }}
-{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name .) }}
-{{- fail (printf "data-%s-%d still belongs to the old cluster. Delete the nodes' volumes first: kubectl delete pvc -l app.kubernetes.io/name=%s" $name . $name) }}
+{{- if or $isPreview (and $restore .Release.IsInstall (not $isReinstall)) }}
+{{- $again := printf "To apply them again on purpose, run: kubectl delete configmap %s-restored" $name }}
+{{- if $isApplied }}
+{{- fail (printf "The last restore used the same restore values, and they apply once. Choose a new restore.safetyDistance, or add --set restore=null to restore nothing. %s" $again) }}
+{{- end }}
+{{- range $value := list "file" "until" "keepKeys" }}
+{{- if and (get $restore $value) (eq (get $restore $value) (get $restored $value)) }}
+{{- fail (printf "restore.%s is left from the last restore, and restore values apply once. Add --set restore.%[1]s=null. %s" $value $again) }}
 {{- end }}
 {{- end }}
-{{- if not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-1" $name)) }}
+{{- if and $restore.file $restore.until }}
+{{- fail "restore.until needs the archive, but restore.file names a file; expected only one of them" }}
+{{- end }}
+{{- if not $isPreview }}
+{{- with without $volumes 1 }}
+{{- fail (printf "data-%s-%d still belongs to the old cluster. To keep its data, add --set restore=null. To replace it with a backup, follow docs/operations/containers.md#backups" $name (first .)) }}
+{{- end }}
+{{- end }}
+{{- if not (or $isPreview (has 1 $volumes)) }}
 # The volume that the StatefulSet's first pod will use.
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -24,13 +44,23 @@ spec:
   resources: { requests: { storage: {{ .Values.storage }} } }
 {{- end }}
 ---
+{{- $isFromArchive := and .Values.backups.to (not $restore.file) }}
+{{- if $isPreview }}
+# For show-backup.sh. It mounts no node's volume.
+{{- else }}
 # Restores a backup into that volume, which must be empty. The other nodes join when they start.
+{{- end }}
 apiVersion: batch/v1
 kind: Job
 metadata:
+{{- if $isPreview }}
+  generateName: {{ $name }}-show-backup-
+  namespace: {{ .Release.Namespace }}
+{{- else }}
   name: {{ $name }}-restore
-  labels: { app.kubernetes.io/name: {{ $name }}-backups }
   annotations: { helm.sh/hook: pre-install, helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded", helm.sh/hook-output-log-policy: "hook-succeeded,hook-failed" }
+{{- end }}
+  labels: { app.kubernetes.io/name: {{ $name }}-backups }
 spec:
   backoffLimit: 0
   ttlSecondsAfterFinished: 3600
@@ -45,19 +75,52 @@ spec:
           {{- include "folio.container" . | nindent 10 }}
           args:
             - restore
-            - {{ printf "/backups/%s" ($restore.file | default "" | trimPrefix "/backups/") | quote }}
-            - --safety-distance={{ int64 $restore.safetyDistance }}
+            - {{ ternary .Values.backups.to (printf "/backups/%s" (get $restore "file")) (not (not $isFromArchive)) | quote }}
+            {{- with $restore.safetyDistance }}
+            - --safety-distance={{ . }}
+            {{- end }}
             - --data-dir=/data
             - --node-id=1
             - --address={{ include "folio.addresses" (list . "1" 7070) }}
             - --output=table
+            {{- with $restore.until }}
+            - {{ printf "--until=%s" . | quote }}
+            {{- end }}
             {{- if $restore.keepKeys }}
             - --keep-keys
             {{- end }}
+            {{- if $isPreview }}
+            - --dry-run
+            {{- end }}
+          {{- if .Values.backups.to }}
+          {{- /* The ConfigMap doesn't exist before the installation. */}}
+          envFrom:
+            - secretRef: { name: {{ $name }}, optional: true }
+            {{- with .Values.backups.secret }}
+            - secretRef: { name: {{ quote . }} }
+            {{- end }}
+          env:
+            - { name: BACKUP_TO, value: {{ quote .Values.backups.to }} }
+            {{- range $variable, $value := include "folio.settings" . | fromYaml }}
+            {{- if hasPrefix "AWS_" $variable }}
+            - { name: {{ $variable }}, value: {{ quote $value }} }
+            {{- end }}
+            {{- end }}
+          {{- end }}
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
+            {{- if not $isFromArchive }}
             - { name: backups, mountPath: /backups, readOnly: true }
+            {{- end }}
       volumes:
+        {{- if $isPreview }}
+        - { name: data, emptyDir: {} }
+        {{- else }}
         - { name: data, persistentVolumeClaim: { claimName: data-{{ $name }}-1 } }
+        {{- end }}
+        - { name: tmp, emptyDir: {} }
+        {{- if not $isFromArchive }}
         - { name: backups, persistentVolumeClaim: { claimName: {{ $name }}-backups } }
+        {{- end }}
 {{- end }}

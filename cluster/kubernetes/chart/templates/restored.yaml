@@ -1,0 +1,16 @@
+{{- $restore := include "folio.restore" . | fromJson }}
+{{- $restored := include "folio.restored" . | fromJson }}
+{{- /* An upgrade restores nothing, but earlier charts left no record. Their hook marked the first volume. */}}
+{{- $volume := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-1" .Release.Name) }}
+{{- $isUnrecorded := and (not $restored) (dig "metadata" "annotations" "helm.sh/hook" "" $volume) }}
+{{- if and $restore (or .Release.IsInstall $isUnrecorded) }}
+# `helm get values` carries the restore values along. This record keeps them from being applied twice.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}-restored
+  labels: { app.kubernetes.io/name: {{ .Release.Name }}-backups }
+  annotations: { helm.sh/resource-policy: keep }
+data:
+  values: {{ toJson $restore | quote }}
+{{- end }}

@@ -1,0 +1,63 @@
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { parseAllDocuments } from "yaml";
+import { root } from "../../docs/page.js";
+
+const chart = join(root, "cluster/kubernetes/chart");
+
+export interface Resource {
+  readonly kind: string;
+  readonly metadata: { readonly name: string };
+  readonly data?: Readonly<Record<string, string>>;
+  readonly spec?: { readonly replicas?: number; readonly template?: PodTemplate };
+}
+
+interface PodTemplate {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
+  readonly spec: PodSpec;
+}
+
+export interface Container {
+  readonly name: string;
+  readonly command?: readonly string[];
+  readonly env: readonly { readonly name: string; readonly value?: string }[];
+  readonly envFrom?: readonly object[];
+  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[];
+  readonly livenessProbe?: Probe;
+  readonly readinessProbe?: Probe;
+  readonly startupProbe?: Probe;
+}
+
+interface Probe {
+  readonly httpGet: { readonly scheme?: string };
+}
+
+interface PodSpec {
+  readonly initContainers?: readonly Container[];
+  readonly containers: readonly Container[];
+  readonly volumes?: readonly {
+    readonly name: string;
+    readonly projected?: { readonly sources: readonly object[] };
+    readonly secret?: object;
+  }[];
+}
+
+export function resourcesIn(text: string): readonly Resource[] {
+  return parseAllDocuments(text).flatMap((document) => {
+    if (document.errors.length > 0) throw document.errors[0];
+    const resource = document.toJS() as Resource | null;
+    return resource === null ? [] : [resource];
+  });
+}
+
+export function render(values: object, release = "folio"): readonly Resource[] {
+  const { status, stdout, stderr } = spawnSync("helm", ["template", release, chart, "--values", "-"], {
+    input: JSON.stringify(values),
+    encoding: "utf8",
+  });
+  if (status !== 0) throw new Error(stderr);
+  return resourcesIn(stdout);
+}
+
+export const byName = (resources: readonly Resource[]) =>
+  Object.fromEntries(resources.map((one) => [`${one.kind} ${one.metadata.name}`, one]));
