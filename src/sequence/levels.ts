@@ -86,6 +86,8 @@ const SINCE = {
 
   /** A refusal is stored as a message id and values, so its wording can change (messages.ts). */
   messageIds: 9,
+  /** A restore only lets an import list the numbers drawn before it without their documents. */
+  restoreCoversOlderNumbers: 9,
   /** In a format that it hasn't used, a counter can start again without force. A command names its number's epoch. */
   newSeries: 9,
   /** A sequence records that an overlap was allowed, and definitions that race are compared with each other. */

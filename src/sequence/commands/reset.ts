@@ -168,10 +168,11 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const series = found ?? state.newSeries(prefix, period, scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
+  const reached = Math.min(series.current, newValue);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, newValue);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
   if (context.rules.indexesResets) indexReset(state, series, plan, context.index);
-  if (reset.mayBeIssued === true) skipSafetyDistance(state, sequence, series, days, context);
+  if (reset.mayBeIssued === true) skipSafetyDistance(state, sequence, series, { days, reached }, context);
   ledger.auditedIndex = context.index;
   state.indexAudit(prefix, context.index);
   state.putLedger(sequence);
@@ -219,11 +220,12 @@ function skipSafetyDistance(
   state: SequenceState,
   sequence: Sequence,
   series: Series,
-  days: Days,
+  { days, reached }: { readonly days: Days; readonly reached: number },
   { steadyTime, rules }: CommandContext,
 ): void {
   guardCurrent(series);
   series.wasRestored = rules.strictImports;
+  if (rules.restoreCoversOlderNumbers) series.firstAfterRestore = reached + 1;
   freezePool(state, series, steadyTime);
   noteForm(sequence, series, rules);
   // Documents may be dated ahead: whatever was drawn there belongs to some day of the period.

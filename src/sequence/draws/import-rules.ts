@@ -84,7 +84,7 @@ function knownProblem(
   if (voidMatch === "yes") return undefined;
   const problem = isImported
     ? undefined
-    : (twoSystemsProblem(old, series, first, rules) ?? unusedProblem(state, old, series, known, steadyTime));
+    : (twoSystemsProblem(old, series, known, rules) ?? unusedProblem(state, old, series, known, steadyTime));
   if (problem !== undefined) return problem;
   if (old.documentRef === "" || voidMatch === "unknown") return undefined;
   if (isImported) return importedForOtherDocument(old, first);
@@ -111,12 +111,16 @@ function matchVoidNumber(
   return (record.confirmedIndex ?? record.place.index) >= voided.index ? "unknown" : "no";
 }
 
-/** After a restore, a full list has Folio's own numbers, too. Otherwise two systems issued the same number. */
-function twoSystemsProblem(old: ImportRequest, series: Series, counter: number, rules: Rules): Refused | undefined {
+/** After a restore, a full list also has the numbers that Folio drew before it. Otherwise two systems issued the same number. */
+function twoSystemsProblem(old: ImportRequest, series: Series, known: SlotRange, rules: Rules): Refused | undefined {
+  const drawnTwice = (counter: number) =>
+    refused("CONFLICT", "first", "drawnByTwoSystems", { number: written(old, counter) });
+  const { firstAfterRestore: first = known.last + 1 } = series;
+  const sinceRestore = within(known, { first, last: known.last });
+  if (sinceRestore !== undefined) return drawnTwice(sinceRestore.first);
   if (rules.strictImports && series.wasRestored) return undefined;
   if (!wasMoved(series, old.sequence.definition.start)) return drawnByFolio(old, series);
-  if (!rules.strictImports) return undefined;
-  return refused("CONFLICT", "first", "drawnByTwoSystems", { number: written(old, counter) });
+  return rules.strictImports ? drawnTwice(known.first) : undefined;
 }
 
 /** A number that is released or reserved may still go to another document. */

@@ -59,6 +59,8 @@ export interface Series {
   hasFills: boolean;
   /** A restore skipped a safety distance in this epoch, so a list may hold Folio's own numbers (draws/import-rules.ts). */
   wasRestored: boolean;
+  /** Counters from this one on were skipped by the latest restore, or drawn after it; undefined if that is unknown. */
+  firstAfterRestore: number | undefined;
 }
 
 /** How many numbers are dated on a day. */
@@ -116,6 +118,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     takenUntil: undefined,
     hasFills: false,
     wasRestored: false,
+    firstAfterRestore: undefined,
   };
 }
 
@@ -232,6 +235,7 @@ export function moveCounter(
   series.takenUntil = undefined;
   series.hasFills = false;
   series.wasRestored = false;
+  series.firstAfterRestore = undefined;
 }
 
 /** Treats everything up to the current counter as issued, so that no reset goes back without force. */

@@ -50,8 +50,29 @@ t.test("after a restore, the full list returns the lost numbers to their documen
   t.equal(world.number("A", { documentRef: "b4" }), "A-4");
   t.same(await gapsOf(world), ["6-13 skipped"]);
   t.match(world.refused(takeOver("A", 4, { documentRef: "b6" })), { field: "documentRef" });
-  t.match(world.refused(takeOver("A", 14, { documentRef: "b6" })), { field: "documentRef" });
+  t.match(world.refused(takeOver("A", 14, { documentRef: "b6" })), { ...CONFLICT, field: "first" });
   t.match(world.refused(takeOver("A", 6, { documentRef: "b4" })), { detail: /b4 has A-4 already/ });
+});
+
+t.test("a restore doesn't let a list claim a number that Folio has drawn since", async (t) => {
+  const world = restored();
+  t.equal(world.number("A"), "A-14");
+  t.equal(world.number("A", { documentRef: "new" }), "A-15");
+  await world.restart();
+  for (const list of [takeOver("A", 14), takeOver("A", 1, { count: 15 })]) {
+    t.match(world.refused(list), { ...CONFLICT, detail: /^A-14 was drawn here, so two systems/ });
+  }
+  t.match(world.apply(takeOver("A", 15, { documentRef: "new" })), { repeated: true });
+  t.match(world.apply(takeOver("A", 1, { count: 13 })), { count: 10 }, "older numbers need no document");
+
+  world.reset("A", 15, { mayBeIssued: true });
+  t.equal(world.number("A"), "A-16");
+  t.match(world.apply(takeOver("A", 14, { count: 2 })), { repeated: true }, "they are older than the second restore");
+  t.match(
+    world.refused(takeOver("A", 14, { count: 3 })),
+    { detail: /^A-16 was drawn here/ },
+    "though nothing was skipped",
+  );
 });
 
 t.test("a list that goes beyond the safety distance moves the counter", async (t) => {

@@ -136,6 +136,7 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
     takenUntil: stored.takenUntil,
     hasFills: stored.hasFills,
     wasRestored: stored.wasRestored,
+    firstAfterRestore: stored.firstAfterRestore,
   };
 }
 

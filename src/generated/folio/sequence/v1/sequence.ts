@@ -710,6 +710,8 @@ export interface StoredSeries {
   keptEpochs: number;
   lastVersion: number;
   recentDays: DayCount[];
+  /** Level 9: counters from this one on were skipped by the latest restore, or drawn after it. */
+  firstAfterRestore?: number | undefined;
 }
 
 /** Runs that imports added between the runs of a series, ascending. */
@@ -7005,6 +7007,7 @@ function createBaseStoredSeries(): StoredSeries {
     keptEpochs: 0,
     lastVersion: 0,
     recentDays: [],
+    firstAfterRestore: undefined,
   };
 }
 
@@ -7072,6 +7075,9 @@ export const StoredSeries: MessageFns<StoredSeries> = {
     }
     for (const v of message.recentDays) {
       DayCount.encode(v!, writer.uint32(898).fork()).join();
+    }
+    if (message.firstAfterRestore !== undefined) {
+      writer.uint32(960).uint64(message.firstAfterRestore);
     }
     return writer;
   },
@@ -7255,6 +7261,14 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.recentDays.push(DayCount.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 120: {
+            if (tag !== 960) {
+              break;
+            }
+
+            message.firstAfterRestore = longToNumber(reader.uint64());
             continue;
           }
         }
