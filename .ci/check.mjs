@@ -4,21 +4,20 @@ import { parseArgs } from "node:util";
 import { CheckFailure } from "./checks/outcome.mjs";
 
 const names = [
-  ...[
-    "types",
-    "lint",
-    "imports",
-    "clocks",
-    "dead-code",
-    "generated",
-    "stubs",
-    "protocols",
-    "openapi",
-    "callers",
-    "dependencies",
-    "deployment",
-    "links",
-  ],
+  "types",
+  "lint",
+  "imports",
+  "clocks",
+  "levels",
+  "dead-code",
+  "generated",
+  "stubs",
+  "protocols",
+  "openapi",
+  "callers",
+  "dependencies",
+  "deployment",
+  "links",
 ];
 
 async function load(selected) {

@@ -14,7 +14,7 @@ export interface Waiter {
 
 export interface ProposedCommand extends CommandPart {
   /**
-   * Parts for other machines, from TRANSACTION_LEVEL on. All parts execute or none does, and the waiter gets TransactionResults.
+   * Parts for other machines, once the level has `transactions`. All parts execute or none does, and the waiter gets TransactionResults.
    */
   readonly joined?: readonly CommandPart[];
 }

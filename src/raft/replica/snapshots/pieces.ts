@@ -7,9 +7,6 @@ import { SnapshotDamaged } from "../../storage/snapshot/header.js";
  * A piece starts with eight zero bytes and a kind that no chunk has. It needs no checksum: the joined chunk has one.
  */
 
-/** The first level whose nodes can join pieces. */
-export const PIECES_LEVEL = 7;
-
 const PIECE_BYTES = 65_536;
 /** The transport's limit for a message, and so for a chunk. */
 const CHUNK_BYTES_MAX = 16_777_216;

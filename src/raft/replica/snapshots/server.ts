@@ -2,7 +2,7 @@ import { invariant } from "../../../lib/assert.js";
 import { isVoter } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
-import { levelTooOldMessage } from "../../state-machine/feature-levels.js";
+import { levelTooOldMessage, logSupports } from "../../state-machine/feature-levels.js";
 import type { StorageFailure } from "../../storage/log-store.js";
 import type { SnapshotHeader } from "../../storage/snapshot/header.js";
 import { SnapshotEncoder } from "../../storage/snapshot/stream.js";
@@ -14,7 +14,7 @@ import { DEFAULTS, LIMITS } from "../options.js";
 import type { Clock } from "../ports.js";
 import type { Applier } from "../storage/applier.js";
 import { ByteRateLimiter } from "../timers.js";
-import { PIECES_LEVEL, splitChunk } from "./pieces.js";
+import { splitChunk } from "./pieces.js";
 
 /**
  * Keeps the log after a sent snapshot until its receiver is within the normal tail. Otherwise the receiver would need
@@ -124,7 +124,8 @@ export class SnapshotServer {
     const source = new CheckpointSource({
       header: { clusterId, position, currentTerm, configuration, time: clock.wall(), nodeId, version, level },
       view: state.openView(),
-      splitsChunks: peer !== undefined && (this.#membership.level.reportedBy(peer) ?? level) >= PIECES_LEVEL,
+      splitsChunks:
+        peer !== undefined && logSupports(this.#membership.level.reportedBy(peer) ?? level, "snapshotPieces"),
       rateLimiter: this.#rateLimiter,
       clock,
       over: (ended, failure) => this.#ended(ended, failure),

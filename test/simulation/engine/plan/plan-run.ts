@@ -1,6 +1,5 @@
 import { DEFAULTS } from "../../../../src/raft/replica/options.js";
-import { PIECES_LEVEL } from "../../../../src/raft/replica/snapshots/pieces.js";
-import { FIRST_LEVEL, NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { FIRST_LEVEL, logSupports, NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { ALL_CLOCKS_LEAP } from "../../faults/all-clocks-leap.js";
 import { FAULTS } from "../../faults/catalogue.js";
 import { COMMANDS, READS } from "../../operations/catalogue.js";
@@ -150,7 +149,9 @@ function planSilence(random: Random): Plan["silence"] {
 }
 
 function planLog(random: Random, levels: Plan["levels"]): Plan["log"] {
-  const rateMin = levels.every((level) => level >= PIECES_LEVEL) ? SNAPSHOT_RATE_MIN : WHOLE_CHUNKS_RATE_MIN;
+  const rateMin = levels.every((level) => logSupports(level, "snapshotPieces"))
+    ? SNAPSHOT_RATE_MIN
+    : WHOLE_CHUNKS_RATE_MIN;
   return {
     logEntriesMax: random.chance(0.75) ? random.integer(8, 90) : DEFAULTS.logEntriesMax,
     logBytesMax: random.chance(0.2) ? random.integer(2000, 50_000) : DEFAULTS.logBytesMax,
