@@ -11,8 +11,38 @@ import type { Random } from "../../simulation/engine/random.js";
 
 export interface Proposal {
   readonly parts: readonly CommandPart[];
-  onResult(result: unknown): void;
+  onResult?(result: unknown): void;
 }
+
+/** A scripted log, for a branch that random commands don't reach: what is proposed at each level. */
+export type Story = readonly (readonly [level: number, proposals: readonly Proposal[]])[];
+
+function propose(command: Command): Proposal {
+  return { parts: [{ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }] };
+}
+
+/** Releases a number between two pooled ones, which cuts their range off its steps. */
+const TEAR_POOL = [
+  build.configure("A", { template: "{PREFIX}-{SEQ}", resetRule: "never", gapPolicy: "reuse", step: 10, start: 10 }),
+  ...[10, 15, 20, 30].map((first) => build.takeOver("A", first)),
+  ...[10, 20, 30].map((counter) => build.release({ prefix: "A", counter })),
+  build.release({ prefix: "A", counter: 15, date: "2020-12-01" }),
+].map(propose);
+const DRAWS = [build.draw("A"), build.batch("A", 3, { contiguous: false }), build.draw("A")].map(propose);
+
+/** A newer node sends a field that level 3 ignores. */
+const ASSUME_DATE = [
+  build.configure("A", { chronological: true }),
+  build.takeOver("A", 5, { documentDate: "2020-12-30", isDateAssumed: true }),
+  build.draw("A", { documentDate: "2020-12-29" }),
+].map(propose);
+
+// biome-ignore format: one story a line
+export const NUMBERING_STORIES: readonly Story[] = [
+  [[3, ASSUME_DATE], [4, DRAWS]],
+  [[6, TEAR_POOL], [7, DRAWS]],
+  [[6, [...TEAR_POOL, ...DRAWS]], [8, DRAWS]],
+];
 
 const DAY_MS = 86_400_000;
 const DATES = ["2020-12-31", "2021-01-01", "2020-12-31", "2021-01-01", "2020-11-30", "2021-04-06", "2020-01-05"];
@@ -20,7 +50,24 @@ const ODD_DATES = ["2021-02-30", "2023-01-01", "0221-01-01"];
 const SITES = ["HQ", "HQ", "HQ", "HQ", "B", "HQ ", "K\u00f6ln", "Ko\u0308ln", ""];
 const DOCUMENTS = ["", "", "", "", "x", "x", "y", "y", "z", "w", "x ", "\u00e9", "e\u0301"];
 const lane = (turn: number, nonce = "nonce-one") => `~client-0123456789.0~${turn}~${nonce}`;
-const KEYS = ["", "", "", "", "", "k", "k", "l", "m", '"k"', lane(1), lane(2), lane(2, "nonce-two"), lane(3)];
+const KEYS = [
+  "",
+  "",
+  "",
+  "",
+  "",
+  "k",
+  "k",
+  "l",
+  "m",
+  '"k"',
+  '""',
+  '"\\"k\\""',
+  lane(1),
+  lane(2),
+  lane(2, "nonce-two"),
+  lane(3),
+];
 const FAR_EAST = { timeZone: "Etc/GMT-14", zoneTransitions: [{ from: 0, offsetSeconds: 14 * 3600 }] };
 
 const FORMATS: readonly DefinitionChange[] = [
@@ -50,6 +97,8 @@ const COUNTING = [
   ...each("gapPolicy", "reuse", "reuse", "reuse", "keep"),
   ...each("step", 1, 2, 10, 10),
   ...each("start", 0, 10, 20),
+  { gapPolicy: "reuse", step: 10 },
+  { gapPolicy: "reuse", step: 2 },
 ];
 const CHANGES = [
   ...COUNTING,
@@ -124,8 +173,7 @@ export class NumberingCalls {
     const needsSequence = !this.#definitions.has("A") && random.chance(0.7);
     const command = needsSequence ? build.configure("A", first()) : random.weighted(this.#steps).make();
     if (command === undefined) return undefined;
-    const parts = [{ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }];
-    return { parts, onResult: (result) => this.#learn(command, result as CommandResult) };
+    return { ...propose(command), onResult: (result) => this.#learn(command, result as CommandResult) };
   }
 
   #learn(command: Command, result: CommandResult): void {

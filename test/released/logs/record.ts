@@ -9,22 +9,25 @@ import { SESSION_MACHINE_ID } from "../../../src/raft/state-machine/replicated-s
 import type { CommandPart } from "../../../src/raft/state-machine/state-machine.js";
 import { EARLIER_LEVELS } from "../../cluster/harness/earlier-version.js";
 import { Random } from "../../simulation/engine/random.js";
-import { NumberingCalls, type Proposal } from "./numbering-calls.js";
+import { instrument } from "./coverage.js";
+import { NUMBERING_STORIES, NumberingCalls, type Proposal, type Story } from "./numbering-calls.js";
 import {
   findDifference,
-  type RecordedLog,
+  hasRecording,
   Replayer,
+  readRecording,
   replay,
   SESSION,
-  THIS_VERSION,
   toText,
   type Version,
   writeRecording,
 } from "./replay.js";
-import { ShopCalls } from "./shop-calls.js";
+import { SHOP_STORIES, ShopCalls } from "./shop-calls.js";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
-const LOGS_PER_LEVEL = 16;
+/** Beyond this many, a log is only kept if it executes a new branch. */
+const LOGS_MIN = 16;
+const SEEDS_MAX = Number(process.env["FOLIO_SEEDS"] ?? 100);
 const ENTRIES_PER_LOG = 150;
 const DAY_MS = 86_400_000;
 const PAUSES_MS = [1000, 1000, 130_000, DAY_MS / 2, DAY_MS, 30 * DAY_MS];
@@ -85,72 +88,117 @@ function chooseLevels(level: number, random: Random): number[] {
   return [...new Set([...earlier, level])].sort((a, b) => a - b);
 }
 
-/** Generates a log. This version applies it along the way, so that later commands can refer to earlier results. */
-async function generateLog(releases: readonly Release[], seed: number) {
+/** Builds a log. This version applies it along the way, so that later commands can refer to earlier results. */
+class LogWriter {
+  readonly entries: string[] = [];
+  readonly levels: number[] = [];
+  readonly replayer: Replayer;
+  time = Date.UTC(2020, 11, 31, 8);
+  #request = 0;
+
+  constructor(version: Version) {
+    this.replayer = new Replayer(version);
+    this.#appendOwn({ $case: "register", value: { nodeId: 1, storeId: "store", nonce: "nonce" } });
+  }
+
+  raise(level: number): void {
+    this.levels.push(level);
+    if (level > 1) this.#appendOwn({ $case: "raiseLevel", value: { level } });
+  }
+
+  /** Appends one entry with those proposals that the author's release can encode. */
+  propose(proposals: readonly (Proposal | undefined)[], author: Release | undefined): void {
+    const batch = proposals.flatMap((proposal) => {
+      const parts = proposal && author && encodeAs(author, proposal.parts);
+      return proposal && parts ? [{ request: ++this.#request, parts, proposal }] : [];
+    });
+    const lowWater = batch[0]?.request;
+    if (lowWater === undefined) return;
+    const results = this.#append(
+      batch.map(({ request, parts }) => {
+        const commands = parts.map((part, offset) => ({ request, ...part, ...(offset > 0 && { joined: true }) }));
+        return { session: SESSION, lowWater, commands };
+      }),
+    );
+    for (const { request, proposal } of batch) proposal.onResult?.(results.get(request));
+  }
+
+  #appendOwn(body: SessionCommand["body"]): void {
+    const commands = [{ request: 0, machine: SESSION_MACHINE_ID, payload: SessionCommand.encode({ body }).finish() }];
+    this.#append([{ session: 0, lowWater: 0, commands }]);
+  }
+
+  #append(groups: readonly Group[]): Map<number, unknown> {
+    const batch = { time: this.time, groups: groups.map((group) => Group.encode(group).finish()) };
+    const entry = toText(Batch.encode(batch).finish());
+    this.entries.push(entry);
+    return this.replayer.apply(entry);
+  }
+}
+
+/** @param releases those up to the level that is being recorded */
+function writeRandomLog(log: LogWriter, releases: readonly Release[], seed: number): void {
   const random = new Random(seed, `level ${releases.length}`);
   const levels = chooseLevels(releases.length, random);
-  const replayer = new Replayer(THIS_VERSION);
   const numbering = new NumberingCalls(random);
   const shop = seed % 4 === 0 ? new ShopCalls(random) : undefined;
-  const entries: string[] = [];
-  let time = Date.UTC(2020, 11, 31, 8);
-  let request = 0;
-  const append = (groups: Group[]) => {
-    entries.push(toText(Batch.encode({ time, groups: groups.map((group) => Group.encode(group).finish()) }).finish()));
-    return replayer.apply(entries.at(-1) ?? "");
-  };
-  const appendOwn = (body: SessionCommand["body"]) => {
-    const commands = [{ request: 0, machine: SESSION_MACHINE_ID, payload: SessionCommand.encode({ body }).finish() }];
-    append([{ session: 0, lowWater: 0, commands }]);
-  };
-  const propose = (level: number) => {
-    const proposal: Proposal | undefined = shop && level >= 3 && random.chance(0.9) ? shop.next() : numbering.next();
-    // During a rolling upgrade, some commands come from nodes that already run the new release.
-    const author = releases[(random.chance(0.9) ? level : releases.length) - 1];
-    const parts = proposal && author && encodeAs(author, proposal.parts);
-    if (proposal === undefined || parts === undefined) return [];
-    const id = ++request;
-    const commands = parts.map((part, offset) => ({ request: id, ...part, ...(offset > 0 && { joined: true }) }));
-    return [{ id, commands, proposal }];
-  };
-  appendOwn({ $case: "register", value: { nodeId: 1, storeId: "store", nonce: "nonce" } });
   for (const [stage, level] of levels.entries()) {
-    if (level > 1) appendOwn({ $case: "raiseLevel", value: { level } });
-    while (entries.length < (ENTRIES_PER_LOG * (stage + 1)) / levels.length) {
-      time += random.chance(0.04) ? random.pick(PAUSES_MS) : random.chance(0.005) ? -DAY_MS : 1;
-      const batch = Array.from({ length: random.chance(0.1) ? 3 : 1 }, () => propose(level)).flat();
-      const lowWater = batch[0]?.id;
-      if (lowWater === undefined) continue;
-      const results = append(batch.map(({ commands }) => ({ session: SESSION, lowWater, commands })));
-      for (const { id, proposal } of batch) proposal.onResult(results.get(id));
+    log.raise(level);
+    const next = () => (shop && level >= 3 && random.chance(0.9) ? shop.next() : numbering.next());
+    while (log.entries.length < (ENTRIES_PER_LOG * (stage + 1)) / levels.length) {
+      log.time += random.chance(0.04) ? random.pick(PAUSES_MS) : random.chance(0.005) ? -DAY_MS : 1;
+      // During a rolling upgrade, some commands come from nodes that already run the new release.
+      const author = releases[(random.chance(0.9) ? level : releases.length) - 1];
+      log.propose(Array.from({ length: random.chance(0.1) ? 3 : 1 }, next), author);
     }
   }
-  await replayer.finish();
-  return { name: `log ${seed} (level ${levels.join(", then ")})`, entries };
+}
+
+function writeStory(log: LogWriter, release: Release, story: Story): void {
+  for (const [level, proposals] of story) {
+    log.raise(level);
+    for (const proposal of proposals) log.propose([proposal], release);
+  }
 }
 
 const say = (line: string) => process.stdout.write(`${line}\n`);
 const releases = await Promise.all(EARLIER_LEVELS.map(({ commit }) => loadRelease(commit)));
+const { version, hits, findMissed } = await instrument();
+for (const { level } of EARLIER_LEVELS.filter(({ level }) => hasRecording(level))) {
+  for (const { entries } of readRecording(level).logs) await replay(version, entries);
+}
 for (const argument of process.argv.slice(2)) {
   const level = Number(argument);
   const release = releases[level - 1];
   if (release === undefined) throw new Error(`level ${argument} has no release: add it to EARLIER_LEVELS`);
-  const logs: RecordedLog[] = [];
-  for (let seed = 1; seed <= LOGS_PER_LEVEL; seed++) {
-    const { name, entries } = await generateLog(releases.slice(0, level), seed);
+  const logs = hasRecording(level) ? [...readRecording(level).logs] : [];
+  const before = logs.length;
+  const stories = [...NUMBERING_STORIES, ...SHOP_STORIES].filter((story) => story.at(-1)?.[0] === level);
+  for (let seed = 1; seed <= SEEDS_MAX && (logs.length < LOGS_MIN || findMissed().length > 0); seed++) {
+    const covered = [...hits];
+    const log = new LogWriter(version);
+    const story = stories[seed - 1];
+    if (story === undefined) writeRandomLog(log, releases.slice(0, level), seed);
+    else writeStory(log, release, story);
+    await log.replayer.finish();
+    const { levels, entries } = log;
+    if (logs.length >= LOGS_MIN && hits.size === covered.length) continue;
+    const name = `log ${logs.length + 1} (level ${levels.join(", then ")})`;
     try {
       logs.push({ name, entries, ...(await replay(release, entries)) });
     } catch (error) {
       // Early releases ended the node when a rule threw, so no cluster continued such a log.
-      say(`level ${level}: ${name} is left out, because ${release.commit} stops at it: ${error}`);
+      say(`level ${level}: seed ${seed} is left out, because ${release.commit} stops at it: ${error}`);
+      for (const branch of hits) if (!covered.includes(branch)) hits.delete(branch);
     }
   }
   for (const later of releases.slice(level)) {
-    for (const log of logs) {
+    for (const log of logs.slice(before)) {
       const difference = findDifference(log, await replay(later, log.entries));
       if (difference !== undefined) say(`level ${level}: ${later.commit} disagrees on ${difference}`);
     }
   }
-  writeRecording(level, { commit: release.commit, logs });
-  say(`level ${level}: ${logs.length} logs, applied by ${release.commit}`);
+  if (logs.length > before) writeRecording(level, { commit: release.commit, logs });
+  say(`level ${level}: ${logs.length - before} new logs, applied by ${release.commit}`);
 }
+for (const branch of findMissed()) say(`not executed: ${branch}`);

@@ -1,6 +1,6 @@
 /** The format of recorded logs, and their replay by this version or an earlier one. */
 import { createHash } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
 import { mountMachines } from "../../../src/node/state-machines.js";
@@ -30,7 +30,7 @@ export interface Outcome {
 }
 
 /** The log of one cluster, from its first entry. */
-export interface RecordedLog extends Outcome {
+interface RecordedLog extends Outcome {
   readonly name: string;
   /** The payload of each entry. */
   readonly entries: readonly string[];
@@ -44,6 +44,10 @@ export interface Recording {
 
 function recordingPath(level: number): string {
   return fileURLToPath(new URL(`../../../../test/released/logs/level-${level}.json.br`, import.meta.url));
+}
+
+export function hasRecording(level: number): boolean {
+  return existsSync(recordingPath(level));
 }
 
 export function readRecording(level: number): Recording {

@@ -8,12 +8,28 @@ import { INVENTORY_MACHINE_ID } from "../../../src/shop/domain/inventory/machine
 import { ORDERS_MACHINE_ID } from "../../../src/shop/domain/orders/machine/orders-machine.js";
 import { draw, NOBODY } from "../../sequence/world.js";
 import type { Random } from "../../simulation/engine/random.js";
-import type { Proposal } from "./numbering-calls.js";
+import type { Proposal, Story } from "./numbering-calls.js";
 
 const PRODUCTS = ["P1", "P1", "P1", "P2", "P2", "P3"];
 const STORES = ["north", "north", "south"];
 const KEY_RETENTION_MS = 120_000;
 const STATUSES = ["pending", "confirmed", "shipped", "delivered", "cancelled", "cancelled", "cancelled"];
+
+function proposeStock(body: inventory.Command["body"]): Proposal {
+  return {
+    parts: [{ machine: INVENTORY_MACHINE_ID, payload: inventory.Command.encode({ author: undefined, body }).finish() }],
+  };
+}
+
+const BOLT = { productId: "P1", name: "Bolt", available: 40, price: 1.5, version: 1 };
+const CREATE = proposeStock({ $case: "create", value: { products: [BOLT] } });
+/** A newer node sends a version, which level 3 ignores. */
+const STALE_EDIT = proposeStock({ $case: "set", value: { products: [{ productId: "P1", price: 2, version: 7 }] } });
+
+// biome-ignore format: one story a line
+export const SHOP_STORIES: readonly Story[] = [
+  [[3, [CREATE, STALE_EDIT]], [4, [STALE_EDIT]]],
+];
 
 export class ShopCalls {
   readonly #random: Random;

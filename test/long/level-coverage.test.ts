@@ -1,0 +1,18 @@
+import t from "tap";
+import { EARLIER_LEVELS } from "../cluster/harness/earlier-version.js";
+import { instrument } from "../released/logs/coverage.js";
+import { findDifference, readRecording, replay } from "../released/logs/replay.js";
+
+t.test("the recorded logs execute every branch that depends on a released level", async (t) => {
+  const { version, findMissed } = await instrument();
+  t.ok(findMissed().length > 200, "the probes are in place");
+  const differences: string[] = [];
+  for (const { level } of EARLIER_LEVELS) {
+    for (const log of readRecording(level).logs) {
+      differences.push(findDifference(log, await replay(version, log.entries)) ?? "");
+    }
+    if (level === 6) t.match(findMissed().join("\n"), /gapsIgnoreStart is true/, "a missing recording is noticed");
+  }
+  t.same(differences.filter(Boolean).slice(0, 3), [], "the probes change nothing");
+  t.same(findMissed(), []);
+});
