@@ -87,6 +87,25 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
       .waitFor();
   });
 
+  await t.test("a correction that looks wrong needs a second click", async (t) => {
+    world.configured("MONTH", { template: "M{YYYY}{MM}-{SEQ:3}" });
+    await page.goto(`${home}#/numbers?q=${world.number("MONTH")}`);
+    await page.getByText("M202611-001").first().waitFor();
+    await press("Correct the date");
+    await fill("Correct date", "2026-03-02");
+    await page.getByRole("dialog").locator("[name=reason]").fill("dated on paper");
+    await press("Correct it");
+    await page.getByText(/would read M202603-001/).waitFor();
+    t.match(await world.query({ kind: "number", prefix: "MONTH", fullNumber: "M202611-001" }), {
+      numbers: [{ date: { month: 11 } }],
+    });
+    await press("Correct it anyway");
+    await page
+      .getByText(/redated from 2026-11-20 to 2026-03-02/)
+      .first()
+      .waitFor();
+  });
+
   await t.test("charts load with the page that shows them", async (t) => {
     const [library] = await Promise.all([page.waitForResponse("**/plot.js"), page.goto(`${home}#/live`)]);
     t.equal(library.status(), 200);

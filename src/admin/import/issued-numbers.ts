@@ -96,6 +96,7 @@ function parseIssue(record: AuditEntry): Issue {
   return {
     period: record.period ?? "",
     scopeKey: record.scope_key ?? "",
+    epoch: record.epoch ?? 0,
     ranges: (record.ranges ?? []).map((range) => ({ first: range.first_counter, last: range.last_counter })),
     firstFullNumber: record.first_full_number ?? "",
     lastFullNumber: record.last_full_number ?? "",
@@ -107,6 +108,6 @@ function parseIssue(record: AuditEntry): Issue {
 }
 
 function parseEnded(gap: Gap): Ended {
-  const { period, scope_key: scopeKey, first_counter: first, last_counter: last } = gap;
-  return { period, scopeKey, first, last, reason: gap.reason || gap.state, time: gap.since ?? "" };
+  const { period, scope_key: scopeKey, epoch, first_counter: first, last_counter: last } = gap;
+  return { period, scopeKey, epoch, first, last, reason: gap.reason || gap.state, time: gap.since ?? "" };
 }

@@ -10,6 +10,8 @@ import { createPlacer, hasNumber, normalizeText, rendererAt } from "./match-numb
 export interface Issue {
   readonly period: string;
   readonly scopeKey: string;
+  /** Counters start again in each epoch. */
+  readonly epoch: number;
   readonly ranges: readonly { readonly first: number; readonly last: number }[];
   readonly firstFullNumber: string;
   readonly lastFullNumber: string;
@@ -31,6 +33,8 @@ export interface Issue {
 export interface Ended {
   readonly period: string;
   readonly scopeKey: string;
+  /** undefined from an older node, which only lists the current epoch. */
+  readonly epoch: number | undefined;
   readonly first: number;
   readonly last: number;
   readonly reason: string;
@@ -187,7 +191,7 @@ export class Reconciliation {
 
   /** Call this before adding any issued number, in ascending order per series. */
   end(ended: Ended): void {
-    const series = `${ended.period}/${ended.scopeKey}`;
+    const series = `${ended.period}/${ended.epoch}/${ended.scopeKey}`;
     const known = this.#ended.get(series);
     if (known === undefined) this.#ended.set(series, [ended]);
     else known.push(ended);
@@ -201,7 +205,8 @@ export class Reconciliation {
   issue(issue: Issue): void {
     const step = deriveStep(issue);
     const textOf = this.#textsOf(issue);
-    const allEnded = this.#ended.get(`${issue.period}/${issue.scopeKey}`) ?? [];
+    const endedIn = (epoch?: number) => this.#ended.get(`${issue.period}/${epoch}/${issue.scopeKey}`);
+    const allEnded = endedIn(issue.epoch) ?? endedIn(undefined) ?? [];
     for (const { first, last } of issue.ranges) {
       for (let counter = first; counter <= last; counter += step) {
         const fullNumber = textOf(counter);
@@ -348,6 +353,7 @@ export class Reconciliation {
       last.lastCounter + (this.#forms[0]?.step ?? 1) === counter &&
       last.issue.period === issue.period &&
       last.issue.scopeKey === issue.scopeKey &&
+      last.issue.epoch === issue.epoch &&
       last.issue.documentRef === issue.documentRef;
     if (!isNext) {
       this.#absent.push({

@@ -26,6 +26,7 @@ function issue(definition: Definition, first: number, last = first, { date = "20
   return {
     period: definition.resetRule === "never" ? "" : date.slice(0, 4),
     scopeKey: definition.scope === "global" ? "" : `site=${site}`,
+    epoch: 0,
     ranges: [{ first, last }],
     firstFullNumber: render(first),
     lastFullNumber: render(last),

@@ -121,7 +121,7 @@ t.test("callers without a key make room for others, whoever ended first", async 
   await make("caller-8", "drawer");
   t.match(await request("POST", "/keys", { name: "shop", role: "drawer" }), {
     status: 409,
-    body: { detail: /end some/ },
+    body: { detail: /revoke some/ },
   });
 });
 
@@ -295,7 +295,10 @@ t.test("what is not valid is told by its field", async (t) => {
     t.equal(status, 400);
     t.match(body.errors?.[0]?.field, field);
   }
-  t.match(await request("POST", "/keys/nobody/rotate", {}), { status: 404, body: { detail: /nobody called nobody/ } });
+  t.match(await request("POST", "/keys/nobody/rotate", {}), {
+    status: 404,
+    body: { detail: /no caller named nobody/ },
+  });
   await make("erp", "reader");
   t.match(await request("POST", "/keys", { name: "erp", role: "reader" }), {
     status: 409,

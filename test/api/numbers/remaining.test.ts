@@ -4,7 +4,7 @@ import t from "tap";
 import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
 import { MeasuredBackend } from "../../../src/api/observability/measured-backend.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
-import { watchRanges } from "../../../src/node/tasks/warnings.js";
+import { loadRanges, watchRanges } from "../../../src/node/tasks/warnings.js";
 import { RangeMetrics } from "../../../src/node/telemetry/metrics/ranges.js";
 import { rangeUse } from "../../../src/sequence/draws/remaining.js";
 import { draw, World } from "../../sequence/world.js";
@@ -60,4 +60,18 @@ t.test("a range ends where its profile does, and whatever the step", (t) => {
   }
   t.match(world.refused(draw("W")), { code: "EXHAUSTED" });
   t.end();
+});
+
+t.test("after a restart, the metric still shows an exhausted sequence", async (t) => {
+  const world = new World();
+  const backend = await domainBackend(t, world);
+  world.configured("ONE", { maximum: 1 });
+  world.configured("SITES", { maximum: 2, scope: "site", template: "{SITE}-{SEQ}" });
+  world.configured("UNUSED", { maximum: 1 });
+  world.number("ONE");
+  world.number("SITES", { scope: { site: "A", partition: "", documentType: "" } });
+  await world.restart();
+  const ratios: Record<string, number> = {};
+  await loadRanges(backend, { record: (prefix, ratio) => Object.assign(ratios, { [prefix]: ratio }) });
+  t.same(ratios, { ONE: 1, SITES: 0.5 });
 });

@@ -89,7 +89,7 @@ t.test("a dry run fails where the real run would, and says so without an adminis
   const rows = ["INV2025-0001;A", "INV2025-0002;B"];
   const refusal = {
     code: 4,
-    stderr: /INV has drawn INV2025-0001 by itself(?!.*delete).*folio reconcile INV FILE.*folio correct-date/,
+    stderr: /INV has already drawn INV2025-0001(?!.*delete).*folio reconcile INV FILE.*folio correct-date/,
   };
   t.match(await takeOver(rows), refusal);
   t.match(await takeOver(rows, ...WRITE), refusal);

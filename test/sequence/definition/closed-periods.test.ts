@@ -79,7 +79,10 @@ t.test("a sequence has a limited number of closings, and they end with it", (t) 
   world.number("INV");
   const day = daysFromCivil({ year: 2020, month: 1, day: 1 });
   for (let one = 0; one < CLOSINGS_MAX; one++) world.apply(closePeriod("INV", dayText(day + 2 * one), "soft"));
-  t.match(world.refused(closePeriod("INV", "2000", "soft")), { code: "CONFLICT", detail: /500 closings/ });
+  t.match(world.refused(closePeriod("INV", "2000", "soft")), {
+    code: "CONFLICT",
+    detail: /500 separate closed ranges/,
+  });
   t.match(world.apply(closePeriod("INV", dayText(day + 1), "soft")), { changed: true }, "what touches others is one");
   const force = { kind: "delete", provenance: NOBODY, prefix: "INV", reason: "slip", force: true } as const;
   world.apply(force);

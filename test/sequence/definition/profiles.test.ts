@@ -110,7 +110,7 @@ t.test("each profile takes the numbers that its places take, and refuses those t
 t.test("numbers that grow out of what a place takes are never drawn", (t) => {
   const world = new World();
   world.configured("INV", { template: "INV/2026/{SEQ:6}", start: 9_999_998, profile: "india" });
-  t.match(world.refused(batch("INV", 3)), { code: "CONFLICT", detail: /no number "INV\/2026\/10000000"/ });
+  t.match(world.refused(batch("INV", 3)), { code: "CONFLICT", detail: /allow the number "INV\/2026\/10000000"/ });
   t.same(fullNumbers(world.drawn(batch("INV", 2))), ["INV/2026/9999998", "INV/2026/9999999"]);
   t.match(world.refused(draw("INV")), { code: "CONFLICT" });
   world.configured("PE", { template: "{SITE}-{SEQ}", scope: "site", profile: "peru" });

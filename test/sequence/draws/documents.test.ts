@@ -71,7 +71,11 @@ t.test("until all members know better, documents answer by the old rule", async 
 t.test("where documents must be named, a draw that names none takes no number, from level 5 on", (t) => {
   const world = new World();
   world.configured("INV", { documentRequired: true });
-  t.match(world.refused(draw("INV")), { code: "VALIDATION_ERROR", field: "documentRef", detail: /document's id/ });
+  t.match(world.refused(draw("INV")), {
+    code: "VALIDATION_ERROR",
+    field: "documentRef",
+    detail: /requires a document_ref/,
+  });
   t.match(world.refused(batch("INV", 3)), { field: "documentRef" });
   t.equal(world.number("INV", { documentRef: "invoice-4711" }), "INV000001", "nothing was used up");
   world.configured("INV", { documentRequired: false });

@@ -41,10 +41,10 @@ t.test("what was taken over before changes nothing when it is sent again", (t) =
   for (const command of commands) t.match(world.apply(command), { repeated: true });
   t.match(world.refused(takeOver("INV", 4, { ...LAST_YEAR, documentRef: "order-5" })), {
     field: "documentRef",
-    detail: /INV2025-0004 was taken over before, and not for the document order-5/,
+    detail: /INV2025-0004 was already imported, but not for the document order-5/,
   });
-  t.match(world.refused(takeOver("INV", 8, LAST_YEAR)), { detail: /drawn INV2025-0008 by itself/ });
-  t.match(world.refused(takeOver("INV", 9, LAST_YEAR)), { detail: /drawn INV2025-0008 by itself/ });
+  t.match(world.refused(takeOver("INV", 8, LAST_YEAR)), { detail: /already drawn INV2025-0008/ });
+  t.match(world.refused(takeOver("INV", 9, LAST_YEAR)), { detail: /already drawn INV2025-0008/ });
   world.level = 5;
   t.match(world.refused(takeOver("INV", 5, LAST_YEAR)), { code: "CONFLICT", field: "first" });
   t.end();

@@ -108,7 +108,7 @@ t.test("what was never drawn, or was passed over, is nobody's to settle", (t) =>
   const world = reusing();
   world.drawn(draw("INV"));
   world.reset("INV", 5);
-  t.match(world.refused(release({ prefix: "INV", counter: 3 })), { code: "NOT_FOUND", detail: /passed over/ });
+  t.match(world.refused(release({ prefix: "INV", counter: 3 })), { code: "NOT_FOUND", detail: /was skipped/ });
   t.match(world.refused(release({ prefix: "INV", counter: 9 })), { code: "NOT_FOUND", detail: /never drawn/ });
   t.match(world.refused(release({ prefix: "PO", counter: 1 })), { code: "NOT_FOUND", field: "prefix" });
   t.match(world.refused(release({ prefix: "INV" })), { code: "VALIDATION_ERROR", field: "counter" });
@@ -122,10 +122,10 @@ t.test("a reservation that runs out gives its numbers back by the next draw, wha
   world.time += 999;
   t.equal(world.number("INV"), "INV000003");
   world.time += 1;
-  t.match(world.refused(confirm({ prefix: "INV", reservation: messageId })), { code: "CONFLICT", detail: /over/ });
+  t.match(world.refused(confirm({ prefix: "INV", reservation: messageId })), { code: "CONFLICT", detail: /expired/ });
   t.equal(world.number("INV"), "INV000001");
   t.match(world.refused(confirm({ prefix: "INV", reservation: messageId })), {
-    detail: /INV000001 went on to another draw/,
+    detail: /INV000001 was drawn again/,
   });
   t.match(world.apply(release({ prefix: "INV", reservation: messageId })), { kind: "released", repeated: true });
   t.equal(world.number("INV"), "INV000002");
