@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import fs, { readFileSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
@@ -49,6 +50,21 @@ interface Recipes {
   readonly inTransaction: (work: (transaction: pg.PoolClient) => Promise<void>) => Promise<void>;
   readonly issueAll: (day: string) => Promise<number>;
   readonly submitted: (form: { readonly id: string; readonly amount: string }) => Promise<string>;
+}
+
+/** The exports of drizzle-invoice.mts. */
+interface Drizzle {
+  readonly folio: FolioClient;
+  readonly db: { readonly $client: pg.Pool };
+  readonly finalise: (id: string) => Promise<string>;
+}
+
+const PYTHON = "/usr/bin/python3";
+
+function withoutDjango(): string | false {
+  if (process.env["FOLIO_TEST_ALL"] === "1") return false;
+  const isThere = spawnSync(PYTHON, ["-c", "import django, psycopg2, grpc"]).status === 0;
+  return !isThere && "left out: Django is not installed (Debian: python3-django python3-psycopg2 python3-grpcio)";
 }
 
 /** The exports of till.mts. */
@@ -192,6 +208,39 @@ t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
       ["deleted"],
     );
     t.match(JSON.parse(await run("unconfirmed")), { numbers: { length: 0 } }, "none is older than an hour");
+  });
+
+  await t.test("a number that is drawn after its draft was dropped is listed as unconfirmed", async (t) => {
+    const id = await draft();
+    const { next } = folio;
+    folio.next = async (...call) => {
+      folio.next = next;
+      await db.query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE state = 'idle in transaction'");
+      await drop(id, "cancelled");
+      return folio.next(...call);
+    };
+    await t.rejects(issue(id));
+    const { numbers } = await folio.unconfirmed("INV", { drawnBefore: "2999-01-01T00:00:00Z", limit: 1000 });
+    t.ok(numbers.some(({ documentRef }) => documentRef === id));
+  });
+
+  await t.test("with Drizzle, a rollback and a double click cost no number", async (t) => {
+    const recipe = (await programOf(t, exampleOf("drizzle-invoice.mts"), addresses)) as Drizzle;
+    t.teardown(() => Promise.all([recipe.folio.close(), recipe.db.$client.end()]));
+    const [first, second, third] = [await draft("2024-05-04"), await draft("2024-05-04"), await draft("2024-05-04")];
+    await db.query("ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL) NOT VALID");
+    await t.rejects(recipe.finalise(first), { cause: { constraint: "broken" } });
+    await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
+    t.same(await Promise.all([second, second].map(recipe.finalise)), ["INV2024-0002", "INV2024-0002"]);
+    t.same([await recipe.finalise(first), await recipe.finalise(third)], ["INV2024-0001", "INV2024-0003"]);
+    t.equal((await db.query("SELECT FROM invoices WHERE number LIKE 'INV2024-%'")).rowCount, 3);
+  });
+
+  await t.test("with Django, a rollback and a double click cost no number", { skip: withoutDjango() }, async (t) => {
+    const models = exampleOf("django_invoice.py").replace(/127\.0\.0\.1:909(\d)/g, (_, node) => addresses[node] ?? "");
+    const env = { PYTHONPATH: `${t.testdir({ shop: { "models.py": models } })}:${join(root, "clients/python/src")}` };
+    const parameters = ["-B", join(root, "test/docs/django_invoice_test.py")];
+    t.match(await outputOf({ program: PYTHON, parameters, env }), /^Ran 1 test .*\n\nOK$/m);
   });
 
   await t.test("a till goes on while it is offline", async (t) => {

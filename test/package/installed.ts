@@ -5,7 +5,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import t from "tap";
 import { codeIn, programsIn } from "../clients/language.js";
 import { freeOffset } from "../cluster/harness/folio-cluster.js";
-import { bundles, compiles, TOOLS } from "./build-tools.js";
+import { bundles, compiles, lints, requires, runsInNext, TOOLS } from "./build-tools.js";
 import { type Guide, OwnProject } from "./own-project.js";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
@@ -106,7 +106,14 @@ t.test("Folio runs in a project of one's own", async (t) => {
   await tools.output(`npm install --silent --no-audit ${TOOLS}`);
   const modules = join(tools.folder, "node_modules");
   await t.test("with its types", (t) => compiles(t, own, modules));
+  await t.test("without findings of package linters", (t) => lints(t, own, modules, tarball));
+  await t.test("from CommonJS", (t) => requires(t, own, modules));
   await t.test("in a bundle", (t) => bundles(t, own, modules));
+  await t.test("in Next.js", { skip: !isLong }, async (t) => {
+    const app = await project("next");
+    await app.install(tarball);
+    await runsInNext(t, app);
+  });
 
   const installed = own.folder;
   const versions = isLong ? [22, 24] : [24];
