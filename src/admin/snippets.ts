@@ -1,11 +1,13 @@
 /**
- * Programs that draw a number over REST with the standard library alone. Each has the loop of docs/any-language.md, which quotes
+ * Programs that draw a number. TypeScript and Python use Folio's clients; the others have the loop of docs/any-language.md, which quotes
  * three of them. test/clients/any-language.ts runs them all.
  */
 
 interface Target {
   /** Where the nodes' APIs are, such as http://localhost:8080/. */
   readonly bases: readonly string[];
+  /** The nodes' gRPC addresses, as host:port. */
+  readonly grpcAddresses: readonly string[];
   readonly prefix: string;
   /** site, partition or document_type if the sequence counts by it; otherwise global. */
   readonly scope: string;
@@ -16,17 +18,18 @@ export interface Snippet {
   readonly text: string;
 }
 
-const DOCUMENT = "invoice-4711";
+export const DOCUMENT = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
+const WHY = "The invoice's UUID. An auto-increment key can recur after a database restore.";
 
-export function snippetsOf({ bases, prefix, scope }: Target): readonly Snippet[] {
+export function snippetsOf({ bases, grpcAddresses, prefix, scope }: Target): readonly Snippet[] {
   const urls = bases.map((base) => new URL("api/v1/next", base).href);
   const fields = Object.entries({ prefix, ...(scope === "global" ? {} : { [scope]: "Berlin" }) });
   const nodes = urls.map(quote).join(", ");
   const members = fields.map(([name, value]) => `${quote(name)}: ${quote(value)}`).join(", ");
   return [
     { language: "curl", text: curl(urls[0] ?? "", members) },
-    { language: "TypeScript", text: typescript(nodes, members) },
-    { language: "Python", text: python(nodes, members) },
+    { language: "TypeScript", text: typescript(bases, prefix, scope) },
+    { language: "Python", text: python(grpcAddresses, prefix, scope, urls[0]?.startsWith("https:") === true) },
     { language: "Go", text: go(nodes, members) },
     { language: "PHP", text: php(nodes.replaceAll("$", "\\$"), members.replaceAll('": "', '" => "')) },
     { language: "Java", text: java(nodes, quote(`{${members}, "document_ref": "`)) },
@@ -46,62 +49,43 @@ function curl(url: string, members: string): string {
   -d '{${members}, "document_ref": "${DOCUMENT}"}'`;
 }
 
-function typescript(nodes: string, members: string): string {
-  return `const NODES = [${nodes}];
+function typescript(bases: readonly string[], prefix: string, scope: string): string {
+  const addresses = bases.map((base) => quote(base.replace(/\/$/, ""))).join(", ");
+  const place = scope === "global" ? "" : `, ${scope.replace("_t", "T")}: "Berlin"`;
+  return `// npm install folio-numbers
+import { FolioClient } from "folio-numbers/fetch";
 
-async function draw(documentId = "") {
-  if (documentId.trim() === "") throw new Error("a retry needs the document's id");
-  const body = JSON.stringify({ ${members}, "document_ref": documentId });
-  const headers = { "content-type": "application/json", "x-api-key": process.env.FOLIO_API_KEY ?? "" };
-  for (let attempt = 0, end = Date.now() + 30_000; ; attempt++) {
-    const { status, text } = await fetch(NODES[attempt % NODES.length], { method: "POST", headers, body, signal: AbortSignal.timeout(5000) })
-      .then(async (response) => ({ status: response.status, text: await response.text() }))
-      .catch((error) => ({ status: 503, text: String(error.cause ?? error) }));
-    if (status === 200) return JSON.parse(text).full_number;
-    if ((status < 500 && status !== 429) || Date.now() > end) throw new Error(text);
-    await new Promise((resolve) => setTimeout(resolve, 500));
-  }
+const folio = new FolioClient({ addresses: [${addresses}], apiKey: process.env.FOLIO_API_KEY });
+// ${WHY}
+const { fullNumber } = await folio.next(${quote(prefix)}, { documentRef: "${DOCUMENT}"${place} });
+console.log(fullNumber);`;
 }
 
-console.log(await draw("${DOCUMENT}"));`;
-}
+function python(addresses: readonly string[], prefix: string, scope: string, usesTls: boolean): string {
+  const place = scope === "global" ? "" : `, ${scope}="Berlin"`;
+  return `# pip install /path/to/folio/clients/python
+import os
+from folio_numbers import FolioClient
 
-function python(nodes: string, members: string): string {
-  return `import http.client, itertools, json, os, time, urllib.error, urllib.request
-
-NODES = [${nodes}]
-
-def draw(document_id):
-    if not document_id.strip(): raise ValueError("a retry needs the document's id")
-    body = json.dumps({${members}, "document_ref": document_id}).encode()
-    headers = {"Content-Type": "application/json", "X-API-Key": os.environ.get("FOLIO_API_KEY", "")}
-    end = time.monotonic() + 30
-    for node in itertools.cycle(NODES):
-        try:
-            with urllib.request.urlopen(urllib.request.Request(node, body, headers), timeout=5) as response:
-                return json.load(response)["full_number"]
-        except urllib.error.HTTPError as error:
-            if (error.code < 500 and error.code != 429) or time.monotonic() > end: raise RuntimeError(error.read().decode())
-        except (OSError, http.client.HTTPException):
-            if time.monotonic() > end: raise
-        time.sleep(0.5)
-
-print(draw("${DOCUMENT}"))`;
+with FolioClient([${addresses.map(quote).join(", ")}], api_key=os.environ.get("FOLIO_API_KEY")${usesTls ? ", tls=True" : ""}) as folio:
+    # ${WHY}
+    print(folio.next(${quote(prefix)}, document_ref="${DOCUMENT}"${place}).full_number)`;
 }
 
 function go(nodes: string, members: string): string {
   return `package main
 
-import ("bytes"; "encoding/json"; "errors"; "fmt"; "io"; "log"; "net/http"; "os"; "strings"; "time")
+import ("bytes"; "encoding/json"; "errors"; "fmt"; "io"; "log"; "net/http"; "os"; "strings"; "sync/atomic"; "time")
 
 var nodes = []string{${nodes}}
 var client = http.Client{Timeout: 5 * time.Second}
+var answered atomic.Int32 // The node that answered last.
 
 func draw(documentID string) (string, error) {
 	if strings.TrimSpace(documentID) == "" { return "", errors.New("a retry needs the document's id") }
 	body, _ := json.Marshal(map[string]string{${members}, "document_ref": documentID})
-	for attempt, end := 0, time.Now().Add(30*time.Second); ; attempt++ {
-		request, err := http.NewRequest("POST", nodes[attempt%len(nodes)], bytes.NewReader(body))
+	for node, end := int(answered.Load()), time.Now().Add(30*time.Second); ; node = (node + 1) % len(nodes) {
+		request, err := http.NewRequest("POST", nodes[node], bytes.NewReader(body))
 		if err != nil { return "", err }
 		request.Header = http.Header{"Content-Type": {"application/json"}, "X-Api-Key": {os.Getenv("FOLIO_API_KEY")}}
 		response, err := client.Do(request)
@@ -109,7 +93,7 @@ func draw(documentID string) (string, error) {
 			text, _ := io.ReadAll(response.Body)
 			response.Body.Close()
 			var drawn struct{ FullNumber string \`json:"full_number"\` }
-			if response.StatusCode == 200 && json.Unmarshal(text, &drawn) == nil { return drawn.FullNumber, nil }
+			if response.StatusCode == 200 && json.Unmarshal(text, &drawn) == nil { answered.Store(int32(node)); return drawn.FullNumber, nil }
 			err = fmt.Errorf("%s: %s", response.Status, text)
 			if status := response.StatusCode; status > 200 && status < 500 && status != 429 { return "", err }
 		}
@@ -119,6 +103,7 @@ func draw(documentID string) (string, error) {
 }
 
 func main() {
+	// ${WHY}
 	number, err := draw("${DOCUMENT}")
 	if err != nil { log.Fatal(err) }
 	fmt.Println(number)
@@ -136,16 +121,19 @@ function draw(string $documentId): string {
         "header" => ["Content-Type: application/json", "X-API-Key: " . getenv("FOLIO_API_KEY")],
         "content" => json_encode([${members}, "document_ref" => $documentId], JSON_THROW_ON_ERROR),
     ]]);
-    for ($attempt = 0, $end = time() + 30; ; $attempt++) {
-        $stream = @fopen(NODES[$attempt % count(NODES)], "r", false, $context);
+    $answered = sys_get_temp_dir() . "/folio-node"; // The node that answered last. A variable would end with the request.
+    for ($node = $first = abs((int) @file_get_contents($answered)) % count(NODES), $end = time() + 30; ; $node = ($node + 1) % count(NODES)) {
+        $stream = @fopen(NODES[$node], "r", false, $context);
         $status = $stream ? (int) explode(" ", stream_get_meta_data($stream)["wrapper_data"][0])[1] : 503;
         $text = $stream ? stream_get_contents($stream) : error_get_last()["message"] ?? "no connection";
+        if ($status === 200 && $node !== $first) @file_put_contents($answered, $node);
         if ($status === 200 && $drawn = json_decode($text)) return $drawn->full_number;
         if (($status > 200 && $status < 500 && $status !== 429) || time() > $end) throw new RuntimeException($text);
         usleep(500_000);
     }
 }
 
+// ${WHY}
 echo draw("${DOCUMENT}"), "\\n";`;
 }
 
@@ -159,13 +147,14 @@ import java.util.regex.Pattern;
 public class Draw {
     static final String[] NODES = {${nodes}};
     static final HttpClient HTTP = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    static volatile int answered; // The node that answered last.
 
     static String draw(String documentId) throws IOException, InterruptedException {
         if (documentId.isBlank()) throw new IllegalArgumentException("a retry needs the document's id");
         String body = ${bodyStart} + documentId.replace("\\", "\\\\").replace("\"", "\\\"") + "\"}";
         long end = System.currentTimeMillis() + 30_000;
-        for (int attempt = 0; ; attempt++) {
-            var request = HttpRequest.newBuilder(URI.create(NODES[attempt % NODES.length])).POST(HttpRequest.BodyPublishers.ofString(body))
+        for (int node = answered; ; node = (node + 1) % NODES.length) {
+            var request = HttpRequest.newBuilder(URI.create(NODES[node])).POST(HttpRequest.BodyPublishers.ofString(body))
                 .headers("Content-Type", "application/json", "X-API-Key", System.getenv().getOrDefault("FOLIO_API_KEY", "")).build();
             var pending = HTTP.sendAsync(request, HttpResponse.BodyHandlers.ofString());
             int status = 503;
@@ -173,12 +162,13 @@ public class Draw {
             try { var response = pending.get(5, TimeUnit.SECONDS); status = response.statusCode(); text = response.body(); }
             catch (ExecutionException | TimeoutException failure) { pending.cancel(true); text = failure.toString(); }
             var number = Pattern.compile("\"full_number\":\"([^\"\\\\]+)\"").matcher(text);
-            if (status == 200 && number.find()) return number.group(1);
+            if (status == 200 && number.find()) { answered = node; return number.group(1); }
             if ((status < 500 && status != 429) || System.currentTimeMillis() > end) throw new IOException(text);
             Thread.sleep(500);
         }
     }
 
+    // ${WHY}
     public static void main(String[] arguments) throws Exception { System.out.println(draw("${DOCUMENT}")); }
 }`;
 }
@@ -193,29 +183,31 @@ using System.Threading.Tasks;
 static class Draw {
     static readonly string[] Nodes = { ${nodes} };
     static readonly HttpClient Http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
+    static volatile int answered; // The node that answered last.
 
     static async Task<string> DrawAsync(string documentId) {
         if (string.IsNullOrWhiteSpace(documentId)) throw new ArgumentException("a retry needs the document's id");
         var body = ${bodyStart} + documentId.Replace("\\", "\\\\").Replace("\"", "\\\"") + "\"}";
         var end = DateTime.UtcNow.AddSeconds(30);
-        for (var attempt = 0; ; attempt++) {
+        for (var node = answered; ; node = (node + 1) % Nodes.Length) {
             var content = new StringContent(body, Encoding.UTF8, "application/json");
             content.Headers.Add("X-API-Key", Environment.GetEnvironmentVariable("FOLIO_API_KEY") ?? "");
             var status = 503;
             string text;
             try {
-                using (var response = await Http.PostAsync(Nodes[attempt % Nodes.Length], content)) {
+                using (var response = await Http.PostAsync(Nodes[node], content)) {
                     text = await response.Content.ReadAsStringAsync();
                     status = (int)response.StatusCode;
                 }
             } catch (Exception failure) { text = failure.Message; }
             var number = Regex.Match(text, "\"full_number\":\"([^\"\\\\]+)\"");
-            if (status == 200 && number.Success) return number.Groups[1].Value;
+            if (status == 200 && number.Success) { answered = node; return number.Groups[1].Value; }
             if ((status < 500 && status != 429) || DateTime.UtcNow > end) throw new HttpRequestException(text);
             await Task.Delay(500);
         }
     }
 
+    // ${WHY}
     static void Main() { Console.WriteLine(DrawAsync("${DOCUMENT}").GetAwaiter().GetResult()); }
 }`;
 }

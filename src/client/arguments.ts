@@ -84,14 +84,18 @@ export function checkClientOptions(options: object, names: readonly string[], us
 
 /** Catches the same mistake inside a template, such as `invoice-${promise}`, and warns of `invoice-${unsaved.id}`. */
 export function checkIdentifier(text: string | undefined, name: string): void {
-  // Only a warning, because order-17-null can be a real id.
-  const [missing] = /(undefined|null|None)$/.exec(text ?? "") ?? [];
+  const missing = placeholderIn(text ?? "");
   if (missing !== undefined) {
     warnOnce(`${name} ends in "${missing}". If a row has no id yet, all such rows get the same number.`);
   }
   const [placeholder] = /\[object (Promise|Object)\]/.exec(text ?? "") ?? [];
   if (placeholder === undefined) return;
   throw invalid(name, `contains "${placeholder}", so it would be the same for every document. Is an await missing?`);
+}
+
+/** What a missing id leaves at the end of a template. It only deserves a warning, because order-17-null can be a real id. */
+export function placeholderIn(id: string): string | undefined {
+  return /(undefined|null|None)$/.exec(id)?.[0];
 }
 
 export function invalid(name: string, problem: string): FolioError {

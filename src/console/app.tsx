@@ -2,7 +2,7 @@ import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks"
 import type { Cluster } from "../admin/responses.js";
 import { SHOP_PAGES } from "../shop/console/pages.js";
 import { CallFailure, type Connection } from "./api/connection.js";
-import { ClusterPage } from "./cluster/cluster-page.js";
+import { ClusterPage, useClusterEvents } from "./cluster/cluster-page.js";
 import { DemosPage } from "./cluster/demos-page.js";
 import { KeyDialog } from "./components/key-dialog.js";
 import { LivePage } from "./numbers/live-page.js";
@@ -108,9 +108,10 @@ export function App({ connection }: { readonly connection: Connection }) {
     CLUSTER_EVERY_MS,
   );
   useEffect(() => connection.onKey(reload), [connection, reload]);
+  const clusterEvents = useClusterEvents(cluster);
   const shared = useMemo<Shared>(
-    () => ({ connection, cluster, withKey, showToast }),
-    [connection, cluster, withKey, showToast],
+    () => ({ connection, cluster, clusterEvents, withKey, showToast }),
+    [connection, cluster, clusterEvents, withKey, showToast],
   );
   const [current = "sequences", item] = address.path;
   useEffect(() => {

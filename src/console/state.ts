@@ -3,11 +3,19 @@ import { useCallback, useContext, useEffect, useRef, useState } from "preact/hoo
 import type { Cluster } from "../admin/responses.js";
 import type { Connection } from "./api/connection.js";
 
+export interface ClusterEvent {
+  readonly key: number;
+  readonly at: string;
+  readonly text: string;
+}
+
 /** The context that all pages share. */
 export interface Shared {
   readonly connection: Connection;
   /** Undefined until a node has responded. */
   readonly cluster: Cluster | undefined;
+  /** What happened to the nodes since the console was opened, newest first. */
+  readonly clusterEvents: readonly ClusterEvent[];
   /** Runs an action. If it is rejected for lack of a key, prompts for one and retries. */
   readonly withKey: <Value>(action: () => Promise<Value>) => Promise<Value>;
   readonly showToast: (text: string, kind?: "good" | "bad") => void;

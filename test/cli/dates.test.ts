@@ -65,7 +65,9 @@ t.test("a period is a year, a month or a day", (t) => {
   t.equal(period("12/2026"), "2026-12");
   t.equal(period("1.2026"), "2026-01");
   t.equal(period("18.12.2026"), "2026-12-18");
-  t.throws(() => period("13/2026"), /Write a day/);
+  t.equal(period("November 2026"), "2026-11");
+  t.throws(() => period("november"), /Add the year, as in \d{4}-11/);
+  for (const text of ["13/2026", "autumn"]) t.throws(() => period(text), /Write a period/);
   t.end();
 });
 

@@ -108,6 +108,19 @@ t.test("a client for each request doesn't fill the cluster with keys", async (t)
   t.equal((await connect().status("INV")).currentCounter, 40);
 });
 
+t.test("ids of unsaved rows are accepted, with a warning from the client and from doctor", async (t) => {
+  const warnings = t.capture(console, "warn", () => undefined);
+  const cluster = await inProcessCluster(t, { nodes: 1 });
+  const folio = new FolioClient({ addresses: [cluster.rest(1)] });
+  const doctor = async () => (await command(["doctor", "--server", cluster.rest(1)])).stdout;
+  await folio.next("INV", { documentRef: "nullable-1" });
+  t.notMatch(await doctor(), "document_ref ends in");
+  for (const _ of [1, 2]) t.match(await folio.next("INV", { documentRef: "invoice-undefined" }), { counter: 2 });
+  t.match(warnings.args(), { length: 1, 0: [/documentRef ends in "undefined"/] });
+  t.match(await doctor(), /sequence INV.*a document_ref ends in/s);
+  t.match(await command(["next", "INV", "--server", cluster.grpc(1)]), { code: 6, stderr: /this is the gRPC port/ });
+});
+
 /** A server that gives every request the same response. */
 async function serverOf(t: Test, status: number, body: object) {
   const requests: string[] = [];

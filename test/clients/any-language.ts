@@ -1,12 +1,16 @@
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir, symlink, writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { snippetsOf } from "../../src/admin/snippets.js";
+import { DOCUMENT, snippetsOf } from "../../src/admin/snippets.js";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { FolioRestClient } from "../../src/client/rest/client.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
+import { root } from "../docs/page.js";
 import { codeIn, folderFor, outputOf } from "./language.js";
 import { CLIENT_KEY, leaderOf } from "./run.js";
 
@@ -14,6 +18,8 @@ interface Toolchain {
   readonly file: string;
   /** An expression that reads the variable DOCUMENT. It replaces the id in the program. */
   readonly document: string;
+  /** For programs with their own loop: an expression that draws for `ID` first, and then returns it. */
+  readonly afterDraw?: string;
   readonly build?: string;
   readonly run: string;
   /** The language of its block in docs/any-language.md. */
@@ -24,23 +30,36 @@ const TOOLCHAINS: Readonly<Record<string, Toolchain>> = {
   Java: {
     file: "Draw.java",
     document: 'java.net.URLDecoder.decode(System.getenv("DOCUMENT"), "UTF-8")',
+    afterDraw: "draw(ID).substring(0, 0) + ID",
     build: "javac --release 11 Draw.java",
     run: "java -XX:TieredStopAtLevel=1 Draw",
     fence: "java",
   },
-  PHP: { file: "draw.php", document: 'urldecode(getenv("DOCUMENT"))', run: "php -n draw.php", fence: "php" },
+  PHP: {
+    file: "draw.php",
+    document: 'urldecode(getenv("DOCUMENT"))',
+    afterDraw: "substr(draw(ID), 0, 0) . ID",
+    run: "php -n draw.php",
+    fence: "php",
+  },
   "C#": {
     file: "Draw.cs",
     document: 'Uri.UnescapeDataString(Environment.GetEnvironmentVariable("DOCUMENT"))',
+    afterDraw: "DrawAsync(ID).Result.Substring(0, 0) + ID",
     build: "mcs -r:System.Net.Http Draw.cs",
     run: "mono Draw.exe",
     fence: "csharp",
   },
   TypeScript: { file: "draw.mjs", document: "decodeURIComponent(process.env.DOCUMENT)", run: "node draw.mjs" },
-  Python: { file: "draw.py", document: 'urllib.parse.unquote(os.environ["DOCUMENT"])', run: "python3 draw.py" },
+  Python: {
+    file: "draw.py",
+    document: '__import__("urllib.parse").parse.unquote(os.environ["DOCUMENT"])',
+    run: "/usr/bin/python3 -B draw.py",
+  },
   Go: {
     file: "draw.go",
     document: 'strings.NewReplacer("%22", `"`, "%5C", `\\`, "%C3%A9", "é").Replace(os.Getenv("DOCUMENT"))',
+    afterDraw: "func() string { draw(ID); return ID }()",
     build: "go build -o draw draw.go",
     run: "./draw",
   },
@@ -56,12 +75,20 @@ interface Program {
 export async function testAnyLanguage(t: Test, cluster: LocalCluster, mustHaveAll: boolean): Promise<void> {
   const page = readFileSync(new URL("../../../docs/any-language.md", import.meta.url), "utf8");
   const bases = [8080, 8081, 8082].map((port) => `http://127.0.0.1:${port}`);
-  for (const { language, text } of snippetsOf({ bases, prefix: "INV", scope: "global" })) {
+  for (const { language, text } of snippetsOf({ bases, grpcAddresses: [], prefix: "INV", scope: "global" })) {
     const fence = TOOLCHAINS[language]?.fence;
     if (fence !== undefined) t.same(codeIn(page, fence), [`${text}\n`], `the page has the console's ${language}`);
   }
 
-  const programs = await buildPrograms(t, cluster, mustHaveAll);
+  let refusals = 0;
+  const unready = createServer((_request, response) => {
+    refusals += 1;
+    response.writeHead(503, { connection: "close" }).end();
+  });
+  t.teardown(() => void unready.close());
+  await once(unready.listen(0, "127.0.0.1"), "listening");
+  const unreadyUrl = `http://127.0.0.1:${(unready.address() as AddressInfo).port}`;
+  const programs = await buildPrograms(t, cluster, unreadyUrl, mustHaveAll);
   const admin = new FolioRestClient({ servers: cluster.ids.map((id) => cluster.rest(id)), apiKey: ADMIN_KEY });
   const first = cluster.ids[0] ?? 1;
   for (const [index, signal] of (["SIGSTOP", "SIGKILL"] as const).entries()) {
@@ -72,8 +99,11 @@ export async function testAnyLanguage(t: Test, cluster: LocalCluster, mustHaveAl
     }
     await cluster.kill(first, signal);
     const document = `é"\\${signal}`;
+    refusals = 0;
     const printed = await Promise.allSettled(programs.map((program) => program.draw(document)));
     await (signal === "SIGSTOP" ? cluster.kill(first, "SIGCONT") : cluster.restart(first));
+    const loops = programs.filter(({ language }) => TOOLCHAINS[language]?.afterDraw !== undefined);
+    t.equal(refusals, loops.length, "each loop starts its second draw at the node that answered");
     for (const [at, { language, prefix }] of programs.entries()) {
       const number = `${prefix}00000${index + 1}`;
       t.same(
@@ -90,16 +120,23 @@ export async function testAnyLanguage(t: Test, cluster: LocalCluster, mustHaveAl
     await t.rejects(draw("x".repeat(1000)), { message: /document_ref must be/ }, `${language} shows the text of a 400`);
   }
 
-  const [curl] = snippetsOf({ bases: [cluster.rest(first)], prefix: "CURL", scope: "global" });
+  const [curl] = snippetsOf({ bases: [cluster.rest(first)], grpcAddresses: [], prefix: "CURL", scope: "global" });
   const env = { FOLIO_API_KEY: CLIENT_KEY };
   t.match(await outputOf({ program: "sh", parameters: ["-c", curl?.text ?? ""], env }), '"full_number":"CURL000001"');
 }
 
-async function buildPrograms(t: Test, cluster: LocalCluster, mustHaveAll: boolean): Promise<readonly Program[]> {
+async function buildPrograms(
+  t: Test,
+  cluster: LocalCluster,
+  unreadyUrl: string,
+  mustHaveAll: boolean,
+): Promise<readonly Program[]> {
   const folder = await folderFor(t);
-  const bases = cluster.ids.map((id) => cluster.rest(id));
+  await mkdir(join(folder, "node_modules"));
+  await symlink(root, join(folder, "node_modules/folio-numbers"));
+  const grpcAddresses = cluster.ids.map((id) => cluster.grpc(id));
   const programs: Program[] = [];
-  for (const [language, { file, document, build, run }] of Object.entries(TOOLCHAINS)) {
+  for (const [language, { file, document, afterDraw, build, run }] of Object.entries(TOOLCHAINS)) {
     const [compiler] = (build ?? run).split(" ");
     if (spawnSync("sh", ["-c", `command -v ${compiler}`]).status !== 0) {
       t.fail(`${language} needs ${compiler}`, { skip: !mustHaveAll });
@@ -107,13 +144,19 @@ async function buildPrograms(t: Test, cluster: LocalCluster, mustHaveAll: boolea
     }
     const prefix = `ANY-${"ABCDEF"[programs.length]}`;
     const cwd = join(folder, prefix);
-    const source = snippetsOf({ bases, prefix, scope: "global" }).find((one) => one.language === language)?.text ?? "";
+    const bases = [...(afterDraw === undefined ? [] : [unreadyUrl]), ...cluster.ids.map((id) => cluster.rest(id))];
+    const source =
+      snippetsOf({ bases, grpcAddresses, prefix, scope: "global" }).find((one) => one.language === language)?.text ??
+      "";
     await mkdir(cwd);
-    await writeFile(join(cwd, file), source.replace('"invoice-4711"', document));
+    await writeFile(join(cwd, file), source.replace(`"${DOCUMENT}"`, (afterDraw ?? "ID").replaceAll("ID", document)));
     const shell = (line: string, env = {}) => outputOf({ program: "sh", parameters: ["-c", line], cwd, env });
     if (build !== undefined) await shell(build);
     // Encoded, so that the locale doesn't matter.
-    const draw = (id: string) => shell(run, { FOLIO_API_KEY: CLIENT_KEY, DOCUMENT: encodeURIComponent(id) });
+    const env = { FOLIO_API_KEY: CLIENT_KEY, PYTHONPATH: join(root, "clients/python/src") };
+    // PHP remembers its node in a temporary file.
+    const draw = async (id: string) =>
+      shell(run, { ...env, TMPDIR: await folderFor(t), DOCUMENT: encodeURIComponent(id) });
     programs.push({ language, prefix, draw });
   }
   return programs;

@@ -344,6 +344,89 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("link", { name: "22", exact: true }).waitFor();
   });
 
+  await t.test("settings include the profile, the fiscal year and the rules for draws", async (t) => {
+    const url = `${cluster.rest(1)}/api/v1/sequences/LONG`;
+    const headers = { "content-type": "application/json", "x-api-key": ADMIN_KEY };
+    const body = JSON.stringify({ format_template: "A-VERY-LONG-FORMAT-FOR-A-SMALL-SCREEN-{PREFIX}-{SEQ:9}" });
+    await fetch(url, { method: "POST", headers, body });
+    const page = await open(t, "#/sequences/LONG");
+    await page.getByRole("button", { name: "Settings" }).click();
+    await page.getByRole("combobox", { name: "Profile" }).selectOption("free");
+    await page.getByRole("combobox", { name: "The fiscal year starts in" }).selectOption("April");
+    await page.getByRole("combobox", { name: "On day" }).selectOption("6");
+    await page.getByLabel("Document dates must not go back").check();
+    await page.getByLabel("Every draw must name its document").check();
+    await page.getByRole("button", { name: "Save", exact: true }).click();
+    await signIn(page);
+    await page.getByText("LONG was changed").waitFor();
+    const fiscalYear = { fiscal_year_start: 4, fiscal_year_start_day: 6 };
+    t.has(await (await fetch(url)).json(), {
+      profile: "free",
+      chronological: true,
+      document_required: true,
+      ...fiscalYear,
+    });
+    await page.getByRole("radio", { name: "Python" }).check({ force: true });
+    for (const id of cluster.ids) t.match(await page.locator("pre").textContent(), cluster.grpc(id));
+  });
+
+  await t.test("on a phone, long numbers and the report fit the screen", async (t) => {
+    const post = (path: string, fields: object) => {
+      const body = JSON.stringify({ prefix: "LONG", ...fields });
+      return fetch(`${cluster.rest(1)}/api/v1/${path}`, {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body,
+      });
+    };
+    for (const id of ["a", "b"]) await post("next", { document_ref: id });
+    await post("void", { counter: 1, reason: "the form was spoilt" });
+    const size = tab.viewportSize() ?? { width: 1280, height: 720 };
+    t.teardown(() => tab.setViewportSize(size));
+    await tab.setViewportSize({ width: 360, height: 740 });
+    const month = new Date().toISOString().slice(0, 7);
+    for (const path of ["sequences", "sequences/LONG", `sequences/LONG/${month}`, "numbers?prefix=LONG"]) {
+      const page = await open(t, `#/${path}`);
+      await page
+        .getByText(/SMALL-SCREEN-LONG-0/)
+        .first()
+        .waitFor();
+      const overflow = `[document.documentElement, ...document.querySelectorAll(".report")].map((box) => box.scrollWidth - box.clientWidth)`;
+      t.equal(Math.max(...(await page.evaluate<number[]>(overflow))), 0, path);
+    }
+  });
+
+  await t.test("a change of leader is listed, although another page was open", async (t) => {
+    const page = await open(t, "#/sequences");
+    await page
+      .getByText("3 of 3 nodes")
+      .or(page.locator(".health", { hasText: /node/i }))
+      .first()
+      .waitFor();
+    const id = ((await agreedLeader(cluster)) % 3) + 1;
+    const headers = { "content-type": "application/json", "x-api-key": ADMIN_KEY };
+    await fetch(`${cluster.rest(1)}/api/v1/cluster/leader`, { method: "POST", headers, body: JSON.stringify({ id }) });
+    await page.waitForResponse(
+      async (response) => response.url().endsWith("/cluster") && (await response.json()).leader_id === id,
+    );
+    await page.getByRole("link", { name: "Cluster", exact: true }).click();
+    await page.getByText(`Node ${id} leads, in term`).waitFor();
+    t.pass();
+  });
+
+  await t.test("a change with an unknown outcome is not sent again", async (t) => {
+    const page = await open(t, "#/sequences/WEB");
+    let sent = 0;
+    await page.route("**/api/v1/reservations", (route) => {
+      sent += 1;
+      return route.fulfill({ status: 503, json: { error: { code: "SERVICE_UNAVAILABLE", message: "it timed out" } } });
+    });
+    await page.getByRole("button", { name: "Reserve" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Reserve" }).click();
+    await page.getByText("Check whether the change went through").waitFor();
+    t.equal(sent, 1);
+  });
+
   await t.test("the page outlives the node that served it", async (t) => {
     const page = await open(t, "#/sequences/WEB", 1);
     await page.getByRole("button", { name: "Draw a number" }).click();

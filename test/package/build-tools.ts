@@ -36,7 +36,7 @@ export async function compiles(t: Test, own: OwnProject, modules: string): Promi
     ["esnext", "bundler"],
   ]) {
     const options = `--noEmit --strict --skipLibCheck --target es2022 --module ${module} --moduleResolution ${resolution}`;
-    t.equal(await compile("typescript-5", `${options} common.ts`), "", resolution);
+    t.equal(await compile("typescript-5", `${options} common.ts`), "", String(resolution));
   }
 }
 

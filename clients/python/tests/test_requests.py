@@ -72,3 +72,12 @@ class Requests(unittest.TestCase):
 
 if __name__ == "__main__":
     unittest.main()
+
+
+class Placeholders(unittest.TestCase):
+    def test_the_id_of_an_unsaved_row_is_sent_with_one_warning(self) -> None:
+        with self.assertLogs("folio_numbers") as logs:
+            for _ in range(2):
+                call = calls.draw("GetNext", wire.GetNextRequest(document_ref=f"invoice-{None}"), {}, str)
+        self.assertEqual(call.request.document_ref, "invoice-None")
+        self.assertEqual(len(logs.output), 1)

@@ -53,6 +53,7 @@ export function diagnose(reports: readonly NodeReport[], now: number): readonly 
     ...checkFailedCommands(best, now),
     ...certificates.filter(({ hasExpired }) => !hasExpired).map(({ finding }) => finding),
     ...answering.flatMap(checkMetrics),
+    ...answering.flatMap(checkDocumentIds),
   ];
   // Every node reports the same finding about a sequence, so remove duplicates.
   return [...new Map(findings.map((finding) => [`${finding.about} ${finding.problem}`, finding])).values()];
@@ -182,6 +183,15 @@ function checkFailedCommands({ metrics }: NodeReport, now: number): readonly Fin
         "report the bug with a node's log line for that entry; folio audit --kind commandFailed lists all such entries",
       alert: "FolioCommandFailed",
     }));
+}
+
+function checkDocumentIds({ metrics }: NodeReport): readonly Finding[] {
+  return parseSamples(metrics, "placeholder_document_ids_total").map(({ labels }) => ({
+    about: `sequence ${labels["prefix"]}`,
+    problem: 'a document_ref ends in "undefined", "null" or "None", so several documents may share its number',
+    remedy:
+      "find the id in the node's log, and make the caller save each row before it draws; restarting the node clears this",
+  }));
 }
 
 function checkBackup(cluster: Cluster, now: number): readonly Finding[] {

@@ -6,20 +6,21 @@ import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } f
 import type { DrawMetrics, DrawOutcome, DrawStatus } from "./draw-metrics.js";
 import type { DrawOrigin, DrawOrigins } from "./draw-origins.js";
 
+export interface DrawListeners {
+  /** Called for each new draw and reservation. */
+  readonly onDrawn?: readonly ((drawn: Drawn) => void)[];
+  /** Called for each draw that gets a number, including retries. */
+  readonly onAnswered?: (draw: Draw) => void;
+}
+
 /** A Backend that counts and times the draws that pass through it, for REST and gRPC alike. */
 export class MeasuredBackend implements Backend {
   readonly #inner: Backend;
   readonly #draws: DrawMetrics;
   readonly #origins: DrawOrigins | undefined;
-  readonly #listeners: readonly ((drawn: Drawn) => void)[];
+  readonly #listeners: DrawListeners;
 
-  /** @param listeners are called for each new draw and reservation */
-  constructor(
-    inner: Backend,
-    draws: DrawMetrics,
-    origins?: DrawOrigins,
-    ...listeners: readonly ((drawn: Drawn) => void)[]
-  ) {
+  constructor(inner: Backend, draws: DrawMetrics, origins?: DrawOrigins, listeners: DrawListeners = {}) {
     this.#inner = inner;
     this.#draws = draws;
     this.#origins = origins;
@@ -44,7 +45,7 @@ export class MeasuredBackend implements Backend {
   }
 
   #drawn(drawn: Drawn): void {
-    for (const listener of this.#listeners) listener(drawn);
+    for (const listener of this.#listeners.onDrawn ?? []) listener(drawn);
   }
 
   async #reserve(command: Command, options: ProposeOptions | undefined): Promise<CommandResult> {
@@ -61,7 +62,9 @@ export class MeasuredBackend implements Backend {
     proposed.then(
       (result) => {
         this.#draws.record(drawOutcome(command, result, secondsSince(startedMs)));
-        if (result.kind !== "drawn" || result.replayed) return;
+        if (result.kind !== "drawn") return;
+        this.#listeners.onAnswered?.(command);
+        if (result.replayed) return;
         this.#origins?.record(drawOrigin(command), result.count);
         this.#drawn(result);
       },

@@ -26,9 +26,11 @@ const WITH_TIME = /^(.+?)(?:t| +)(\d{1,2}):(\d{2})(?::(\d{2}))?$/;
 const WITH_ZONE = /^\d{4}-\d{2}-\d{2}t.*(?:z|[+-]\d{2}:\d{2})$/;
 /** A period as the API names it, including 2026-Q4 and 2026-W47, or "" for none. */
 const PERIOD = /^(?:\d{4}(?:-[QW]?\d{1,2}(?:-\d{2})?)?)?$/;
-const MONTH_AND_YEAR = /^(\d{1,2})[./](\d{4})$/;
+const MONTH_AND_YEAR = /^(\d{1,2}|[a-z]{3,9})(?:[./ -]+(\d{4}))?$/;
 
 const DAY_EXPECTED = "Write a day as 2026-12-18, 18.12.2026 or 18/12/2026, or yesterday, today or tomorrow.";
+
+const PERIOD_EXPECTED = "Write a period as 2026-11, November 2026, 2026, 2026-Q4, 2026-W47 or 2026-11-20.";
 
 /** @returns YYYY-MM-DD */
 export function day(text: string): string {
@@ -48,9 +50,17 @@ export function until(text: string): string {
 /** Parses a period into the API's form: 2026, 2026-12 or 2026-12-18. */
 export function period(text: string): string {
   if (PERIOD.test(text)) return text;
-  const [, month, year] = MONTH_AND_YEAR.exec(text) ?? [];
-  if (month === undefined || Number(month) < 1 || Number(month) > 12) return day(text);
-  return `${year}-${month.padStart(2, "0")}`;
+  const [, word = "", year] = MONTH_AND_YEAR.exec(plain(text)) ?? [];
+  const month = /^\d/.test(word) ? Number(word) : MONTHS.findIndex((short) => word.startsWith(short)) + 1;
+  if (month < 1 || month > 12) {
+    if (RELATIVE.has(plain(text)) || possibleDates(plain(text)).length > 0) return day(text);
+    throw new InvalidArgumentError(PERIOD_EXPECTED);
+  }
+  const padded = String(month).padStart(2, "0");
+  if (year !== undefined) return `${year}-${padded}`;
+  // Closing the wrong year's month can be permanent, so the year isn't guessed.
+  const now = today();
+  throw new InvalidArgumentError(`Add the year, as in ${month > now.month ? now.year - 1 : now.year}-${padded}.`);
 }
 
 function instant(text: string, dayOffset: 0 | 1): string {

@@ -80,7 +80,7 @@ async function mistypedPrefixes(options: ProbeOptions): Promise<readonly Finding
   const typos = await readTypos(connect(options)).catch(() => []);
   return typos.map((typo) => ({
     about: `sequence ${typo.prefix}`,
-    problem: `a draw created it, and it reports like a typo for ${typo.meant}`,
+    problem: `a draw created it, and it looks like a typo for ${typo.meant}`,
     remedy: typoRemedy(typo),
   }));
 }

@@ -8,7 +8,7 @@ import { Records } from "../components/records.js";
 import { clock, count, instant, pluralize } from "../format.js";
 import { saveAs } from "../page.js";
 import { linkTo } from "../router.js";
-import { useLoaded, useShared } from "../state.js";
+import { type ClusterEvent, useLoaded, useShared } from "../state.js";
 import { NeedsAttention } from "./attention.js";
 import { Keys } from "./keys.js";
 
@@ -24,9 +24,8 @@ interface Action {
 
 /** Shows the nodes' current state, with the operator's actions. */
 export function ClusterPage() {
-  const { cluster, withKey, showToast } = useShared();
+  const { cluster, clusterEvents: events, withKey, showToast } = useShared();
   const [action, setAction] = useState<Action>();
-  const events = useEvents(cluster);
   if (cluster === undefined) return <Empty>No node has answered yet.</Empty>;
   const perform = async ({ run }: Action): Promise<void> => {
     try {
@@ -190,20 +189,14 @@ function AddNode() {
   );
 }
 
-interface ClusterEvent {
-  readonly key: number;
-  readonly at: string;
-  readonly text: string;
-}
-
-/** Lists the changes between successive polls of the cluster, newest first. */
-function useEvents(cluster: Cluster | undefined): readonly ClusterEvent[] {
+/** Lists the changes between successive polls of the cluster, newest first. The app calls it, so that no page misses any. */
+export function useClusterEvents(cluster: Cluster | undefined): readonly ClusterEvent[] {
   const [events, setEvents] = useState<readonly ClusterEvent[]>([]);
   const before = useRef<Cluster | undefined>(undefined);
   useEffect(() => {
-    const changes =
-      before.current === undefined || cluster === undefined ? [] : describeChanges(before.current, cluster);
-    if (cluster !== undefined) before.current = cluster;
+    if (cluster === undefined) return;
+    const changes = before.current === undefined ? describeStart(cluster) : describeChanges(before.current, cluster);
+    before.current = cluster;
     if (changes.length === 0) return;
     const at = clock(new Date());
     setEvents((known) =>
@@ -214,6 +207,13 @@ function useEvents(cluster: Cluster | undefined): readonly ClusterEvent[] {
     );
   }, [cluster]);
   return events;
+}
+
+/** Nodes keep no list of elections, but each one raises the term. */
+function describeStart({ leader_id: leader, term }: Cluster): readonly string[] {
+  if (leader === null) return ["There is no leader."];
+  const elections = term > 1 ? ` Elections since the first one: ${term - 1}.` : "";
+  return [`Node ${leader} was leading, in term ${term}.${elections}`];
 }
 
 function describeChanges(before: Cluster, after: Cluster): readonly string[] {
@@ -228,12 +228,13 @@ function describeChanges(before: Cluster, after: Cluster): readonly string[] {
   for (const { id } of before.nodes) {
     if (!after.nodes.some((node) => node.id === id)) changes.push(`Node ${id} was removed.`);
   }
-  if (before.leader_id !== after.leader_id) {
-    changes.push(
-      after.leader_id === null ? "There is no leader." : `Node ${after.leader_id} leads, in term ${after.term}.`,
-    );
-  }
-  return changes;
+  return [...changes, ...describeElection(before, after)];
+}
+
+/** The same node can win again between two polls. */
+function describeElection(before: Cluster, { leader_id: leader, term }: Cluster): readonly string[] {
+  if (leader === null) return before.leader_id === null ? [] : ["There is no leader."];
+  return leader !== before.leader_id || term > before.term ? [`Node ${leader} leads, in term ${term}.`] : [];
 }
 
 const MEBIBYTE = 1024 ** 2;

@@ -11,6 +11,8 @@ interface ChartProps {
 }
 
 const HEIGHT = 180;
+/** Room for a label such as 10:45:30 PM. */
+const TIME_LABEL_WIDTH = 100;
 const DARK = "(prefers-color-scheme: dark)";
 
 /** Tracks the colour scheme, which may change while the page is open. */
@@ -47,7 +49,14 @@ export function Chart({ label, times, values }: ChartProps) {
         height: HEIGHT,
         legend: { show: false },
         scales: { y: { range: (_chart, _min, max) => [0, Math.max(1, max * 1.1)] } },
-        axes: [{ ...axis, values: (_chart, ticks) => ticks.map((tick) => clock(new Date(tick * 1000))) }, axis],
+        axes: [
+          {
+            ...axis,
+            space: TIME_LABEL_WIDTH,
+            values: (_chart, ticks) => ticks.map((tick) => clock(new Date(tick * 1000))),
+          },
+          axis,
+        ],
         series: [
           {},
           { label, stroke: accent, fill: style.getPropertyValue("--soft"), width: 2, points: { show: false } },

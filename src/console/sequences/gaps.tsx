@@ -43,7 +43,7 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
     <section class="card">
       <h2>Gaps</h2>
       <Failure error={error} onRetry={reload} />
-      {value?.gaps.length === 0 && <p class="aside">None: every number so far belongs to a document.</p>}
+      {value?.gaps.length === 0 && <p class="aside">None: no number was released, voided, skipped or left reserved.</p>}
       {value !== undefined && value.gaps.length > 0 && (
         <Table
           label="Gaps"

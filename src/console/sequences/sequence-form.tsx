@@ -1,5 +1,6 @@
 import { useRef, useState } from "preact/hooks";
 import type { Body, Definition, Planned } from "../../admin/responses.js";
+import { PROFILE_NAMES } from "../../sequence/definition/definition.js";
 import { CallFailure } from "../api/connection.js";
 import { Dialog, DialogActions } from "../components/dialog.js";
 import { Failure } from "../components/feedback.js";
@@ -14,7 +15,16 @@ interface FormProps {
   readonly onSaved: () => void;
 }
 
-interface Fields {
+/** Left out until they are set, because a cluster in the middle of an upgrade may not support them. */
+const RULE_DEFAULTS = {
+  profile: "",
+  fiscal_year_start: 1,
+  fiscal_year_start_day: 1,
+  chronological: false,
+  document_required: false,
+};
+
+interface Fields extends Partial<typeof RULE_DEFAULTS> {
   readonly prefix: string;
   readonly format_template: string;
   readonly reset_rule: string;
@@ -60,7 +70,11 @@ const MAXIMUM = Number.MAX_SAFE_INTEGER;
 const TOKENS = ["{PREFIX}", "{YYYY}", "{YY}", "{MM}", "{DD}", "{SEQ:4}", "{SEQ:6}", "{SITE}"];
 
 function initialFields(definition: Definition | undefined): Fields {
+  const changedRules = Object.entries(RULE_DEFAULTS)
+    .map(([name, preset]) => [name, Reflect.get(definition ?? {}, name) ?? preset, preset])
+    .filter(([, value, preset]) => value !== preset);
   return {
+    ...Object.fromEntries(changedRules),
     prefix: definition?.prefix ?? "",
     format_template: definition?.format_template ?? "{PREFIX}{YYYY}-{SEQ:4}",
     reset_rule: definition?.reset_rule ?? "yearly",
@@ -176,18 +190,71 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
         </div>
         <FirstNumber fields={fields} isNew={definition === undefined} isOnce={isOnce} onChange={setOnce} />
         <Field label="Description" name="description" value={fields.description} onInput={write} />
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={fields.is_active}
-            onChange={(event) => set({ is_active: event.currentTarget.checked })}
-          />
-          Numbers can be drawn
-        </label>
+        <Rules fields={fields} onChange={set} />
         <Failure error={error} />
         <DialogActions action={definition === undefined ? "Create the sequence" : "Save"} onClose={onClose} />
       </form>
     </Dialog>
+  );
+}
+
+const MONTHS = Array.from({ length: 12 }, (_, index) => {
+  return [String(index + 1), new Date(2000, index).toLocaleString("en", { month: "long" })] as const;
+});
+
+const FLAGS = [
+  ["chronological", "Document dates must not go back"],
+  ["document_required", "Every draw must name its document"],
+  ["is_active", "Numbers can be drawn"],
+] as const;
+
+/** The settings that restrict draws, and the fiscal year. */
+function Rules({
+  fields,
+  onChange,
+}: {
+  readonly fields: Fields;
+  readonly onChange: (change: Partial<Fields>) => void;
+}) {
+  const values = { ...RULE_DEFAULTS, ...fields };
+  // An old sequence's profile can be free text.
+  const profiles = [...new Set(["", ...PROFILE_NAMES, values.profile])].map((name) => [name, name || "none"] as const);
+  return (
+    <>
+      <div class="columns">
+        <ChoiceField
+          label="Profile"
+          name="profile"
+          choices={profiles}
+          chosen={values.profile}
+          onChoice={(profile) => onChange({ profile })}
+        />
+        <ChoiceField
+          label="The fiscal year starts in"
+          name="fiscal_year_start"
+          choices={MONTHS}
+          chosen={String(values.fiscal_year_start)}
+          onChoice={(month) => onChange({ fiscal_year_start: Number(month) })}
+        />
+        <ChoiceField
+          label="On day"
+          name="fiscal_year_start_day"
+          choices={Array.from({ length: 31 }, (_, index) => [String(index + 1), String(index + 1)] as const)}
+          chosen={String(values.fiscal_year_start_day)}
+          onChoice={(day) => onChange({ fiscal_year_start_day: Number(day) })}
+        />
+      </div>
+      {FLAGS.map(([name, label]) => (
+        <label key={name} class="check">
+          <input
+            type="checkbox"
+            checked={values[name]}
+            onChange={(event) => onChange({ [name]: event.currentTarget.checked })}
+          />
+          {label}
+        </label>
+      ))}
+    </>
   );
 }
 

@@ -4,9 +4,10 @@ import { useShared } from "../state.js";
 
 /** The draw call, for a developer to copy. */
 export function Snippets({ prefix, scope }: { readonly prefix: string; readonly scope: string }) {
-  const { showToast } = useShared();
+  const { cluster, connection, showToast } = useShared();
   const [language, setLanguage] = useState("curl");
-  const snippets = snippetsOf({ bases: [new URL("..", location.href).href], prefix, scope });
+  const grpcAddresses = (cluster?.nodes ?? []).map((node) => node.grpc_address).filter((address) => address !== "");
+  const snippets = snippetsOf({ bases: [...connection.bases].sort(), grpcAddresses, prefix, scope });
   const text = snippets.find((one) => one.language === language)?.text ?? "";
   const copy = async (): Promise<void> => {
     try {
@@ -21,8 +22,8 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
     <section class="card">
       <h2>Draw from your program</h2>
       <p class="hint">
-        Send the id of your document. If you send it again, you get the same number: a retry never uses up a second one.
-        Add the addresses of your other nodes, and the program switches when one fails.
+        Send your document's UUID. If you send it again, you get the same number, so a retry never uses up a second one.
+        An auto-increment key isn't enough: it can recur after your database is restored.
       </p>
       <fieldset class="tokens">
         <legend class="unseen">Language</legend>

@@ -1,7 +1,11 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
+import type { Registry } from "prom-client";
 import type { Backend } from "../../api/backend.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
+import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
+import { placeholderIn } from "../../client/arguments.js";
+import type { Draw } from "../../sequence/command.js";
 import { expiryWarning, zoneWarning } from "../../sequence/definition/warnings.js";
 import { rangeUse } from "../../sequence/draws/remaining.js";
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
@@ -66,6 +70,32 @@ async function lastDrawn(backend: Pick<Backend, "query">, prefix: string, period
   const { answer } = await backend.query(query, "local");
   const draw = answer.kind === "audit" ? answer.records[0] : undefined;
   return draw?.period === period ? draw.ranges?.at(-1)?.last : undefined;
+}
+
+const PREFIXES_LABELLED_MAX = 100;
+
+/**
+ * Counts draws for ids such as invoice-undefined, and logs the first of each sequence. Retries count too, because every unsaved row
+ * after the first looks like one.
+ * @returns the listener for draws
+ */
+export function watchDocumentIds(registry: Registry, logger: Logger): (draw: Draw) => void {
+  const name = "placeholder_document_ids_total";
+  const help = "Draws whose document_ref ends in undefined, null or None.";
+  const counter = new BufferedCounter(registry, { name, help, labelNames: ["prefix"] }, PREFIXES_LABELLED_MAX);
+  const reported = new Set<object>();
+  return ({ prefix, documentRef }) => {
+    const placeholder = placeholderIn(documentRef);
+    if (placeholder === undefined) return;
+    const series = counter.series(prefix);
+    series.count += 1;
+    if (reported.has(series)) return;
+    reported.add(series);
+    logger.warn(
+      { prefix, document_ref: documentRef },
+      `a document_ref ends in "${placeholder}": if the caller's rows have no id yet, they all get the same number`,
+    );
+  };
 }
 
 /** One check covers at most this many new sequences, however many a caller creates. */

@@ -19,7 +19,7 @@ t.test("the response, the audit trail, the log and a metric show that a range is
   const registry = new Registry();
   const watch = watchRanges(new RangeMetrics(registry), logger);
   const inner = await domainBackend(t, world);
-  const backend = new MeasuredBackend(inner, new DrawMetrics(registry), undefined, watch);
+  const backend = new MeasuredBackend(inner, new DrawMetrics(registry), undefined, { onDrawn: [watch] });
   const { app } = await startTestServer(t, { backend });
   const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address] });

@@ -5,6 +5,8 @@ The generated unary calls are in plain_calls.py.
 
 from __future__ import annotations
 
+import functools
+import logging
 import re
 import uuid
 from dataclasses import dataclass
@@ -144,6 +146,16 @@ def _require_awaited(request: Any) -> None:
     for name in ("document_ref", "idempotency_key"):
         if "<coroutine object " in getattr(request, name, ""):
             raise FolioError("VALIDATION_ERROR", f"{name} contains a coroutine. Is an await missing?", field=name)
+        placeholder = re.search(r"(undefined|null|None)$", getattr(request, name, ""))
+        if placeholder:
+            _warn_of_placeholder(name, placeholder.group())
+
+
+@functools.lru_cache(maxsize=None)
+def _warn_of_placeholder(name: str, placeholder: str) -> None:
+    """Logs once. It is no error, because order-17-null can be a real id, and `warnings` can be made to raise."""
+    message = '%s ends in "%s". If a row has no id yet, all such rows get the same number.'
+    logging.getLogger("folio_numbers").warning(message, name, placeholder)
 
 
 def _printable(name: str, text: str) -> str:

@@ -29,6 +29,8 @@ CHANNEL_OPTIONS = (
     ("grpc.max_reconnect_backoff_ms", 2000),
     ("grpc.keepalive_time_ms", 30_000),
     ("grpc.keepalive_timeout_ms", 5000),
+    # Newer versions of grpcio use this one for keepalive pings, and would wait a minute.
+    ("grpc.http2.ping_timeout_ms", 5000),
 )
 REPLACEMENT_OPTIONS = (
     # Otherwise gRPC would reuse the dead connection.
