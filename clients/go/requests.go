@@ -5,7 +5,10 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"log"
+	"regexp"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
@@ -99,8 +102,17 @@ func unicodeFaultInList(field protoreflect.FieldDescriptor, values protoreflect.
 	return fault
 }
 
+// placeholder matches what a missing id leaves at the end of a template. It only deserves a warning: order-17-null can be a real id.
+var placeholder = regexp.MustCompile(`(undefined|null|None|<nil>)$`)
+var placeholderWarning sync.Once
+
 // drawing says what makes a draw safe to retry: the caller's key, its document, a generated key, or nothing.
 func (o DrawOptions) drawing(key *string) call {
+	if missing := placeholder.FindString(o.DocumentRef); missing != "" {
+		placeholderWarning.Do(func() {
+			log.Printf("folio: DocumentRef ends in %q. If a row has no id yet, all such rows get the same number.", missing)
+		})
+	}
 	if o.WithoutKey {
 		*key = ""
 		return call{repeatability: once, key: key}

@@ -50,7 +50,7 @@ async function order(form: URLSearchParams): Promise<number> {
   return (await shop.place(cart)).id;
 }
 
-/** The note has its own id, made from the order's: a retry gets the same number. */
+/** The note has its own id, made from the order's: a retry gets the same number. Orders are restored together with the numbers, so the id is safe. */
 const deliveryNote = (id: number) => numbers.next("DN", { documentRef: `note-${id}` });
 
 const steps: Record<string, (id: number) => Promise<unknown>> = {

@@ -23,13 +23,14 @@ const WHY = "The invoice's UUID. An auto-increment key can recur after a databas
 
 export function snippetsOf({ bases, grpcAddresses, prefix, scope }: Target): readonly Snippet[] {
   const urls = bases.map((base) => new URL("api/v1/next", base).href);
+  const usesTls = urls[0]?.startsWith("https:") === true;
   const fields = Object.entries({ prefix, ...(scope === "global" ? {} : { [scope]: "Berlin" }) });
   const nodes = urls.map(quote).join(", ");
   const members = fields.map(([name, value]) => `${quote(name)}: ${quote(value)}`).join(", ");
   return [
     { language: "curl", text: curl(urls[0] ?? "", members) },
-    { language: "TypeScript", text: typescript(bases, prefix, scope) },
-    { language: "Python", text: python(grpcAddresses, prefix, scope, urls[0]?.startsWith("https:") === true) },
+    { language: "TypeScript", text: typescript({ bases, grpcAddresses, prefix, scope }, usesTls) },
+    { language: "Python", text: python(grpcAddresses, prefix, scope, usesTls) },
     { language: "Go", text: go(nodes, members) },
     { language: "PHP", text: php(nodes.replaceAll("$", "\\$"), members.replaceAll('": "', '" => "')) },
     { language: "Java", text: java(nodes, quote(`{${members}, "document_ref": "`)) },
@@ -49,16 +50,19 @@ function curl(url: string, members: string): string {
   -d '{${members}, "document_ref": "${DOCUMENT}"}'`;
 }
 
-function typescript(bases: readonly string[], prefix: string, scope: string): string {
-  const addresses = bases.map((base) => quote(base.replace(/\/$/, ""))).join(", ");
+function typescript({ bases, grpcAddresses, prefix, scope }: Target, usesTls: boolean): string {
+  // The fetch client takes no path, which a proxy may add.
+  const usesRest = bases.every((base) => new URL(base).pathname === "/");
+  const addresses = (usesRest ? bases.map((base) => new URL(base).origin) : grpcAddresses).map(quote).join(", ");
   const place = scope === "global" ? "" : `, ${scope.replace("_t", "T")}: "Berlin"`;
   return `// npm install folio-numbers
-import { FolioClient } from "folio-numbers/fetch";
+import { FolioClient } from "folio-numbers${usesRest ? "/fetch" : ""}";
 
-const folio = new FolioClient({ addresses: [${addresses}], apiKey: process.env.FOLIO_API_KEY });
+const folio = new FolioClient({ addresses: [${addresses}], apiKey: process.env.FOLIO_API_KEY${usesTls && !usesRest ? ", tls: true" : ""} });
 // ${WHY}
 const { fullNumber } = await folio.next(${quote(prefix)}, { documentRef: "${DOCUMENT}"${place} });
-console.log(fullNumber);`;
+console.log(fullNumber);
+folio.close();`;
 }
 
 function python(addresses: readonly string[], prefix: string, scope: string, usesTls: boolean): string {

@@ -39,7 +39,7 @@ import { buildServers, type Servers } from "./servers.js";
 import { startKeySweep } from "./tasks/idempotency-sweep.js";
 import { startScrub } from "./tasks/scrub.js";
 import { compareZones } from "./tasks/time-zone-check.js";
-import { watchDocumentIds, watchRanges, watchTypos, watchYearEnd } from "./tasks/warnings.js";
+import { watchDraws, watchYearEnd } from "./tasks/warnings.js";
 import { registerClusterGauges } from "./telemetry/metrics/cluster.js";
 import { fullDiskCheck, registerDiskGauges } from "./telemetry/metrics/disk.js";
 import { createMetrics, type NodeMetrics } from "./telemetry/metrics/registry.js";
@@ -144,9 +144,7 @@ async function startOn(
     clusterFacts: sequence,
     isDiskFull: fullDiskCheck(config.dataDir),
   });
-  const onDrawn = [watchRanges(metrics.ranges, logger), watchTypos(inner, logger)];
-  const onAnswered = watchDocumentIds(metrics.registry, logger);
-  const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, { onDrawn, onAnswered });
+  const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, watchDraws(metrics, inner, logger));
   registerViews(metrics, options, { backend, transport, sequence });
   reportFailedCommands(sequence, { state, registry: metrics.registry, logger });
   const administration = createAdministration(config, replica, security);

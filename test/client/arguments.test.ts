@@ -140,6 +140,8 @@ t.test("integer ids, nulls and results that are passed back in keep working", as
     t.match(await outcomeOf(folio, "next", ["INV", { documentRef, site: null }]), { counter: 1, replayed: true });
   }
   t.match(await folio.confirm({ ...drawn, fullNumber: "" }), { state: "confirmed" });
+  t.match(await folio.confirm(await folio.next("INV")), { state: "confirmed", counter: 2 });
+  await t.rejects(folio.confirm({ ...drawn, counter: 2 }), { code: "VALIDATION_ERROR", field: "counter" });
   t.match(await folio.updateConfig("INV", { ...(await folio.getConfig("INV")), description: "a" }), {
     description: "a",
   });

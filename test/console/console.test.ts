@@ -386,23 +386,21 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await tab.setViewportSize({ width: 360, height: 740 });
     const month = new Date().toISOString().slice(0, 7);
     for (const path of ["sequences", "sequences/LONG", `sequences/LONG/${month}`, "numbers?prefix=LONG"]) {
-      const page = await open(t, `#/${path}`);
-      await page
-        .getByText(/SMALL-SCREEN-LONG-0/)
-        .first()
-        .waitFor();
-      const overflow = `[document.documentElement, ...document.querySelectorAll(".report")].map((box) => box.scrollWidth - box.clientWidth)`;
-      t.equal(Math.max(...(await page.evaluate<number[]>(overflow))), 0, path);
+      await t.test(path, async (t) => {
+        const page = await open(t, `#/${path}`);
+        await page
+          .getByText(/SMALL-SCREEN-LONG-0/)
+          .first()
+          .waitFor();
+        const overflow = `[document.documentElement, ...document.querySelectorAll(".report")].map((box) => box.scrollWidth - box.clientWidth)`;
+        t.equal(Math.max(...(await page.evaluate<number[]>(overflow))), 0, path);
+      });
     }
   });
 
   await t.test("a change of leader is listed, although another page was open", async (t) => {
     const page = await open(t, "#/sequences");
-    await page
-      .getByText("3 of 3 nodes")
-      .or(page.locator(".health", { hasText: /node/i }))
-      .first()
-      .waitFor();
+    await page.locator(".health", { hasText: /node/i }).waitFor();
     const id = ((await agreedLeader(cluster)) % 3) + 1;
     const headers = { "content-type": "application/json", "x-api-key": ADMIN_KEY };
     await fetch(`${cluster.rest(1)}/api/v1/cluster/leader`, { method: "POST", headers, body: JSON.stringify({ id }) });

@@ -108,7 +108,7 @@ const BEFORE: Readonly<Record<string, string>> = {
 };
 /** The pages share the cluster's folder, and one shows the response to a retry. */
 const BEFORE_ON_CLUSTER = `rm -f folio.backup
-  curl localhost:8080/api/v1/next -H 'Content-Type: application/json' -d '{"prefix":"INV","document_ref":"invoice-4711"}'`;
+  curl localhost:8080/api/v1/next -H 'Content-Type: application/json' -d '{"prefix":"INV","document_ref":"0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10"}'`;
 /** Replays one order of the pages. */
 const SEED = Number(process.env["FOLIO_PAGES_SEED"] ?? randomInt(2 ** 31));
 /** Pages that need their own node. */

@@ -14,7 +14,10 @@ export const EXPLAIN = defineEndpoint({
   request: { prefix: prefixField, reason: reasonField, document_ref: Type.Optional(textField), ...authorProperties },
   response: Type.Object({ message_id: Type.String({ description: "The id of the new record" }) }),
   example: {
-    request: { reason: "printed twice; the customer has the first copy", document_ref: "invoice-4711" },
+    request: {
+      reason: "printed twice; the customer has the first copy",
+      document_ref: "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
+    },
     response: { message_id: "57-0" },
   },
   handler: async ({ prefix, reason, document_ref: documentRef = "" }, { propose }) => {

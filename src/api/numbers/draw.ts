@@ -106,13 +106,16 @@ export function addDrawRoutes(app: RestApp, backend: DrawBackend): void {
 const anyDraw = { tags: ["numbers"], headers: idempotencyHeaders };
 const oneNumber = { ...anyDraw, response: { 200: drawResponse, ...problemResponses } };
 const manyNumbers = { ...anyDraw, summary: "Draw many numbers", response: { 200: batchResponse, ...problemResponses } };
-const batchExample = { count: 3, document_ref: "import-7" };
+const batchExample = { count: 3, document_ref: "92f0c6a5-8e31-4d7b-b5a9-2c4e6d1f7038" };
 
 const NEXT = {
   ...oneNumber,
   operationId: "drawNumber",
   summary: "Draw the next number",
-  body: Type.Object(drawRequest, { ...noExtraProperties, examples: [{ prefix: "INV", document_ref: "invoice-4711" }] }),
+  body: Type.Object(drawRequest, {
+    ...noExtraProperties,
+    examples: [{ prefix: "INV", document_ref: "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10" }],
+  }),
 };
 const NEXT_BY_GET = {
   ...oneNumber,

@@ -123,7 +123,7 @@ export const FIELD_PURPOSES: Readonly<Record<string, string>> = {
   partition: "The partition, if the sequence has a counter for each",
   document_type: "The type of document, if the sequence has a counter for each",
   document_date: "Selects the period; today if omitted",
-  document_ref: "Your id for the document: the same document always gets the same number",
+  document_ref: "Your document's UUID, or another id that can't recur: the same id always gets the same number",
 
   count: "How many numbers",
   expand: "List every single number",

@@ -58,7 +58,7 @@ export const foundNumberExample = {
       generated_at: TIME,
       message_id: "12-0",
       count: 1,
-      document_ref: "invoice-4711",
+      document_ref: "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
       document_date: "",
       principal: "anonymous",
       client_id: "",
@@ -140,7 +140,7 @@ const recordExample = {
   first_full_number: "INV2026-0001",
   last_full_number: "INV2026-0001",
   count: 1,
-  document_ref: "invoice-4711",
+  document_ref: "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
 };
 
 export const auditExample = { records: [recordExample], next: "12-0" };
@@ -219,8 +219,8 @@ export const gapsExample = {
       principal: "anonymous",
       client_id: "",
       generated_by: "maria",
-      document_ref: "invoice-4713",
       epoch: 0,
+      document_ref: "c41e7b93-5f08-4a6d-b2c7-9d3a0e6f8154",
       declare_by: "",
     },
   ],

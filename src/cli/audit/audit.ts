@@ -98,7 +98,7 @@ export function auditCommand(): Command {
     "folio audit INV --limit 20",
     "folio audit INV --kind reset -o json",
     "folio audit --newest-first --limit 10 -o table",
-    "folio audit --document-ref invoice-4711",
+    "folio audit --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
     "folio audit --kind cluster",
     "folio audit SG --from 2026-11-01 --to 2026-11-30 -o csv > november.csv",
   ]).action(async (prefix: string | undefined, options: AuditOptions) => {

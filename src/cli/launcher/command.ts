@@ -100,7 +100,7 @@ ${stockRows(options)}
   Time zone           ${timeZone}
 
 Try:
-  ${curl} -X POST ${first}/api/v1/next ${json} ${shellQuote('{"prefix":"INV","document_ref":"invoice-4711"}')}
+  ${curl} -X POST ${first}/api/v1/next ${json} ${shellQuote('{"prefix":"INV","document_ref":"0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10"}')}
   ${curl} -X POST ${second}/api/v1/batch ${json} ${shellQuote('{"prefix":"INV","count":3}')}
   ${PROGRAM_NAME} members --server ${first}${trust}
   ${PROGRAM_NAME} cluster add --data-dir ${dataDir}

@@ -59,7 +59,7 @@ export function nextCommand(): Command {
   return addServerOptions(command, [
     "folio next SG",
     "NUMBER=$(folio next SG --plain)",
-    "folio next INV --document-date 2026-11-20 --document-ref invoice-4711",
+    "folio next INV --document-date 2026-11-20 --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
   ]).action(async (prefix: string, options: DrawOptions) => {
     await confirmNewPrefix(prefix, options);
     const body = (await connect(options).call({

@@ -50,7 +50,7 @@ export function reserveCommand(): Command {
   return addServerOptions(addAuditOptions(command), [
     "folio reserve INV --ttl 900",
     "folio reserve INV --ttl 86400 --late",
-    "folio confirm INV~31-0 --document-ref invoice-4711",
+    "folio confirm INV~31-0 --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
   ]).action(async (prefix: string, options: ReserveOptions) => {
     await confirmNewPrefix(prefix, options);
     const body = (await connect(options).call({

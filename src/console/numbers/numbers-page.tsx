@@ -36,7 +36,7 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
         <input
           type="search"
           aria-label="A number or a document"
-          placeholder="INV2026-4713, 4713, or a document such as invoice-4711"
+          placeholder="INV2026-4713, 4713, or a document's id"
           value={text}
           onInput={(event) => setText(event.currentTarget.value)}
         />

@@ -95,7 +95,7 @@ function Reserved({ prefix, gap, onSettled }: { readonly prefix: string } & { ga
   return (
     <span class="buttons">
       <DialogButton label="Use" title={`Use ${numbers}`} action="Use it" save={settle("confirm", "is in use")}>
-        <Field label="Document" name="document_ref" required maxLength={200} placeholder="invoice-4711" />
+        <Field label="Document" name="document_ref" required maxLength={200} placeholder="the document's id" />
       </DialogButton>
       <DialogButton
         label="Release"

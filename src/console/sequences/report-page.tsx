@@ -149,6 +149,7 @@ function Section({ heading, columns, rows, numberColumns = [], notes }: Report["
                   return (
                     <Cell
                       key={column}
+                      data-title={columns?.[column] || undefined}
                       {...(column === 0 && { scope: "row" })}
                       class={cell.length > SHORT_MAX ? "long" : ""}
                     >

@@ -2,10 +2,11 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Registry } from "prom-client";
 import type { Backend } from "../../api/backend.js";
-import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
+import type { DrawListeners } from "../../api/observability/measured-backend.js";
 import { placeholderIn } from "../../client/arguments.js";
 import type { Draw } from "../../sequence/command.js";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { expiryWarning, zoneWarning } from "../../sequence/definition/warnings.js";
 import { rangeUse } from "../../sequence/draws/remaining.js";
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
@@ -13,6 +14,16 @@ import type { Drawn } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import type { RangeMetrics } from "../telemetry/metrics/ranges.js";
 import { definitionsOf } from "./time-zone-check.js";
+
+/** All warnings that draws can cause. */
+export function watchDraws(
+  { ranges, registry }: { readonly ranges: RangeMetrics; readonly registry: Registry },
+  backend: Pick<Backend, "query">,
+  logger: Logger,
+): DrawListeners {
+  const onDrawn = [watchRanges(ranges, logger), watchTypos(backend, logger)];
+  return { onDrawn, onAnswered: watchDocumentIds(registry, logger) };
+}
 
 /** After this many counters the set is cleared, so a warning may repeat. */
 const REPORTED_MAX = 1000;
@@ -79,7 +90,7 @@ const PREFIXES_LABELLED_MAX = 100;
  * after the first looks like one.
  * @returns the listener for draws
  */
-export function watchDocumentIds(registry: Registry, logger: Logger): (draw: Draw) => void {
+function watchDocumentIds(registry: Registry, logger: Logger): (draw: Draw) => void {
   const name = "placeholder_document_ids_total";
   const help = "Draws whose document_ref ends in undefined, null or None.";
   const counter = new BufferedCounter(registry, { name, help, labelNames: ["prefix"] }, PREFIXES_LABELLED_MAX);
