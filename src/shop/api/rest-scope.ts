@@ -1,16 +1,25 @@
 import { addDialectRoutes } from "../../api/rest/route.js";
 import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
 import { Problem } from "../../api/schema/problem.js";
+import type { StockPort } from "./inventory/backend.js";
 import { auditEndpoints } from "./orders/audit-routes.js";
-import type { ShopDependencies } from "./orders/backend.js";
+import type { OrdersPort } from "./orders/backend.js";
 import { PLAIN } from "./orders/dialects.js";
 import { orderEndpoints } from "./orders/order-routes.js";
 import { stockRoutes } from "./products/change-routes.js";
-import { releaseHeld, startUserChecks } from "./users/directory.js";
+import { releaseHeld, startUserChecks, type UserDirectory } from "./users/directory.js";
 import { userEndpoints } from "./users/routes.js";
 import { ENVELOPE, useEnvelopes } from "./wire/envelope.js";
 import type { Reporting } from "./wire/errors.js";
-import { reportIgnoredFields } from "./wire/unknown-fields.js";
+import { reportIgnoredFields, type UnknownFieldOptions } from "./wire/unknown-fields.js";
+
+/** The dependencies of the shop's routes on the node's own REST port. */
+export interface ShopDependencies extends UnknownFieldOptions {
+  readonly orders: OrdersPort;
+  readonly stock: StockPort;
+  /** The external user service; undefined if users are stored here. */
+  readonly directory?: UserDirectory | undefined;
+}
 
 /** The routes for users, orders and stock on the node's own REST port, which uses the node's keys. */
 export function shopRoutes(parts: ShopDependencies): PluginRoutes {

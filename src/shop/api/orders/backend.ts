@@ -4,9 +4,6 @@ import type { OrderStatus } from "../../domain/orders/orders.js";
 import type { Outcome } from "../../domain/orders/outcome.js";
 import type { AuditEntry, AuditFilter, OrderFilter, Page, UserFilter, Window } from "../../domain/orders/pages.js";
 import type { CreditedLine, Order, User } from "../../domain/orders/state.js";
-import type { StockPort } from "../inventory/backend.js";
-import type { UserDirectory } from "../users/directory.js";
-import type { UnknownFieldOptions } from "../wire/unknown-fields.js";
 
 export interface Author {
   readonly principal: string;
@@ -93,12 +90,4 @@ export interface OrdersPort {
   /** The changes of users and orders, newest first. */
   auditEntries(filter: AuditFilter, window: Window): Promise<Page<AuditEntry>>;
   auditEntry(id: number): Promise<AuditEntry | undefined>;
-}
-
-/** The dependencies of the shop's routes on the node's own REST port. */
-export interface ShopDependencies extends UnknownFieldOptions {
-  readonly orders: OrdersPort;
-  readonly stock: StockPort;
-  /** The external user service; undefined if users are stored here. */
-  readonly directory?: UserDirectory | undefined;
 }

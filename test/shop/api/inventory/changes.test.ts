@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
 import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
-import type { ShopDependencies } from "../../../../src/shop/api/orders/backend.js";
+import type { ShopDependencies } from "../../../../src/shop/api/rest-scope.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { call, startTestServer } from "../../../api/harness/rest.js";
 import { create, LoneReplica, startStockServer, stockOf } from "./stock-edge.js";
