@@ -1,6 +1,8 @@
 import t from "tap";
+import { planRun } from "../simulation/engine/plan/plan-run.js";
 import { MUTANTS } from "../simulation/mutants/catalogue.js";
 import { hunt } from "../simulation/mutants/hunt.js";
+import { withMutant } from "../simulation/mutants/mirror.js";
 import { QUICK } from "../simulation/mutants/quick.js";
 
 /** Only few seeds show it: the hunt begins where one did. Others will when the runs have changed. */
@@ -22,3 +24,23 @@ t.test("bugs planted in a copy are noticed", async (t) => {
     t.comment(`by ${caught?.checker}, seed ${caught?.seed}: ${caught?.message}`);
   }
 });
+
+for (const [bug, kind] of [
+  ["unconfirmed failure", "throwingApply"],
+  ["still serving", "lostRow"],
+] as const) {
+  t.test(`a wrong node that goes on answering is noticed: ${bug}`, async (t) => {
+    const mutant = MUTANTS.find((candidate) => candidate.bug === bug);
+    if (mutant === undefined) throw new Error(`there is no mutant ${bug}`);
+    const faults = [{ atMs: 5000, kind, settings: { target: 2, isHot: true, downMs: 100 } }];
+    const violation = await withMutant(mutant, async ({ runPlan }) => {
+      for (let seed = 1; seed <= 20; seed++) {
+        const { violation } = await runPlan({ ...planRun({ seed, nodeCount: 3 }), faults }, { isTraced: false });
+        if (violation !== undefined) return { ...violation, seed };
+      }
+      return undefined;
+    });
+    t.equal(violation?.checker, "a wrong node is silent");
+    t.comment(`seed ${violation?.seed}: ${violation?.message}`);
+  });
+}

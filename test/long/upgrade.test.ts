@@ -1,4 +1,4 @@
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
@@ -167,6 +167,9 @@ for (const { commit, level } of EARLIER_LEVELS) {
       await until(() => load.drawn > drawn + 30);
       await load.stop();
       t.same(errorsOf(load.attempts), [], "nobody saw an error");
+      for (const id of cluster.ids) {
+        t.notMatch(await readFile(cluster.logPath(id), "utf8"), /ALARM|no majority has/, `node ${id} raised no alarm`);
+      }
       t.same(faultsOf(load.attempts, 1), []);
       t.has(await storedIn(cluster), before);
       await cluster.stop();

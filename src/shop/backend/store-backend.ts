@@ -114,7 +114,7 @@ interface StoreBackendOptions {
   readonly storeId: string;
   readonly journal: SalesJournal;
   readonly stock: Pick<StockBackend, "change" | "caughtUp" | "local">;
-  readonly replica: { readonly level: number; readonly appliedTime: number };
+  readonly replica: { readonly level: number; readonly appliedTime: number; readonly isDistrusted?: boolean };
   readonly storedBytes: () => Promise<number>;
   readonly clock: Clock;
   readonly logger: Pick<Logger, "info" | "warn" | "error">;
@@ -204,12 +204,20 @@ export class StoreBackend implements StorePort {
     return this.#contact.ask();
   }
 
+  /** A store reads its rows without the cluster, so it must itself keep from showing rows that may be wrong. */
+  #requireTrusted(): void {
+    if (this.#options.replica.isDistrusted !== true) return;
+    throw new OperatingFailure("NOT_EXECUTED", "This node's state may be wrong; /ready says why.", 1000);
+  }
+
   product(productId: string): Product | undefined {
+    this.#requireTrusted();
     const product = this.#tables.product(productId);
     return product === undefined ? undefined : this.#shown(product);
   }
 
   async products(page: { readonly offset: number; readonly limit: number }): Promise<ProductPage> {
+    this.#requireTrusted();
     const { products, total } = await this.#options.stock.local.queries.products(page);
     return { products: products.map((product) => this.#shown(product)), total };
   }
@@ -285,8 +293,9 @@ export class StoreBackend implements StorePort {
     // The key was used for another request, and the cluster may have applied either.
     if (keyProblem(doubted, request) !== undefined) return OUTCOME_UNKNOWN;
     if (otherwise.refusal === "timeout" && doubted === undefined) this.#doubt(key, request);
-    // Only the cluster draws numbers.
-    const sale = numberFrom === undefined ? sellFromShare(this.#knowledge, change, clock.wall()) : undefined;
+    // Only the cluster draws numbers, and a share that may be wrong isn't sold.
+    const maySell = numberFrom === undefined && this.#options.replica.isDistrusted !== true;
+    const sale = maySell ? sellFromShare(this.#knowledge, change, clock.wall()) : undefined;
     // The first attempt of a retried sale may not be durable yet.
     if (sale?.sold !== undefined) await journal.add(sale.sold, this.#settled);
     else if (journal.under(key) !== undefined) await journal.written();

@@ -156,3 +156,19 @@ t.test("stores whose names begin alike do not share keys", async (t) => {
   await one.stop();
   await two.stop();
 });
+
+t.test("a store whose state may be wrong shows no stock, and sells nothing from its share", async (t) => {
+  const centre = await centralNodeWith(4);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+  store.line.cut();
+  await until(async () => (await store.call("GET", "/health")).status === 503);
+  Object.assign(store.line, { isDistrusted: true });
+  t.throws(() => store.backend.product("A"), { code: "NOT_EXECUTED" });
+  const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "1" };
+  const by = { principal: "", requestId: "", keyId: undefined, numberFrom: undefined };
+  t.match(await store.backend.update([sale], by), [{ refusal: "server_error" }]);
+  Object.assign(store.line, { isDistrusted: false });
+  t.match(await store.sell(1, 2, "1"), { status: 200 });
+  await store.stop();
+});

@@ -1,5 +1,5 @@
 import type { CommandPlace } from "../../../src/raft/state-machine/state-machine.js";
-import type { World, WorldNode } from "../engine/world.js";
+import type { FaultyNodeWatch, World, WorldNode } from "../engine/world.js";
 
 const CHECKER = "a wrong node is silent";
 const FOUND_WITHIN_MS = 1000;
@@ -13,7 +13,7 @@ const LINK = { lossMax: 0.05, delayMaxMs: 100 } as const;
  * must give no answer once its rules have thrown, and none after it could hear a sound voter for a second since its
  * first different result.
  */
-export class Divergence {
+export class Divergence implements FaultyNodeWatch {
   readonly #world: World;
   /** The nodes that were ever faulty: alarms about them are right. */
   readonly #blamed = new Set<number>();
@@ -25,7 +25,6 @@ export class Divergence {
   #hearing: { readonly peer: WorldNode; readonly life: number; readonly sinceMs: number } | undefined;
   /** The process of the faulty node that has had its second. */
   #silentLife: number | undefined;
-  /** The command that the faulty node's rules throw on: the next one that it applies, and that one for good. */
   doomed: "next" | CommandPlace | undefined;
 
   constructor(world: World) {
@@ -84,11 +83,12 @@ export class Divergence {
     this.#records.push({ ...place, record });
   }
 
-  threw(index: number): void {
+  threw(node: WorldNode, index: number): void {
     this.#threwAt ??= index;
+    // Its peers soon contradict it, so a call must come before that.
+    if (this.#world.isChaos) this.#world.later(0, () => this.#world.clients.drawAt(node.id));
   }
 
-  /** The faulty node gave an answer, or a snapshot, from its state after this entry. */
   answered(node: WorldNode, index: number): void {
     if (index >= (this.#threwAt ?? Number.POSITIVE_INFINITY)) {
       this.#world.report(CHECKER, `${node.name} answered as of entry ${index}, though it threw at ${this.#threwAt}`);
@@ -97,7 +97,6 @@ export class Divergence {
     }
   }
 
-  /** Whether an alarm between these nodes can be right. */
   explains(...nodes: readonly number[]): boolean {
     return nodes.some((node) => this.#blamed.has(node));
   }

@@ -135,7 +135,7 @@ export function watchMachine(world: World, node: WorldNode, machine: SequenceMac
   };
   machine.onFailure = ({ index }, error) => {
     if (node.integrity === "faulty") {
-      world.divergence.threw(index);
+      world.divergence.threw(node, index);
       return;
     }
     // Older levels keep their faults, which the cluster survives.

@@ -1,12 +1,12 @@
 import type { Configuration } from "../../../src/raft/core/types.js";
 import type { Replica } from "../../../src/raft/replica/replica.js";
+import type { CommandPlace } from "../../../src/raft/state-machine/state-machine.js";
 import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import type { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import type { MemoryStateDisks } from "../../../src/raft/storage/memory/state-store.js";
 import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import type { CommittedLog } from "../checkers/committed-log.js";
-import type { Divergence } from "../checkers/divergence.js";
 import type { Effects } from "../checkers/effects.js";
 import type { Forwards } from "../checkers/forwards.js";
 import type { SessionModel } from "../checkers/models/session.js";
@@ -102,6 +102,19 @@ export interface ClusterOperators {
   claimId(node: WorldNode): void;
 }
 
+/** The checker of the node whose state a fault has made unreliable (checkers/divergence.ts). */
+export interface FaultyNodeWatch {
+  /** The command that the faulty node's rules throw on: the next one that it applies, and that one for good. */
+  doomed: "next" | CommandPlace | undefined;
+  begin(node: WorldNode): void;
+  applied(place: CommandPlace, record: Uint8Array): void;
+  threw(node: WorldNode, index: number): void;
+  /** The faulty node gave an answer, or a snapshot, from its state after this entry. */
+  answered(node: WorldNode, index: number): void;
+  /** Whether an alarm between these nodes can be right. */
+  explains(...nodes: readonly number[]): boolean;
+}
+
 /** A run as nodes, faults and operations see it. */
 export interface World {
   readonly plan: Plan;
@@ -118,7 +131,7 @@ export interface World {
   readonly promises: Promises;
   readonly forwards: Forwards;
   readonly effects: Effects;
-  readonly divergence: Divergence;
+  readonly divergence: FaultyNodeWatch;
   readonly joint: JointModel;
   readonly sessions: SessionModel;
   readonly stateRows: StateRows;
