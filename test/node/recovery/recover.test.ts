@@ -4,7 +4,7 @@ import { JournalBlock } from "../../../src/generated/folio/log/v1/log.js";
 import { type NewCluster, recoverNewCluster } from "../../../src/node/recovery/force-new-cluster.js";
 import { possibleLoss, survey } from "../../../src/node/recovery/inspect.js";
 import { RecoveryRefused, writeLog } from "../../../src/node/recovery/stores.js";
-import type { Configuration } from "../../../src/raft/core/types.js";
+import { type Configuration, NO_HISTORY } from "../../../src/raft/core/types.js";
 import { journalKey, readJournal } from "../../../src/raft/state-machine/journal.js";
 import { LogWriter } from "../../raft/state-machine/sequence-node.js";
 import { batch, configure, draw } from "../../sequence/world.js";
@@ -93,6 +93,17 @@ t.test("what a survivor knows is told before anything is changed", async (t) => 
   t.match(loss, /after entry 7, which is of 2026-11-20T08:00:01.000Z is lost/);
   t.match(loss, /Entries 5 to 7 .* may not have committed/);
   t.match(loss, /2 \(node-2:7070\), 3 \(node-3:7070\) are out for good/);
+  await close(stores);
+});
+
+t.test("a recovered cluster keeps its data's age, and doesn't count as one that started empty", async (t) => {
+  const directory = new Directory();
+  const configuration = { ...members(directory), history: { ...NO_HISTORY, createdAt: 7, startedEmpty: true } };
+  const { entries } = history(configuration, YEARLY);
+  await leave(directory, { founding: { ...configuration, clusterId: "" }, entries, applied: 4 });
+  const stores = directory.open();
+  const report = await recoverNewCluster(stores, CLUSTER, directory.planKeeper());
+  t.same(report.configuration.history, { ...NO_HISTORY, createdAt: 7 });
   await close(stores);
 });
 
