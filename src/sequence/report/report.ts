@@ -13,6 +13,8 @@ export interface ReportLookups {
   runs(series: SeriesName): Promise<readonly SlotRange[]>;
   /** Lists the skipped numbers in a range between two runs, with the day that they count for. */
   skipped(series: SeriesName, range: SlotRange): Promise<readonly (SlotRange & { readonly day: number })[]>;
+  /** Lists the counters that resets and imports moved over, ascending, including those between two steps. */
+  passed(series: SeriesName): readonly SlotRange[];
 }
 
 export interface LookedUpNumber {
@@ -121,19 +123,23 @@ export class ReportWriter {
     for (const [place, run] of runs.slice(start, indexFrom(runs, bounds.last) + 1).entries()) {
       const before = place === 0 ? undefined : runs[start + place - 1];
       const hole = before && within({ ...run, first: before.last + run.step }, { first: 0, last: run.first - 1 });
-      for (const range of without(hole, own)) await this.#listUndrawn(series, range);
+      for (const range of without(hole, own)) await this.#listUndrawn(series, range, run);
       for (const range of without(within(run, { first: bounds.first + 1, last: bounds.last }), own)) {
         if (this.#hasRoom(this.#otherPeriods)) this.#otherPeriods.push(await this.otherPeriod(series, range));
       }
     }
   }
 
-  async #listUndrawn(series: SeriesName, hole: SlotRange): Promise<void> {
+  /** @param next the run after the hole */
+  async #listUndrawn(series: SeriesName, hole: SlotRange, next: SlotRange): Promise<void> {
     const skipped = await this.#lookups.skipped(series, hole);
     for (const range of skipped) {
       if (this.#hasRoom(this.#otherPeriods)) this.#otherPeriods.push(await this.otherPeriod(series, range, range.day));
     }
-    for (const range of without(hole, skipped)) {
+    // A reset can leave the counter between two steps, or precede a change of step. That leaves room, but is no jump.
+    const room = within(hole, { first: 0, last: next.first - next.step });
+    const passed = this.#lookups.passed(series);
+    for (const range of without(room, skipped).flatMap((part) => without(part, passed))) {
       const jump = { ...series, ...rangeFigures(range), reason: JUMP_REASON };
       if (this.#hasRoom(this.#jumps)) this.#jumps.push({ ...jump, ...(await this.#undrawnTexts(jump)) });
     }

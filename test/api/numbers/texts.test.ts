@@ -274,6 +274,29 @@ t.test("a report gives skipped numbers the reset's reason, also beside an import
   t.match(body["other_periods"], [{ first_counter: 3, state: "skipped" }]);
 });
 
+t.test("a report blames other settings only for a jump, not for the room between two steps", async (t) => {
+  const { get, next, define, restart } = await start(t);
+  await define("N{SEQ}", { step: 10 });
+  await next();
+  await restart({ new_value: 25 });
+  t.equal(await next(), "N35");
+  await restart({ new_value: 50 });
+  await define("N{SEQ}", { step: 1 });
+  t.equal(await next(), "N51");
+  t.match((await get("/periods/INV/report?period=2026-11")).body, { skipped: 3 });
+  t.same((await get("/periods/INV/report?period=2026-11")).body["jumps"], []);
+});
+
+t.test("a lower start adds no gaps behind the counter", async (t) => {
+  const { get, define, restart } = await start(t);
+  await define("N{SEQ}");
+  await restart({ new_value: 4 });
+  await define("N{SEQ}", { start: 0 });
+  await restart({ new_value: 10 });
+  t.match((await get("/gaps/INV")).body["gaps"], [{ first_counter: 1, last_counter: 10 }]);
+  t.match((await get("/periods/INV/report?period=2026-11")).body, { skipped: 10 });
+});
+
 t.test("gaps, the report and the summary agree", async (t) => {
   const { get, post, next, define, restart } = await start(t);
   await define("N{SEQ}", { start: 5, step: 5 });

@@ -139,6 +139,8 @@ export class PeriodQueries {
         };
       },
       runs: runsOf,
+      passed: ({ period, scope_key: scopeKey, epoch }) =>
+        tables.dates.skipped(newSeries(prefix, period, scopeKey, epoch)),
       skipped: async ({ period, scope_key: scopeKey, epoch }, range) => {
         // A skip is indexed by its first slot, which may lie before numbers that imports have filled in since.
         const counted = (await runsOf({ period, scope_key: scopeKey, epoch })).filter(({ isFill }) => isFill !== true);

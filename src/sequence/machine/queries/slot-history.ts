@@ -237,14 +237,16 @@ export class SlotHistory {
 }
 
 /**
- * A reset's record repeats what earlier resets skipped since the last draw, in the step of its own time. Slots that were
- * skipped in another step stay as they were, as in a report, up to where the reset goes back over them.
+ * A reset's record repeats what earlier resets skipped since the last draw, by the step and start of its own time. If those
+ * have changed, the earlier slots stay as they were, as in a report, up to where the reset goes back over them.
  * @returns the first counter that the command adds
  */
-function keepOtherSteps(passed: PassedBy[], { step }: SlotRange, record: AuditRecord): number {
+function keepOtherSteps(passed: PassedBy[], { first, step }: SlotRange, record: AuditRecord): number {
   const { kind, oldValue = 0, newValue = 0 } = record;
   const before = passed.at(-1);
-  if (kind !== "reset" || before === undefined || passed.every((other) => other.step === step)) return 0;
+  if (kind !== "reset" || before === undefined) return 0;
+  const isRepeated = (other: SlotRange) => other.step === step && (other.first - first) % step === 0;
+  if (passed.every(isRepeated)) return Math.min(oldValue + 1, passed[0]?.first ?? 0);
   const end = Math.min(oldValue, newValue, before.record.newValue ?? before.last);
   const [cut] = replaceSlots(passed, { first: end + 1, last: Number.MAX_SAFE_INTEGER }, undefined, () => false);
   const rest = passed.at(-1);
