@@ -6,9 +6,9 @@ import fc from "fast-check";
 import type { Command, Draw, Provenance, ScopeValues } from "../../../src/sequence/command.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import * as build from "../world.js";
-import { type Books, type Call, findSeries } from "./ledger/books.js";
+import { type Books, type Call, findSeries, NEW_SERIES_LEVEL, type Series } from "./ledger/books.js";
 import { DAY_MS, periodName } from "./ledger/calendar.js";
-import { scopeName } from "./ledger/formats.js";
+import { lacksScope, numberFormat, scopeName } from "./ledger/formats.js";
 import {
   CHANGES,
   COUNTING,
@@ -18,6 +18,7 @@ import {
   FORMATS,
   PROFILED,
   pick,
+  RIVAL_FORMATS,
   rarely,
   recent,
 } from "./values.js";
@@ -27,7 +28,7 @@ export interface Scene {
   readonly books: Books;
   /** The commands so far, oldest first. */
   readonly sent: readonly Command[];
-  readonly prefixes: readonly [main: string, other: string];
+  readonly prefixes: readonly [main: string, ...others: string[]];
   /** Dates cluster around the end of this year. */
   readonly year: number;
   /** Commands go through the REST app, so they name numbers by their text. */
@@ -217,6 +218,12 @@ const SEQUENCE_STEPS = {
 
 /** Steps that the cluster's simulator leaves out: they concern the whole cluster, or other sequences' texts. */
 const CLUSTER_STEPS = {
+  rivalFormat: kind(1, { change: pick(...RIVAL_FORMATS), ifAbsent: pick(false), version }, configureOf),
+  startOver: kind(1, { back: recent, force: pick(false, false, true) }, ({ back, force }, fields, scene) => {
+    const { prefix, provenance } = requestOf(fields, scene);
+    const { series, scope } = newest(scene.books.sequenceOrNew(prefix).holdings, back) ?? {};
+    return series && build.reset(prefix, 0, { provenance, force, period: series.period, ...(scope && { scope }) });
+  }),
   adoptProfile: kind(1, { change: pick(...PROFILED), ifAbsent: pick(false), version }, configureOf),
   seed: kind(
     1,
@@ -266,7 +273,7 @@ export type Step =
   | CommandStep
   | { readonly does: "wait" | "runFast"; readonly ms: number }
   | { readonly does: "read"; readonly which: number }
-  | { readonly does: "restart" | "raiseLevel" };
+  | { readonly does: "restart" | "raiseLevel" | "backUp" | "restore" };
 
 export interface Life {
   readonly level: number;
@@ -279,10 +286,11 @@ export interface Life {
   readonly steps: readonly Step[];
 }
 
-function commandSteps(kinds: Readonly<Record<string, StepKind<unknown>>>) {
+function commandSteps(kinds: Readonly<Record<string, StepKind<unknown>>>, choices: Partial<typeof FIELDS> = {}) {
+  const fields = fc.record({ ...FIELDS, ...choices });
   return Object.entries(kinds).map(([does, { weight, parameters }]) => ({
     weight,
-    arbitrary: fc.record({ does: pick(does), parameters, fields: fc.record(FIELDS), isJoined: rarely(false, true) }),
+    arbitrary: fc.record({ does: pick(does), parameters, fields, isJoined: rarely(false, true) }),
   }));
 }
 
@@ -306,6 +314,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ does: pick("runFast" as const), ms: pick(1000, 2 * DAY_MS) }) },
   { weight: 2, arbitrary: fc.record({ does: pick("restart" as const) }) },
+  { weight: 2, arbitrary: fc.record({ does: pick("backUp" as const) }) },
   { weight: 4, arbitrary: fc.record({ does: pick("read" as const), which: fc.nat(999) }) },
   { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
 );
@@ -324,18 +333,53 @@ const counterStep: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
 );
 
+/** Steps of three sequences whose formats nearly collide, and calls that name their numbers. */
+const textStep: fc.Arbitrary<Step> = fc.oneof(
+  ...commandSteps(
+    {
+      draw: { ...SEQUENCE_STEPS.draw, weight: 16 },
+      rivalFormat: { ...CLUSTER_STEPS.rivalFormat, weight: 12 },
+      startOver: { ...CLUSTER_STEPS.startOver, weight: 7 },
+      configure: { ...SEQUENCE_STEPS.configure, weight: 2 },
+      void: { ...SEQUENCE_STEPS.void, weight: 5 },
+      release: { ...SEQUENCE_STEPS.release, weight: 4 },
+      confirm: SEQUENCE_STEPS.confirm,
+      correctDate: SEQUENCE_STEPS.correctDate,
+      import: { ...SEQUENCE_STEPS.import, weight: 6 },
+      retry: { ...SEQUENCE_STEPS.retry, weight: 3 },
+      reserve: { ...SEQUENCE_STEPS.reserve, weight: 2 },
+      settleReservation: { ...SEQUENCE_STEPS.settleReservation, weight: 2 },
+      close: { ...SEQUENCE_STEPS.close, weight: 1 },
+      delete: SEQUENCE_STEPS.delete,
+    },
+    { prefix: pick(0, 0, 0, 0, 1, 2) },
+  ),
+  { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
+  { weight: 3, arbitrary: fc.record({ does: pick("restart" as const, "backUp" as const) }) },
+);
+
 /** @param levels the levels that a life may start at */
 export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
-  return fc.record({
-    level: pick(...levels),
-    usesRest: pick(false, false, true),
-    definition: firstDefinition,
-    skipped: fc.subarray([...Object.keys(STEPS).filter((name) => name !== "draw"), "wait"], { maxLength: 12 }),
-    steps: fc.oneof(
-      { weight: 4, arbitrary: fc.array(step, { maxLength: 160, size: "max" }) },
-      { weight: 1, arbitrary: fc.array(counterStep, { maxLength: 30, size: "max" }) },
-    ),
-  });
+  const life = (
+    steps: fc.Arbitrary<Step>,
+    maxLength: number,
+    usesRest: readonly boolean[],
+    definition = firstDefinition,
+  ) =>
+    fc.record({
+      level: pick(...levels),
+      usesRest: pick(...usesRest),
+      definition,
+      skipped: fc.subarray([...Object.keys(STEPS).filter((name) => name !== "draw"), "wait", "restore"], {
+        maxLength: 12,
+      }),
+      steps: fc.array(steps, { maxLength, size: "max" }),
+    });
+  return fc.oneof(
+    { weight: 4, arbitrary: life(step, 160, [false, false, false, true]) },
+    { weight: 1, arbitrary: life(counterStep, 30, [false, false, false, true]) },
+    { weight: 2, arbitrary: life(textStep, 80, [false, true, true, true], pick(...RIVAL_FORMATS)) },
+  );
 }
 
 export function toCommand({ does, parameters, fields, isJoined }: CommandStep, scene: Scene): Command | undefined {
@@ -343,12 +387,11 @@ export function toCommand({ does, parameters, fields, isJoined }: CommandStep, s
   if (command === undefined || !("messageId" in command) || ("reservation" in command && command.reservation !== "")) {
     return command;
   }
-  if (scene.usesRest && command.fullNumber !== "" && !("idempotencyKey" in command && command.idempotencyKey)) {
-    return command;
-  }
   // Like the API, look up the number's date, and name its draw if another command may get in between.
-  const { prefix, period, scopeKey, counter = -1, messageId } = command;
-  const holding = findSeries(scene.books.sequence(prefix), period, scopeKey)?.slots.get(counter);
+  const { prefix, period, scopeKey, counter = -1, epoch, messageId } = command;
+  const isNamed = (one: Series) =>
+    one.period === period && one.scopeKey === scopeKey && one.epoch === (epoch ?? one.epoch);
+  const holding = scene.books.sequence(prefix)?.epochs.findLast(isNamed)?.slots.get(counter);
   if (holding === undefined) return isJoined ? undefined : command;
   return { ...command, date: holding.date, messageId: messageId || (isJoined ? holding.drawId : "") };
 }
@@ -362,7 +405,7 @@ function isRepeatable({ kind }: Command): boolean {
 }
 
 function inYear(text: string, { year }: Scene): string {
-  return text.replace(/^\d/, (years) => String(year + Number(years)));
+  return text.replace(/^\d(?!\d)/, (years) => String(year + Number(years)));
 }
 
 function provenanceOf({ principal, isAdministrator }: Fields): Provenance {
@@ -370,7 +413,7 @@ function provenanceOf({ principal, isAdministrator }: Fields): Provenance {
 }
 
 function requestOf(fields: Fields, scene: Scene) {
-  const prefix = scene.prefixes[fields.isOtherPrefix ? 1 : 0];
+  const prefix = scene.prefixes[fields.prefix] ?? scene.prefixes[0];
   // Level 1 takes other spellings for other sites, documents and keys.
   const spelt = (text: string) => (scene.books.level < 2 ? text.replace(/[ "]/g, "") : text);
   const place = /\{(SITE|PARTITION|TYPE)\}/.test(scene.books.sequenceOrNew(prefix).settings.template)
@@ -387,15 +430,25 @@ function requestOf(fields: Fields, scene: Scene) {
   };
 }
 
-/** Names an earlier number. */
+/** Names an earlier number, even one of a deleted sequence. Through REST, the text may be one that it never had. */
 function numberOf(fields: Fields, scene: Scene, back: number, namesDraw: boolean) {
+  const { books, usesRest, prefixes } = scene;
   const { prefix, provenance } = requestOf(fields, scene);
-  const holding = newest(scene.books.sequences.get(prefix)?.holdings ?? [], back);
+  const holding = newest(books.holdings(prefix), back);
   if (holding === undefined) return undefined;
-  const { series, counter, drawId, text } = holding;
-  const { period, scopeKey } = series;
-  const fullNumber = scene.usesRest && !series.isOver && !series.sequence.isDeleted ? text : "";
-  return { prefix, provenance, period, scopeKey, counter, fullNumber, messageId: namesDraw ? drawId : "" };
+  const { series, counter, drawId, date, scope } = holding;
+  const { period, scopeKey, epoch } = series;
+  const { settings } = books.sequenceOrNew(prefix);
+  const foreign = prefixes.filter((other) => other !== prefix).flatMap((other) => books.holdings(other));
+  const texts = {
+    text: holding.text,
+    counter: "",
+    foreign: newest(foreign, back)?.text ?? holding.text,
+    "current format": lacksScope(settings, scope) ? "" : numberFormat(prefix, settings, date, scope)(counter),
+    unpadded: holding.bareText,
+  };
+  const slot = { prefix, period, scopeKey, counter, ...(books.level >= NEW_SERIES_LEVEL && back !== 3 && { epoch }) };
+  return { ...slot, provenance, fullNumber: usesRest ? texts[fields.naming] : "", messageId: namesDraw ? drawId : "" };
 }
 
 function expectedVersion(which: "any" | "current" | "stale", current: number) {

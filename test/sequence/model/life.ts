@@ -1,11 +1,13 @@
 import { ExportCheck } from "../../../src/admin/verify/export.js";
+import type { OfflineNode } from "../../../src/node/recovery/offline-node.js";
+import { skipAhead } from "../../../src/node/recovery/safety-distance.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { type Command, type CommandResult, levelOf } from "../../../src/sequence/command.js";
 import type { Query } from "../../../src/sequence/query.js";
-import { configure, World } from "../world.js";
+import { configure, NOBODY, World } from "../world.js";
 import { type CommandStep, type Life, type Scene, type Step, toCommand } from "./generator.js";
 import { Books, Discrepancy, insist, MANUAL_LEVEL } from "./ledger/books.js";
-import { judge } from "./ledger/commands.js";
+import { judge, restoreBooks } from "./ledger/commands.js";
 import { QUERY_JUDGES } from "./ledger/queries.js";
 import type { Folio } from "./ledger/reader.js";
 import { describe, numbersIn } from "./observe.js";
@@ -19,7 +21,7 @@ const QUERY_KINDS = Object.keys(QUERY_JUDGES) as Query["kind"][];
 /** Plays one life against the real state machine and the ledger. */
 export class LifeRun {
   readonly world = new World();
-  readonly books = new Books();
+  books = new Books();
   /** A fault below MANUAL_LEVEL ended the life. Those levels can't be fixed, since old logs must replay unchanged. */
   isAbandoned = false;
   /** The kinds of queries that their own judges asked. */
@@ -29,6 +31,7 @@ export class LifeRun {
   readonly #transcript: (() => string)[] = [];
   #entry: Command[] = [];
   #usesRest = false;
+  #backup: { readonly world: World; readonly callCount: number } | undefined;
 
   constructor(rest: RestDriver) {
     this.#rest = rest;
@@ -36,10 +39,10 @@ export class LifeRun {
 
   /** @returns every call so far and what went wrong, if Folio and the ledger disagree or Folio throws */
   async play({ level, usesRest, definition, skipped, steps }: Life): Promise<string | undefined> {
-    const { world, books } = this;
+    const { world } = this;
     world.time = Date.UTC(YEAR, 11, 31, 8);
     world.level = level;
-    books.level = level;
+    this.books.level = level;
     this.#usesRest = usesRest;
     this.#transcript.push(() => `level ${level}`);
     try {
@@ -54,6 +57,7 @@ export class LifeRun {
       return this.isAbandoned ? undefined : [...this.#transcript.map((line) => line()), `=> ${problem}`].join("\n");
     } finally {
       await this.world.state.close();
+      await this.#backup?.world.state.close();
     }
   }
 
@@ -63,12 +67,14 @@ export class LifeRun {
     if ("fields" in step) return this.#command(step, this.#usesRest && isNewest);
     this.#applyEntry();
     if (step.does === "read") return isNewest ? this.#read(QUERY_KINDS[step.which % QUERY_KINDS.length]) : undefined;
-    if (step.does === "raiseLevel" && isNewest) return;
+    if ((step.does === "raiseLevel" && isNewest) || (step.does === "restore" && !(isNewest && this.#backup))) return;
     this.#transcript.push(() => ("ms" in step ? `${step.does} ${step.ms} ms` : step.does));
     if ("ms" in step) world.time += step.ms;
     if (step.does === "runFast") world.aheadMs += step.ms;
     if (step.does === "raiseLevel") world.level = NEWEST_LEVEL;
     if (step.does === "restart") await world.restart();
+    if (step.does === "backUp") await this.#backUp();
+    if (step.does === "restore") await this.#restore();
     if (step.does === "wait") await this.#idle();
     Object.assign(this.books, { time: world.time, steadyTime: world.steadyTime, level: world.level });
   }
@@ -76,7 +82,7 @@ export class LifeRun {
   async #command(step: CommandStep, usesRest: boolean): Promise<void> {
     const isJoined = step.isJoined && !usesRest;
     if (!isJoined) this.#applyEntry();
-    const scene: Scene = { books: this.books, sent: this.#sent, prefixes: ["A", "B"], year: YEAR, usesRest };
+    const scene: Scene = { books: this.books, sent: this.#sent, prefixes: ["A", "B", "A1"], year: YEAR, usesRest };
     const command = toCommand({ ...step, isJoined }, scene);
     const { allowsOverlap } = step.fields;
     const request = command && usesRest ? toRequest(command, this.books, allowsOverlap) : undefined;
@@ -100,6 +106,38 @@ export class LifeRun {
     this.#transcript.push(() => `read ${kind}`);
     await QUERY_JUDGES[kind](books, folio);
     this.#transcript.pop();
+  }
+
+  async #backUp(): Promise<void> {
+    const world = this.#backup?.world ?? new World();
+    await world.install(this.world);
+    this.#backup = { world, callCount: this.books.calls.length };
+  }
+
+  /** Goes back to the backup, and lets the code of `folio restore` skip a distance that is beyond every counter so far. */
+  async #restore(): Promise<void> {
+    const { world } = this;
+    const backup = this.#backup;
+    if (backup === undefined) return;
+    const { time } = world;
+    const holdings = [...this.books.sequences.keys()].flatMap((prefix) => this.books.holdings(prefix));
+    const distance = Math.max(1, ...holdings.map(({ counter }) => counter + 1));
+    await world.install(backup.world);
+    world.time = time;
+    this.books = restoreBooks(this.books, backup.callCount);
+    const node: Pick<OfflineNode, "machine" | "checkpoint" | "run"> = {
+      machine: world.machine,
+      checkpoint: () => world.checkpoint(),
+      run: async (commands) => {
+        this.#entry = [...commands];
+        return this.#applyEntry();
+      },
+    };
+    const provenance = { ...NOBODY, principal: "recovery" };
+    const window = { from: Math.min(backup.world.time, time), to: time, now: time - world.aheadMs };
+    await skipAhead(node as OfflineNode, world.state, { distance, provenance, reason: "restored", window });
+    this.#backup = undefined;
+    await backup.world.state.close();
   }
 
   /** Like an idle node, writes a checkpoint and loads the store's key filter, which takes a turn per page. */

@@ -5,14 +5,14 @@ import { Registry } from "prom-client";
 import type { Backend } from "../../../src/api/backend.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { buildRestApp } from "../../../src/api/rest-app.js";
-import type { Command, CommandResult, ScopeValues } from "../../../src/sequence/command.js";
+import type { Command, CommandResult, ScopeValues, Void } from "../../../src/sequence/command.js";
 import { ScriptedAdministration } from "../../api/harness/scripted-administration.js";
 import { ScriptedBackend } from "../../api/harness/scripted-backend.js";
 import { ownSigner } from "../../api/harness/signer.js";
 import type { World } from "../world.js";
 import { type Books, type Call, insist, same } from "./ledger/books.js";
 import { isDate } from "./ledger/calendar.js";
-import { lacksScope, lastDayLike, numberFormat, shownScope } from "./ledger/formats.js";
+import { lacksCentury, lacksScope, lastDayLike, numberFormat, shownScope } from "./ledger/formats.js";
 import type { SummaryLine } from "./ledger/reader.js";
 import { numbersIn } from "./observe.js";
 
@@ -66,14 +66,15 @@ export function toRequest(command: Command, books: Books, allowsOverlap: boolean
       if (kind !== "void" && command.reservation !== "") {
         return post(`/reservations/${prefix}~${command.reservation}/${kind}`, { counter, ...more });
       }
-      if (fullNumber === "") return undefined;
-      return post(`/${kind}`, { prefix, full_number: fullNumber, message_id: messageId, ...more });
+      const number = fullNumber === "" ? counterFields(command, books) : { full_number: fullNumber };
+      const request = number && post(`/${kind}`, { prefix, ...number, message_id: messageId, ...more });
+      return request && { ...request, command: { ...command, epoch: undefined } };
     }
     case "correctDate": {
       const { prefix, fullNumber, documentDate, reason } = command;
       if (fullNumber === "") return undefined;
       const request = post(`/dates/${prefix}`, { full_number: fullNumber, document_date: documentDate, reason });
-      return { ...request, command: { ...command, messageId: "" } };
+      return { ...request, command: { ...command, messageId: "", epoch: undefined } };
     }
     case "takeOver":
       return importRequest(command, books);
@@ -117,8 +118,8 @@ function importRequest(given: Extract<Command, { readonly kind: "takeOver" }>, b
   if (behind !== undefined || !isDate(date) || lacksScope(settings, given.scope)) return undefined;
   const isDateAssumed = given.isDateAssumed || given.documentDate === "";
   const documentDate = isDateAssumed ? lastDayLike(settings, date) : date;
-  // The API prefers a date that isn't in the future by the real clock.
-  if (documentDate > "2025") return undefined;
+  // The API prefers a date that isn't in the future by the real clock, and would read {YY} as another century.
+  if (documentDate > "2025" || lacksCentury(settings, date)) return undefined;
   const scope = shownScope(settings, given.scope);
   const number = {
     full_number: numberFormat(prefix, settings, date, scope)(first),
@@ -128,6 +129,14 @@ function importRequest(given: Extract<Command, { readonly kind: "takeOver" }>, b
   };
   const command = { ...given, scope, documentDate, isDateAssumed, expectedVersion: version };
   return { command, url: `/import/${prefix}`, fields: { reason, numbers: [number] } };
+}
+
+/** A counter only names a series of the current scope, and without a period only one that never restarts. */
+function counterFields({ prefix, period, scopeKey, counter }: Omit<Void, "kind" | "reason">, books: Books) {
+  const { resetRule, scope } = books.sequenceOrNew(prefix).settings;
+  const [field = "", value] = scopeKey.split("=");
+  if ((period === "" && resetRule !== "never") || (field || "global") !== scope) return undefined;
+  return { counter, period, ...(value !== undefined && { [field]: value }) };
 }
 
 function scopeFields({ site, partition, documentType }: ScopeValues) {

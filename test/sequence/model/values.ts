@@ -9,11 +9,16 @@ export const rarely = <Value>(usual: Value, ...others: Value[]) =>
 export const recent = pick(0, 0, 0, 1, 1, 2, 3, 4, 6, 9, 14);
 const laneKey = (turn: number, nonce = "nonce-one") => `~client-0123456789.0~${turn}~${nonce}`;
 
-/** A leading digit counts years from the scene's. */
+/** A single leading digit counts years from the scene's. */
 const DATES = ["0-12-31", "1-01-01", "0-12-31", "1-01-01", "0-11-30", "1-01-04", "1-04-06", "0-01-05"] as const;
 
 export const FIELDS = {
-  isOtherPrefix: rarely(false, true),
+  prefix: rarely(0, 1),
+  /** How a call through REST names a number. */
+  naming: fc.oneof(
+    { weight: 3, arbitrary: pick("text" as const) },
+    { weight: 2, arbitrary: pick("counter" as const, "counter", "foreign", "current format", "unpadded") },
+  ),
   allowsOverlap: rarely(false, true),
   principal: rarely("erp", "shop"),
   isAdministrator: pick(false, false, true),
@@ -22,7 +27,7 @@ export const FIELDS = {
   place: fc.oneof({ weight: 6, arbitrary: pick("HQ") }, { weight: 2, arbitrary: pick("B", "B", "B", "HQ ", "") }),
   date: fc.oneof(
     { weight: 40, arbitrary: pick("", "", ...DATES) },
-    { weight: 1, arbitrary: pick("1-02-30", "3-01-01") },
+    { weight: 1, arbitrary: pick("1-02-30", "3-01-01", "1026-12-31") },
   ),
   document: pick("", "", "", "x", "x", "y", "y", "z", "w", "x "),
   key: pick("", "", "", "", "k", "k", "l", "m", '"k"', laneKey(1), laneKey(2), laneKey(2, "nonce-two"), laneKey(3)),
@@ -37,6 +42,7 @@ export const FORMATS: readonly DefinitionChange[] = [
   { template: "{PREFIX}-{SEQ}", resetRule: "never", scope: "global" },
   { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly", scope: "global" },
   { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly", scope: "global" },
+  { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "never", scope: "global" },
   { template: "{PREFIX}{YYYY}{MM}/{SEQ:2}", resetRule: "monthly" },
   { template: "{PREFIX}{YYYY}{MM}/{SEQ:2}", resetRule: "yearly" },
   { template: "{PREFIX}{YY}{MM}{DD}.{SEQ}", resetRule: "daily" },
@@ -47,6 +53,18 @@ export const FORMATS: readonly DefinitionChange[] = [
   { template: "{PREFIX}:{PARTITION}:{SEQ}", resetRule: "never", scope: "partition" },
   { template: "{PREFIX}~{TYPE}~{SEQ}", resetRule: "never", scope: "document_type" },
   { template: "", separator: "#", resetRule: "never", scope: "global" },
+];
+
+/** Formats that write the same texts, or nearly, whichever sequence has them. */
+export const RIVAL_FORMATS: readonly DefinitionChange[] = [
+  ...[
+    ...["RE-{SEQ:4}", "RE-{SEQ:4}", "RE-{SEQ:3}", "RE-0{SEQ:3}", "RE-{SEQ:1}", "RE-1{SEQ:1}", "RE-{YY}{SEQ:2}"],
+    ...["OLD-{SEQ:4}", "NEW-{SEQ:4}", "{PREFIX}{SEQ:2}", "{PREFIX}{SEQ:3}", "{PREFIX}-{SEQ}", "RE{YYYY}-{SEQ:4}"],
+  ].map((template) => ({ template, resetRule: "never", scope: "global" })),
+  { template: "RE{YYYY}-{SEQ:4}", resetRule: "yearly", scope: "global" },
+  { template: "RE-{YY}{SEQ:2}", resetRule: "yearly", scope: "global" },
+  { template: "RE{YYYY}-{SITE}-{SEQ:2}", resetRule: "yearly", scope: "site" },
+  { template: "RE{YYYY}-{SITE}-{SEQ:2}", resetRule: "never", scope: "global" },
 ];
 
 /** Each profile, with settings that it allows. Later changes of the format or the settings often break its rules. */

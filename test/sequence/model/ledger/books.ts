@@ -37,7 +37,11 @@ const DEFAULTS: Settings = {
 export interface Holding {
   readonly counter: number;
   readonly text: string;
+  /** Its text without the counter's leading zeros. */
+  readonly bareText: string;
   readonly series: Series;
+  /** The settings and scope that its text was written with. */
+  readonly settings: Settings;
   readonly scope: ScopeValues;
   /** The step of the run of numbers that its counter first came with. */
   readonly step: number;
@@ -74,6 +78,12 @@ export interface Series {
    * counter. The manual doesn't say which counters are listed then.
    */
   hasKnownGaps: boolean;
+  /** A level below 8 has moved the counter, and may have recorded its gaps wrongly. */
+  hasOldGaps: boolean;
+  /** The first counter that each reset skipped. */
+  readonly firstSkipped: Set<number>;
+  /** A reset has listed the counters behind it again with another step or start. `gaps` follows it, but reports don't. */
+  wasRelisted: boolean;
   current: number | undefined;
   /** The last new number that was drawn, or imported before the first draw. */
   runEnd: number | undefined;
@@ -83,17 +93,29 @@ export interface Series {
   guard: number;
   /** The last floor that went into `guard`. */
   floor: Floor | undefined;
-  lastDate: string;
-  /** A later epoch has begun. */
-  isOver: boolean;
+  /** Shared by all its epochs. */
+  readonly memory: CounterMemory;
+  /** A forced reset has followed, so its numbers can't be changed, and their documents and keys draw again. */
+  isForgotten: boolean;
   /** The level at which a restore skipped a safety distance; 0 if none did. */
   restoredAt: number;
+  /** Numbers from this counter on were drawn after the last restore, so no older list can have them. */
+  firstAfterRestore: number;
   /** It was imported into below level 7, which didn't record every hole. */
   hasOldImports: boolean;
   /** Counters below `start` that resets below level 8 passed without listing them. */
   readonly unlisted: number[];
   /** No counter below this was ever in reach, so none can be a gap. */
   lowest: number;
+}
+
+export interface CounterMemory {
+  /** A chronological sequence doesn't draw for a day before this one, nor before any of `recentDates`. */
+  lastDate: string;
+  /** The dates of its latest numbers, which a correction can take back; undefined if none are kept. */
+  recentDates: string[] | undefined;
+  /** The definition under which it last issued a number, from level 9 on. */
+  lastVersion: number;
 }
 
 /** Counters continue above `counter`, unless their period begins after `lastDate`. */
@@ -107,6 +129,12 @@ export interface Form {
   readonly settings: Settings;
   readonly datedYears: number;
   readonly widths: Set<number>;
+  /** The definition that introduced it. */
+  readonly version: number;
+  /** It had numbers below level 9, which didn't record the counters that they came from. */
+  hasOldNumbers?: boolean;
+  /** A new series has begun since, so a counter may stand below its numbers. */
+  isSuperseded?: boolean;
   /** The highest counter that was, or may have been, issued in it; -1 before the first. */
   highest: number;
 }
@@ -120,6 +148,8 @@ export interface Sequence {
   /** A definition was set, and named a time zone. Both count as changes, even with the default values. */
   isDefined: boolean;
   hasChosenZone: boolean;
+  /** The sequences that existed when it was last defined with allow_overlap. */
+  mayOverlap: readonly Sequence[];
   /** The current epoch of each counter, by period and scope. */
   readonly series: Map<string, Series>;
   /** Every epoch of every counter, oldest first. */
@@ -204,11 +234,13 @@ export class Books {
   lanelessKeysEnd = 0;
   readonly tickets: Ticket[] = [];
   readonly calls: Call[] = [];
+  /** The texts that were issued after a backup, and so were lost when it was restored. */
+  readonly lostTexts = new Set<string>();
   /** The callers that have an API key. */
   readonly keyHolders = new Set<string>();
   cluster = { isSeeded: false, autoCreate: true, retentionMs: DAY_MS, keysMax: 5_000_000, timeZone: "" };
   /** How many verdicts there were at the manual's levels, and why some of them accepted either outcome. */
-  readonly verdicts = { count: 0, open: [] as string[] };
+  verdicts = { count: 0, open: [] as string[] };
   level = 1;
   time = 0;
   steadyTime = 0;
@@ -222,21 +254,23 @@ export class Books {
   sequenceOrNew(prefix: string): Sequence {
     const former = this.sequences.get(prefix);
     if (former !== undefined && !former.isDeleted) return former;
+    const version = (former?.version ?? 0) + 1;
     const settings = { ...DEFAULTS, timeZone: this.cluster.timeZone || "UTC" };
     return {
       prefix,
       former,
       settings,
-      version: (former?.version ?? 0) + 1,
+      version,
       isDefined: false,
       hasChosenZone: this.cluster.timeZone !== "",
+      mayOverlap: [],
       series: new Map(),
       epochs: [],
       holdings: [],
       closedDays: new Map(),
       closes: [],
       changes: [],
-      forms: [{ settings, datedYears: 0, widths: new Set([settings.padding]), highest: -1 }],
+      forms: [{ settings, datedYears: 0, widths: new Set([settings.padding]), version, highest: -1 }],
       floor: { counter: -1, lastDate: "" },
       datedYears: 0,
       highest: -1,
@@ -277,9 +311,9 @@ export class Books {
   /** The grant's numbers that still belong to it. */
   held(grant: Pick<Grant, "holdings"> | undefined): readonly Holding[] {
     return (grant?.holdings ?? []).filter((holding) => {
-      const { isOver, sequence } = holding.series;
+      const { isForgotten, sequence } = holding.series;
       const isLatest = this.sequences.get(sequence.prefix) === sequence;
-      const isCurrent = !isOver && (!sequence.isDeleted || (sequence.stillReplays === true && isLatest));
+      const isCurrent = !isForgotten && (!sequence.isDeleted || (sequence.stillReplays === true && isLatest));
       return isCurrent && !["released", "void"].includes(this.stateOf(holding));
     });
   }
@@ -330,6 +364,11 @@ export function isNewest(holding: Holding): boolean {
   return holding.series.slots.get(holding.counter) === holding;
 }
 
+/** Whether its numbers can still be settled and corrected. */
+export function isValid({ isForgotten, sequence }: Series): boolean {
+  return !isForgotten && !sequence.isDeleted;
+}
+
 /** The name of the counter's period that includes the date. */
 export function periodOf(date: string, rule: PeriodRule, datedYears: number): string {
   const name = periodName(date, rule);
@@ -345,7 +384,6 @@ export function findSeries(sequence: Sequence | undefined, period: string, scope
 export function startSeries(sequence: Sequence, name: Pick<Series, "period" | "scopeKey" | "days">): Series {
   const { period, scopeKey, days } = name;
   const previous = findSeries(sequence, period, scopeKey);
-  if (previous !== undefined) previous.isOver = true;
   let last = previous;
   for (let { former } = sequence; former; former = former.former) last ??= findSeries(former, period, scopeKey);
   const series: Series = {
@@ -359,14 +397,18 @@ export function startSeries(sequence: Sequence, name: Pick<Series, "period" | "s
     skipped: new Set(),
     passed: [],
     hasKnownGaps: true,
+    hasOldGaps: false,
+    firstSkipped: new Set(),
+    wasRelisted: false,
     current: undefined,
     runEnd: undefined,
     hasDrawn: false,
     guard: -1,
     floor: undefined,
-    lastDate: previous?.lastDate ?? "",
-    isOver: false,
+    memory: previous?.memory ?? { lastDate: "", recentDates: undefined, lastVersion: 0 },
+    isForgotten: false,
     restoredAt: 0,
+    firstAfterRestore: Number.POSITIVE_INFINITY,
     hasOldImports: false,
     unlisted: [],
     lowest: Number.POSITIVE_INFINITY,
@@ -377,8 +419,10 @@ export function startSeries(sequence: Sequence, name: Pick<Series, "period" | "s
 }
 
 /** Records that counters up to this one were, or may have been, issued for days up to this one. */
-export function noteReach(sequence: Sequence, counter: number, date: string): void {
+export function noteReach({ sequence, memory }: Series, level: number, counter: number, date: string): void {
   const form = sequence.forms.at(-1) as Form;
+  if (level >= NEW_SERIES_LEVEL) memory.lastVersion = sequence.version;
+  else form.hasOldNumbers = true;
   form.highest = Math.max(form.highest, counter);
   sequence.highest = Math.max(sequence.highest, counter);
   if (date > sequence.lastDate) sequence.lastDate = date;
@@ -400,6 +444,9 @@ export function hasHardClose({ closedDays }: Sequence, days = ALL_DAYS): boolean
 
 /** The manual describes the levels from this one on. Below it, the ledger follows the results and only checks what every level promises. */
 export const MANUAL_LEVEL = 7;
+
+/** From this level on, a new series can start at 1, and a mistyped date doesn't hold up a chronological sequence. */
+export const NEW_SERIES_LEVEL = 9;
 
 /** Folio and the ledger disagree. */
 export class Discrepancy extends Error {}

@@ -1,13 +1,15 @@
 /** Judges each command by the manual, and keeps the books. Administration is judged here; the rest in the files beside this one. */
 import type { ClosePeriod, Command, Reset } from "../../../../src/sequence/command.js";
 import {
-  type Books,
+  Books,
   type Call,
   expectSame,
+  type Form,
   gapDate,
   hasHardClose,
   insist,
   MANUAL_LEVEL,
+  NEW_SERIES_LEVEL,
   noteReach,
   type Reasons,
   type Sequence,
@@ -17,7 +19,7 @@ import {
 import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodName } from "./calendar.js";
 import { judgeConfigure } from "./definitions.js";
 import { judgeDraw, judgeReserve } from "./draws.js";
-import { forbidsGaps } from "./formats.js";
+import { forbidsGaps, lacksCentury } from "./formats.js";
 import { judgeImport } from "./imports.js";
 import { countersBetween, findTarget, firstAbove, passOver, type Target, useSeries } from "./numbers.js";
 import { judgeCorrection, judgeSettlement } from "./settlements.js";
@@ -56,6 +58,19 @@ export function judge(books: Books, call: Call): void {
   (JUDGES[call.command.kind] as (books: Books, call: Call) => void)(books, call);
 }
 
+/** The books of a backup, which has the first calls. The numbers of the later calls must never be issued again. */
+export function restoreBooks(books: Books, callCount: number): Books {
+  const restored = new Books();
+  for (const call of books.calls.slice(0, callCount)) judge(restored, call);
+  const lostIds = new Set(books.calls.slice(callCount).map(({ id }) => id));
+  for (const text of books.lostTexts) restored.lostTexts.add(text);
+  for (const holding of [...books.sequences.keys()].flatMap((prefix) => books.holdings(prefix))) {
+    if (lostIds.has(holding.drawId) && books.stateOf(holding) !== "released") restored.lostTexts.add(holding.text);
+  }
+  const { verdicts, time, steadyTime, level } = books;
+  return Object.assign(restored, { verdicts, time, steadyTime, level });
+}
+
 function sequenceReasons(books: Books, command: { readonly prefix: string; readonly expectedVersion?: number }) {
   const sequence = books.sequence(command.prefix);
   const { expectedVersion = sequence?.version } = command;
@@ -86,10 +101,13 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   const { first: firstDay } = daysOfPeriod(named, settings);
   const target = findTarget(books, { prefix, scope, documentDate: named === "" ? "" : firstDay });
   const { series: known, days, floor, guard } = target;
-  const repeats = newValue < guard;
+  const startsOver = newValue < guard;
+  const isNewSeries =
+    startsOver && !mayBeIssued && call.level >= NEW_SERIES_LEVEL && newValue >= floor && isFormUnused(known);
+  const repeats = startsOver && !isNewSeries;
   const oldValue = known?.current ?? firstAbove(guard, settings.start, settings.step) - settings.step;
-  const skipped = repeats ? [] : skippedUpTo(target, newValue);
-  const undone = repeats || known === undefined ? [] : countersBetween(newValue + 1, oldValue);
+  const skipped = startsOver ? [] : skippedUpTo(target, newValue);
+  const undone = startsOver || known === undefined ? [] : countersBetween(newValue + 1, oldValue);
   const undoneDates = undone.map((counter) => gapDate(known as Series, counter));
   const isProfiled = settings.profile !== "" && !mayBeIssued;
   const isHard = (date = "") => sequence.closedDays.get(date) === "hard";
@@ -97,6 +115,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
     ...sequenceReasons(books, command),
     "VALIDATION_ERROR: the maximum is exceeded": newValue > settings.maximum,
     "VALIDATION_ERROR: the sequence has no such period": named !== "" && periodName(firstDay, settings) !== named,
+    "VALIDATION_ERROR: the format can't show its year": lacksCentury(settings, target.date),
     "VALIDATION_ERROR: its site, partition or type is missing": target.scopeKey.endsWith("="),
     "CONFLICT: its whole period is hard-closed": isHard(days.first) && isHard(days.last) && datesOf(days).every(isHard),
     "CONFLICT: it repeats numbers without force": repeats && !force,
@@ -114,19 +133,30 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   if (!books.wasAccepted(call, must, may)) return;
   insist(result.kind === "reset" && result.period === target.period, "another period was reset");
   let series = useSeries(target);
-  if (repeats) {
-    series = Object.assign(startSeries(sequence, target), { guard: newValue, floor: sequence.floor });
-    sequence.wasForced = true;
-  } else moveCounter(books, call, series, { oldValue, skipped });
+  for (const epoch of sequence.epochs) epoch.isForgotten ||= repeats && epoch.memory === series.memory;
+  for (const form of sequence.forms.slice(0, -1)) form.isSuperseded ||= isNewSeries;
+  sequence.wasForced ||= repeats;
+  if (repeats) books.lostTexts.clear();
+  if (startsOver) series = Object.assign(startSeries(sequence, target), { guard: newValue, floor: sequence.floor });
+  else moveCounter(books, call, series, { oldValue, skipped });
   insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   expectSame(call, "old and new value", [result.oldValue, result.newValue], [oldValue, newValue]);
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
+  const oldCounter = series.current ?? 0;
   series.current = newValue;
   if (!mayBeIssued) return;
+  if (call.level >= 9) series.firstAfterRestore = Math.min(oldCounter, newValue) + 1;
   series.guard = newValue;
   series.restoredAt = call.level;
-  noteReach(sequence, newValue, days.last);
+  noteReach(series, call.level, newValue, days.last);
   for (const holding of series.slots.values()) holding.isReusable = false;
+}
+
+/** Whether the counter is known to have no number in the current form, and so can't repeat a text. */
+function isFormUnused(series: Series | undefined): boolean {
+  if (series === undefined) return false;
+  const { highest, hasOldNumbers, version } = series.sequence.forms.at(-1) as Form;
+  return highest < 0 || (!hasOldNumbers && series.memory.lastVersion < version);
 }
 
 /** The counters that draws would have reached, from the last number on. */
@@ -148,6 +178,7 @@ function moveCounter(
   const { sequence } = series;
   if (call.level < 8) {
     series.hasKnownGaps = false;
+    series.hasOldGaps = true;
     if (series.slots.size === series.imported.size) noteOldReset(series, newValue);
   }
   for (const counter of series.skipped) {
@@ -156,10 +187,17 @@ function moveCounter(
     const date = gapDate(series, counter);
     if (date !== undefined && series.hasKnownGaps) sequence.changes.push({ date, call });
   }
+  const [first] = skipped;
+  if (first !== undefined) {
+    const { firstSkipped, hasKnownGaps } = series;
+    series.wasRelisted ||= first <= oldValue && (firstSkipped.has(first) ? !hasKnownGaps : firstSkipped.size === 0);
+    series.hasKnownGaps &&= !series.wasRelisted;
+    firstSkipped.add(first);
+  }
   const date = resetDate(books, sequence, series.days);
   const isBeforeFirst = series.runEnd === undefined && call.level >= 8;
   passOver(series, call, Math.max(oldValue + 1, isBeforeFirst ? (skipped[0] ?? newValue + 1) : 0), newValue, date);
-  const added = skipped.filter((counter) => !series.skipped.has(counter));
+  const added = skipped.filter((counter) => counter > oldValue);
   if (added.length > 0 && series.hasKnownGaps) sequence.changes.push({ date, call });
   for (const counter of added) series.skipped.add(counter);
 }
@@ -195,6 +233,7 @@ function judgeDelete(books: Books, call: CallOf<"delete">): void {
   if (!books.wasAccepted(call, must)) return;
   insist(result.kind === "deleted", "a deletion has another kind of result");
   expectSame(call, "version and count", [result.version, result.issued], [sequence.version, sequence.holdings.length]);
+  if (command.force) books.lostTexts.clear();
   sequence.isDeleted = true;
   sequence.stillReplays = call.level >= 7;
 }

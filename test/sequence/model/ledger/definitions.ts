@@ -72,8 +72,14 @@ export function overlapping(books: Books, prefix: string, next: Settings): Seque
   if ((["template", "padding", "separator"] as const).every((name) => before?.[name] === next[name])) return [];
   const own = intendedPattern(prefix, next);
   return books.living.filter(
-    (other) => other.prefix !== prefix && shareText(own, intendedPattern(other.prefix, other.settings)),
+    (other) => other.prefix !== prefix && patternsOf(other).some((one) => shareText(own, one)),
   );
+}
+
+/** The texts that a sequence has written in any format, or is about to. */
+export function patternsOf(sequence: Sequence): Pattern[] {
+  const { prefix, settings } = sequence;
+  return [intendedPattern(prefix, settings), ...usedForms(sequence).map((form) => writtenPattern(prefix, form))];
 }
 
 export function configureReasons(books: Books, { prefix, change, expectedVersion, ifAbsent }: Configure): Reasons {
@@ -115,6 +121,7 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   expectSame(call, "created, changed", [result.created, result.changed], [existing === undefined, isChanged]);
   if (existing !== undefined && result.changed) sequence.version++;
   expectSame(call, "version", result.definition.version, sequence.version);
+  if (rest?.allowsOverlap) sequence.mayOverlap = books.living;
   if (!isChanged) return;
   changeForm(sequence, next, call.level);
   if (next.step !== before.step) for (const series of sequence.series.values()) series.hasKnownGaps = false;
@@ -125,15 +132,15 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   books.sequences.set(prefix, sequence);
 }
 
-/** The same spelling with other counters sets a floor, so that they continue above every number so far. */
+/** The same spelling with other counters, or after a new series, sets a floor, so that they continue above every number so far. */
 function changeForm(sequence: Sequence, settings: Settings, level: number): void {
-  const { prefix, forms } = sequence;
+  const { prefix, forms, version } = sequence;
   const current = forms.at(-1) as Form;
   const hasOtherCounters = countersName({ settings, datedYears: current.datedYears }) !== countersName(current);
   if (level >= 4 && hasOtherCounters && settings.resetRule === "yearly") {
     sequence.datedYears = lastDatedYear(sequence, settings);
   }
-  const unused: Form = { settings, datedYears: sequence.datedYears, widths: new Set(), highest: -1 };
+  const unused: Form = { settings, datedYears: sequence.datedYears, widths: new Set(), version, highest: -1 };
   const isSpeltAlike = (form: Form) => isSameSpelling(prefix, form.settings, settings);
   const isSameForm = (form: Form) => isSpeltAlike(form) && countersName(form) === countersName(unused);
   const used = usedForms(sequence);
@@ -141,7 +148,7 @@ function changeForm(sequence: Sequence, settings: Settings, level: number): void
   form.widths.add(settings.padding);
   sequence.forms = [...used.filter((other) => other !== form), form];
   if (isSameForm(current)) return;
-  if (used.some((other) => other !== form && isSpeltAlike(other))) {
+  if (used.some((other) => isSpeltAlike(other) && (other !== form || other.isSuperseded))) {
     sequence.floor = { counter: sequence.highest, lastDate: sequence.lastDate };
     sequence.hadFloor = true;
   } else sequence.floor.counter = -1;

@@ -110,15 +110,16 @@ export class Key {
 
   /** Why it may be refused, as long as keys of an older level count. */
   get doubts(): Reasons {
-    const { keys, steadyTime } = this.#books;
+    const { keys, lanes, steadyTime } = this.#books;
     const name = this.#name.replace(/ lane$/, "");
     const uses = [name, `${name} lane`].flatMap((one) => keys.get(one) ?? []);
-    const mayBeInUse = this.isUncertain && uses.some(({ expiresAt }) => expiresAt > steadyTime);
+    const mayBeInUse =
+      this.isUncertain && uses.some(({ expiresAt }) => expiresAt > steadyTime || this.#mayPredateLanes);
     return {
       "IDEMPOTENCY_MISMATCH: an older level's key may be in use": mayBeInUse,
       "CONFLICT: an older level's key may be in use": mayBeInUse,
       "OUTCOME_UNKNOWN: an older level's lane may have moved on":
-        this.isUncertain && (this.#laneRow !== undefined || (this.#lane?.turn ?? 1) > 1),
+        this.isUncertain && (lanes.has(this.#lane?.name ?? "") || (this.#lane?.turn ?? 1) > 1),
       "NOT_EXECUTED: an older level's keys may fill the limit": this.#lacksRoom === "maybe",
     };
   }

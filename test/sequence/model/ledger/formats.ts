@@ -20,6 +20,11 @@ export function lacksScope({ template }: Settings, scope: ScopeValues): boolean 
   return Object.entries(scopeTokens(scope)).some(([token, value]) => value === "" && template.includes(`{${token}}`));
 }
 
+/** Two digits of a year only name 1970 to 2069. */
+export function lacksCentury({ template }: Settings, date: string): boolean {
+  return template.includes("{YY}") && (date < "1970" || date >= "2070");
+}
+
 /** The part of a scope that its numbers show. */
 export function shownScope({ template }: Settings, scope: ScopeValues): ScopeValues {
   const shown = (token: "SITE" | "PARTITION" | "TYPE") =>

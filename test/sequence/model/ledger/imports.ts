@@ -13,13 +13,14 @@ import {
   type Reasons,
   type Series,
 } from "./books.js";
-import { lacksScope, profileAllowsNumbers } from "./formats.js";
+import { lacksCentury, lacksScope, numberFormat, profileAllowsNumbers } from "./formats.js";
 import {
   countersBetween,
   countersFrom,
   dateReasons,
   enterNumbers,
   findTarget,
+  latestDate,
   malformedReasons,
   nextCounters,
   passOver,
@@ -43,6 +44,7 @@ export function planImport(books: Books, command: TakeOver) {
     "PRECONDITION_FAILED: the definition has changed": command.expectedVersion !== sequence.version,
     "VALIDATION_ERROR: the maximum is exceeded": listed.some((counter) => counter > settings.maximum),
     "VALIDATION_ERROR: a site, partition or type is missing": lacksScope(settings, command.scope),
+    "VALIDATION_ERROR: the format can't show its year": lacksCentury(settings, target.date),
     ...holderReasons(books, command, known),
     ...(added.length > 0 && {
       ...dateReasons(books, command, target, documentDate),
@@ -57,13 +59,19 @@ export function planImport(books: Books, command: TakeOver) {
     "CONFLICT: the void number may have been another document's":
       command.documentRef !== "" && known.length === 1 && known[0]?.state === "void",
   };
-  return { target, added, known, must, may };
+  // Texts that differ only in the counter's leading zeros mean the same number.
+  const format = numberFormat(prefix, { ...settings, padding: 0 }, target.date, command.scope);
+  const otherText = known.find(({ counter, bareText }) => bareText !== format(counter));
+  return { target, added, known, otherText, must, may };
 }
 
 export function judgeImport(books: Books, call: Call<TakeOver>): void {
   const { command, result } = call;
-  const { target, added, known, must, may } = planImport(books, command);
-  if (!books.wasAccepted(call, must, may)) return;
+  const { target, added, known, otherText, must, may } = planImport(books, command);
+  const byText: Reasons = {
+    "CONFLICT: its counter has another text": call.rest !== undefined && otherText !== undefined,
+  };
+  if (!books.wasAccepted(call, { ...must, ...byText }, may)) return;
   insist(result.kind === "takenOver", "an import has another kind of result");
   const counters = result.repeated ? [] : call.numbers.map(({ counter }) => counter);
   expectSame(call, "new counters", counters, added);
@@ -78,9 +86,11 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
   for (const counter of hole) series.skipped.add(counter);
   passOver(series, call, hole[0] ?? 1, hole.at(-1) ?? 0, target.date);
   if (!series.hasDrawn && series.current !== reached) series.runEnd = series.current;
-  series.hasKnownGaps &&= call.level >= 8;
+  series.hasOldGaps ||= call.level < 8;
+  series.hasKnownGaps &&= !series.hasOldGaps;
   series.hasOldImports ||= call.level < MANUAL_LEVEL;
-  if ((!command.isDateAssumed || call.level < 4) && target.date > series.lastDate) series.lastDate = target.date;
+  const dates = [latestDate(series), !command.isDateAssumed || call.level < 4 ? target.date : ""];
+  Object.assign(series.memory, { lastDate: dates.sort().at(-1), recentDates: undefined });
   const grant = { holdings: [...known, ...holdings], scope: scopeText(command.scope) };
   books.giveToDocument(command.prefix, command.documentRef, grant);
 }
@@ -104,11 +114,17 @@ function holderReasons(books: Books, { prefix, documentRef, count }: TakeOver, k
     last?.holdings.some(({ series, counter }) => series === holding.series && counter === holding.counter) === true;
   // A document that lost a void number may have drawn again since.
   const isVoid = count === 1 && known[0]?.state === "void" && last !== undefined;
-  const isListed = known.length === count && last?.holdings.length === count && known.every(isOwn);
+  // If the document's numbers aren't consecutive, the list must have the first run of them.
+  const [first] = last?.holdings ?? [];
+  const run = last?.holdings.filter((one, index) => first && one.counter === first.counter + index * one.settings.step);
+  const isListed =
+    known.length === count && run?.length === count && known.every(isOwn) && known[0]?.counter === first?.counter;
   const isAgreed = isListed && (document !== undefined || isVoid);
   const drawn = known.filter(({ series, counter }) => !series.imported.has(counter));
   return {
-    "CONFLICT: two systems issued a number": !isAgreed && drawn.some(({ series }) => series.restoredAt < MANUAL_LEVEL),
+    "CONFLICT: two systems issued a number":
+      !isAgreed &&
+      drawn.some(({ series, counter }) => series.restoredAt < MANUAL_LEVEL || counter >= series.firstAfterRestore),
     "CONFLICT: a number may still go to another document":
       !isAgreed && drawn.some((holding) => ["released", "reserved"].includes(books.stateOf(holding))),
     "CONFLICT: the document has another number": document !== undefined && !isAgreed && !isVoid,

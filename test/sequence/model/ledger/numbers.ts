@@ -10,6 +10,7 @@ import {
   insist,
   MANUAL_LEVEL,
   mayBeOffStep,
+  NEW_SERIES_LEVEL,
   noteReach,
   periodOf,
   type Reasons,
@@ -18,7 +19,7 @@ import {
   startSeries,
 } from "./books.js";
 import { type Days, daysBetween, daysOfPeriod, includes, isDate } from "./calendar.js";
-import { lacksScope, numberFormat, profileAllowsNumbers, scopeName } from "./formats.js";
+import { lacksCentury, lacksScope, numberFormat, profileAllowsNumbers, scopeName } from "./formats.js";
 
 export type Wanted = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
 
@@ -108,8 +109,9 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
     "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined && !books.cluster.autoCreate,
     "CONFLICT: the sequence is not active": !settings.isActive,
     "VALIDATION_ERROR: a site, partition or type is missing": lacksScope(settings, wanted.scope),
+    "VALIDATION_ERROR: the format can't show its year": lacksCentury(settings, date),
     "VALIDATION_ERROR: its date is too far back": isBackdated(books, sequence, date),
-    "CONFLICT: it is dated before the last number": settings.chronological && date < (series?.lastDate ?? ""),
+    "CONFLICT: it is dated before the last number": settings.chronological && date < latestDate(series),
     "EXHAUSTED: the maximum is reached": exceedsMaximum(fresh),
     "CONFLICT: the profile has no such number": !profileAllowsNumbers(prefix, settings, target, fresh),
   };
@@ -176,10 +178,33 @@ export function issueNext(
     expectSame(call, "new counters", fresh, nextCounters(books, target, { count: fresh.length, contiguous: true }));
   } else expectSame(call, "counters", counters, nextCounters(books, target, wanted));
   const { series, holdings } = enterNumbers(books, call, target, initial);
-  series.lastDate = target.date;
+  const lost = holdings.find(({ text }) => books.lostTexts.has(text));
+  insist(lost === undefined, `${lost?.text} was issued before the restore, and again`);
+  const { memory } = series;
+  if (target.sequence.settings.chronological && call.level >= NEW_SERIES_LEVEL) {
+    memory.recentDates ??= [];
+    for (const _ of counters) rememberDate(series, target.date);
+  } else Object.assign(memory, { lastDate: target.date, recentDates: undefined });
   series.hasDrawn ||= fresh.length > 0;
   series.runEnd = fresh.at(-1) ?? series.runEnd;
   return holdings;
+}
+
+/** A chronological series doesn't go back behind this date. */
+export function latestDate(series: Series | undefined): string {
+  const { lastDate = "", recentDates = [] } = series?.memory ?? {};
+  return [lastDate, ...recentDates].sort().at(-1) ?? "";
+}
+
+/** Only the eight latest days can be taken back. */
+export function rememberDate({ memory }: Series, date: string): void {
+  const dates = [...(memory.recentDates ?? []), date].filter((one) => one > memory.lastDate);
+  memory.lastDate = [...new Set(dates)].sort().at(-9) ?? memory.lastDate;
+  memory.recentDates = dates.filter((one) => one > memory.lastDate);
+}
+
+export function forgetDate({ memory: { recentDates = [] } }: Series, date: string): void {
+  if (recentDates.includes(date)) recentDates.splice(recentDates.indexOf(date), 1);
 }
 
 /** Enters the result's numbers, after checking their texts and that no other holder has them. */
@@ -196,6 +221,7 @@ export function enterNumbers(
   const series = useSeries(target);
   insist(series.epoch === result.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   const format = numberFormat(prefix, settings, date, scope);
+  const bare = numberFormat(prefix, { ...settings, padding: 0 }, date, scope);
   const issue = { drawId: call.id, issuedBy: command.kind, issuedAt: call.time, changedBy: call };
   const holdings = call.numbers.map(({ counter, text }) => {
     insist(text === format(counter), `${text} should read ${format(counter)}`);
@@ -208,12 +234,24 @@ export function enterNumbers(
     const oldDate = series.skipped.delete(counter) ? gapDate(series, counter) : earlier?.date;
     sequence.changes.push({ date, call }, { date: oldDate ?? date, call });
     const [step, isReusable] = [earlier?.step ?? settings.step, settings.gapPolicy === "reuse"];
-    const holding = { counter, text, series, scope, step, date, isReusable, ...issue, ...initial };
+    const holding = {
+      counter,
+      text,
+      bareText: bare(counter),
+      series,
+      settings,
+      scope,
+      step,
+      date,
+      isReusable,
+      ...issue,
+      ...initial,
+    };
     series.slots.set(counter, holding);
     series.current = Math.max(series.current ?? counter, counter);
     series.lowest = Math.min(series.lowest, counter, settings.start);
     series.guard = Math.max(series.guard, counter);
-    noteReach(sequence, counter, date);
+    noteReach(series, call.level, counter, date);
     sequence.holdings.push(holding);
     return holding;
   });
@@ -223,7 +261,7 @@ export function enterNumbers(
 /** Only a forced reset repeats numbers. Below a floor, those can be numbers of another series. */
 function mayRepeat({ series: earlier }: Holding, series: Series): boolean {
   const { hadFloor, wasForced } = series.sequence;
-  return wasForced && (earlier.isOver || (earlier !== series && hadFloor));
+  return earlier.isForgotten || (wasForced && hadFloor && earlier !== series);
 }
 
 /** Records that a reset or an import passed over the counters from `first` to `last`, which count for this day. */

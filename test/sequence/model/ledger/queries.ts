@@ -1,16 +1,17 @@
 /** Every way of reading must agree with the ledger. Sequences and lookups are judged here; gaps and records in the files beside this one. */
 import type { Command } from "../../../../src/sequence/command.js";
 import type { DefinitionsAnswer, FoundNumber, Query } from "../../../../src/sequence/query.js";
-import { type Books, type Holding, insist, isNewest, type Sequence, type Series, same } from "./books.js";
-import { dateAt, dayNumber } from "./calendar.js";
+import { type Books, type Holding, insist, isNewest, isValid, type Sequence, type Series, same } from "./books.js";
+import { addDays, dateAt, dayNumber } from "./calendar.js";
 import { closableDays } from "./commands.js";
-import { changeSettings, configureReasons, intendedPattern, overlapping } from "./definitions.js";
+import { changeSettings, configureReasons, intendedPattern, overlapping, patternsOf } from "./definitions.js";
 import { lacksScope, NO_SCOPE, numberFormat, shareText } from "./formats.js";
 import { planImport } from "./imports.js";
 import { findTarget, firstAbove, isReuseOpen, isValidOn, nextCounters, textsOf } from "./numbers.js";
 import { type Folio, type QueryJudge, read, sample } from "./reader.js";
 import { judgeAudit, judgeCheckpoints, judgeEvents, judgeExport } from "./records.js";
 import { judgeGaps, judgeReports, judgeValidation } from "./reports.js";
+import { planCorrection } from "./settlements.js";
 
 const HQ = { site: "HQ", partition: "HQ", documentType: "HQ" };
 
@@ -18,9 +19,6 @@ const HQ = { site: "HQ", partition: "HQ", documentType: "HQ" };
 export const QUERY_JUDGES: Readonly<Record<Query["kind"], QueryJudge>> = {
   definition: judgeDefinition,
   definitions: judgeDefinitions,
-  overlaps: async () => {},
-  otherText: async () => {},
-  correction: async () => {},
   status: each(judgeStatus),
   preview: each(judgePreview),
   closings: each(judgeClosings),
@@ -28,6 +26,9 @@ export const QUERY_JUDGES: Readonly<Record<Query["kind"], QueryJudge>> = {
   dryRun: judgeDryRun,
   importDryRun: judgeImportDryRun,
   sharedNumbers: each(judgeSharedNumbers),
+  overlaps: judgeOverlaps,
+  otherText: judgeOtherText,
+  correction: each(judgeCorrection),
   document: each(judgeDocuments),
   number: judgeNumbers,
   counter: each(judgeCounters),
@@ -196,6 +197,75 @@ async function judgeSharedNumbers(books: Books, folio: Folio, sequence: Sequence
   }
 }
 
+/** Two sequences that could write the same text, or did, are listed unless allow_overlap was sent for them. */
+async function judgeOverlaps(books: Books, folio: Folio): Promise<void> {
+  const { living } = books;
+  const expected = living.flatMap((a, index) =>
+    living.slice(index + 1).flatMap((b) => {
+      const texts = new Set(textsOf(a.holdings));
+      const didRepeat = b.holdings.some(({ text }) => texts.has(text));
+      const mayRepeat = patternsOf(a).some((left) => patternsOf(b).some((right) => shareText(left, right)));
+      const isAllowed = a.mayOverlap.includes(b) || b.mayOverlap.includes(a);
+      return (didRepeat || mayRepeat) && !isAllowed ? [`${a.prefix} ${b.prefix}`] : [];
+    }),
+  );
+  const { overlaps, isComplete } = await read(folio, { kind: "overlaps", limit: 10 });
+  same("overlaps", [overlaps.map(({ prefixes }) => prefixes.join(" ")).sort(), isComplete], [expected, true]);
+}
+
+/** Lists issued counters again, for today and for their own dates. */
+async function judgeOtherText(books: Books, folio: Folio): Promise<void> {
+  const [template] = commandsOf(books, "takeOver");
+  if (template === undefined) return;
+  for (const { prefix, settings, holdings } of books.living) {
+    for (const [index, { counter, date, scope }] of sample(holdings, 3).entries()) {
+      if (lacksScope(settings, scope)) continue;
+      const { composed: _, decomposed: __, ...plain } = template;
+      const command = { ...plain, prefix, first: counter, count: 2, scope, documentDate: index % 2 ? "" : date };
+      const { found } = await read(folio, { kind: "otherText", prefix, commands: [command] });
+      same(`other text of counter ${counter}`, found?.other, planImport(books, command).otherText?.text);
+    }
+  }
+}
+
+/** A correction warns if the number shows another date, or passes its neighbours in a chronological sequence. */
+async function judgeCorrection(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
+  const { prefix } = sequence;
+  const isInUse = (holding: Holding) => !["void", "released"].includes(books.stateOf(holding));
+  const holdings = sequence.holdings.filter((one) => isInUse(one) && isValid(one.series));
+  for (const [index, holding] of sample(holdings, 2).entries()) {
+    const { series, counter, text, settings, scope, date: oldDate, changedBy } = holding;
+    const { period, scopeKey, epoch } = series;
+    const date = addDays(oldDate, index % 2 ? 3 : -3);
+    const number = { prefix, period, scopeKey, epoch, counter, fullNumber: text, messageId: "", date: oldDate };
+    const { provenance } = changedBy.command;
+    const command = { kind: "correctDate", provenance, ...number, documentDate: date, reason: "a typo" } as const;
+    const { result, textOnDate, passed } = await read(folio, { kind: "correction", prefix, command });
+    const { level } = books;
+    const { must, may } = planCorrection(books, { command, level });
+    if (!books.wasAccepted({ result, level }, must, may)) continue;
+    const others = holdings.filter((one) => one.series === series).sort((a, b) => a.counter - b.counter);
+    const neighbours = [
+      ...others
+        .filter((one) => one.counter < counter)
+        .slice(-1)
+        .filter((one) => one.date > date),
+      ...others
+        .filter((one) => one.counter > counter)
+        .slice(0, 1)
+        .filter((one) => one.date < date),
+    ];
+    same(
+      `warnings for moving ${text} to ${date}`,
+      [textOnDate ?? text, passed.map(({ fullNumber }) => fullNumber)],
+      [
+        numberFormat(prefix, settings, date, scope)(counter),
+        sequence.settings.chronological ? textsOf(neighbours) : [],
+      ],
+    );
+  }
+}
+
 async function judgeDocuments(books: Books, folio: Folio, { prefix }: Sequence): Promise<void> {
   for (const documentRef of new Set([...books.documents.keys()].map((name) => name.split(" ")[1] ?? ""))) {
     const { drawn } = await read(folio, { kind: "document", prefix, documentRef });
@@ -210,8 +280,8 @@ function sameLives(what: string, books: Books, found: readonly FoundNumber[], li
     return [draw.prefix, draw.messageId, fullNumber, state, day, isCurrent].join(" ");
   });
   const expected = lives.map((holding) => {
-    const { isOver, sequence } = holding.series;
-    const isCurrent = isNewest(holding) && !isOver && !sequence.isDeleted;
+    const { sequence } = holding.series;
+    const isCurrent = isNewest(holding) && isValid(holding.series);
     return [sequence.prefix, holding.drawId, holding.text, books.stateOf(holding), holding.date, isCurrent].join(" ");
   });
   same(what, got.sort(), expected.sort());
@@ -260,7 +330,7 @@ async function judgeCounterSearch(books: Books, folio: Folio): Promise<void> {
   const { living } = books;
   const counter = living[0]?.holdings.at(-1)?.counter ?? 1;
   const { numbers } = await read(folio, { kind: "counterSearch", prefix: undefined, counter });
-  const reached = living.flatMap(({ series }) => [...series.values()]).filter(({ current = 0 }) => current >= counter);
-  const lives = reached.flatMap((series) => livesOfSlot(books, series, counter));
+  const reached = living.flatMap(({ epochs }) => epochs).filter((one) => isValid(one) && (one.current ?? 0) >= counter);
+  const lives = [...new Set(reached.flatMap((series) => livesOfSlot(books, series, counter)))];
   if (reached.length <= 50) sameLives(`search for the counter ${counter}`, books, numbers, lives);
 }

@@ -2,9 +2,11 @@
 import type { Gap } from "../../../../src/sequence/slot-query.js";
 import {
   type Books,
+  findSeries,
   gapDate,
   type Holding,
   insist,
+  isValid,
   MANUAL_LEVEL,
   mayBeOffStep,
   type Sequence,
@@ -21,8 +23,14 @@ const EVERY_DAY: Days = { first: "1000-01-01", last: "2099-12-31" };
 const LATER = Date.UTC(2100, 0, 1);
 
 const ascending = (a: number, b: number) => a - b;
-const nameOf = ({ period, scopeKey }: Pick<Series, "period" | "scopeKey">) => `${period}/${scopeKey}`;
+const nameOf = (series: Pick<Series, "period" | "scopeKey" | "epoch">) =>
+  `${series.period}/${series.scopeKey}/${series.epoch}`;
 const isInUse = ({ state }: Holding) => state === "issued" || state === "confirmed";
+
+/** The epochs whose numbers are valid, by name. */
+function validEpochs({ epochs }: Sequence): Map<string, Series> {
+  return new Map(epochs.filter(isValid).map((series) => [nameOf(series), series]));
+}
 
 function slotsOf({ slots }: Series): Holding[] {
   return [...slots.values()].sort((a, b) => a.counter - b.counter);
@@ -37,7 +45,7 @@ export async function judgeGaps(books: Books, folio: Folio, sequence: Sequence):
   const gaps = await listGaps(folio, { prefix, states: GAP_STATES });
   const since = sequence.holdings[1]?.issuedAt ?? 0;
   const unconfirmed = await listGaps(folio, { prefix, states: [], unconfirmed: { since, before: books.time } });
-  for (const [name, series] of sequence.series) {
+  for (const [name, series] of validEpochs(sequence)) {
     const own = gaps.filter((gap) => nameOf(gap) === name);
     const unused = own.filter(({ state }) => state !== "skipped");
     const slots = slotsOf(series);
@@ -61,7 +69,7 @@ export async function judgeGaps(books: Books, folio: Folio, sequence: Sequence):
       same(`cause of the gap at ${first}`, changes.at(-1)?.messageId ?? drawId, changedBy.id);
     }
   }
-  const stray = [...gaps, ...unconfirmed].find((gap) => !sequence.series.has(nameOf(gap)));
+  const stray = [...gaps, ...unconfirmed].find((gap) => !validEpochs(sequence).has(nameOf(gap)));
   insist(stray === undefined, `${stray?.first} is listed for an unknown series`);
   const unexplained = gaps.find(({ state, changes }) => state === "skipped" && changes.length === 0);
   insist(unexplained === undefined, `the gap at ${unexplained?.first} has no reason`);
@@ -98,18 +106,19 @@ export async function judgeValidation(books: Books, folio: Folio, sequence: Sequ
   const { prefix } = sequence;
   const validation = await read(folio, { kind: "validation", prefix, after: undefined, limit: 1000 });
   const gaps = await listGaps(folio, { prefix, states: ["skipped"] });
-  same("series", validation.series.map(nameOf).sort(), [...sequence.series.keys()].sort());
-  for (const { states, problems, repeated, epoch, ...place } of validation.series) {
+  same("series", validation.series.map(nameOf).sort(), [...validEpochs(sequence).keys()].sort());
+  for (const { states, problems, repeated, ...place } of validation.series) {
     const name = nameOf(place);
-    const series = sequence.series.get(name) as Series;
-    same(`epoch of ${name}`, epoch, series.epoch);
+    const series = validEpochs(sequence).get(name) as Series;
     // The list of gaps has its own judge.
     const skipped = gaps.filter((gap) => nameOf(gap) === name).flatMap(countersOf);
     for (const [state, count] of Object.entries(states)) {
       const expected = state === "skipped" ? skipped : slotsOf(series).filter((one) => books.stateOf(one) === state);
       same(`${state} numbers of ${name}`, count, expected.length);
     }
-    const lives = books.holdings(prefix).filter((holding) => nameOf(holding.series) === name);
+    // Repeats between epochs are reported for the newest.
+    const isOwn = ({ series: { period, scopeKey } }: Holding) => findSeries(sequence, period, scopeKey) === series;
+    const lives = books.holdings(prefix).filter(isOwn);
     const twice = lives.filter(({ text }, index) =>
       lives.slice(0, index).some((earlier) => earlier.text === text && books.stateOf(earlier) !== "released"),
     );
@@ -160,7 +169,18 @@ export async function judgeReports(books: Books, folio: Folio, sequence: Sequenc
     const next = starts[index + 1];
     skipped += (await report({ first, last: next === undefined ? EVERY_DAY.last : addDays(next, -1) })).skipped;
   }
-  same("skipped numbers of all months", skipped, (await report(EVERY_DAY)).skipped);
+  const whole = await report(EVERY_DAY);
+  same("skipped numbers of all months", skipped, whole.skipped);
+  const gaps = await listGaps(folio, { prefix, states: ["skipped"] });
+  for (const [name, series] of validEpochs(sequence)) {
+    if (series.hasOldGaps || series.wasRelisted) continue;
+    const reported = whole.gaps.filter((gap) => gap.state === "skipped" && seriesOf(gap) === name);
+    same(
+      `skipped numbers of ${name} in the report and among the gaps`,
+      reported.flatMap(reportedCounters),
+      gaps.filter((gap) => nameOf(gap) === name).flatMap(countersOf),
+    );
+  }
 
   for (const { days, call: close } of sequence.closes.filter(({ call }) => call.level >= MANUAL_LEVEL).slice(-3)) {
     const found = await report(days);
@@ -178,13 +198,21 @@ export async function judgeReports(books: Books, folio: Folio, sequence: Sequenc
 
 type Report = Awaited<ReturnType<typeof read<"periodReport">>>["lists"];
 
+function seriesOf({ period, scope_key: scopeKey, epoch }: Report["series" | "gaps" | "jumps"][number]): string {
+  return nameOf({ period, scopeKey, epoch });
+}
+
+function reportedCounters({ first_counter: first, last_counter: last, count }: Report["gaps"][number]): number[] {
+  return countersOf({ first, last, count });
+}
+
 function compareFigures(found: Report, epochs: readonly Series[], days: Days): void {
   const what = `report from ${days.first} to ${days.last}`;
   const hasKnownGaps = epochs.every((series) => series.hasKnownGaps);
   const [lines, gaps]: [string[], string[]] = [[], []];
   const counts = { total: 0, in_use: 0, void: 0, released: 0, reserved: 0, ...(hasKnownGaps && { skipped: 0 }) };
   for (const series of epochs) {
-    const name = `${nameOf(series)}/${series.epoch}`;
+    const name = nameOf(series);
     const own = slotsOf(series).filter(({ date }) => includes(days, date));
     if (own.length > 0) lines.push([name, own[0]?.text, own.at(-1)?.text, own.length].join(" "));
     for (const holding of own) {
@@ -200,7 +228,10 @@ function compareFigures(found: Report, epochs: readonly Series[], days: Days): v
     }
   }
   for (const [name, count] of Object.entries(counts)) same(`${name} in the ${what}`, Reflect.get(found, name), count);
-  const seriesOf = (one: Report["series" | "gaps"][number]) => `${one.period}/${one.scope_key}/${one.epoch}`;
+  for (const jump of found.jumps) {
+    const { sequence, hasOldGaps } = epochs.find((series) => nameOf(series) === seriesOf(jump)) as Series;
+    insist(sequence.hadFloor || hasOldGaps, `the ${what} blames other settings for ${jump.first_counter}`);
+  }
   same(
     `series in the ${what}`,
     found.series.map((one) => [seriesOf(one), one.first_full_number, one.last_full_number, one.total].join(" ")).sort(),
@@ -208,9 +239,6 @@ function compareFigures(found: Report, epochs: readonly Series[], days: Days): v
   );
   const listed = found.gaps
     .filter(({ state }) => hasKnownGaps || state !== "skipped")
-    .flatMap((gap) => {
-      const counters = countersOf({ first: gap.first_counter, last: gap.last_counter, count: gap.count });
-      return counters.map((counter) => `${seriesOf(gap)} ${counter} ${gap.state}`);
-    });
+    .flatMap((gap) => reportedCounters(gap).map((counter) => `${seriesOf(gap)} ${counter} ${gap.state}`));
   same(`gaps in the ${what}`, listed.sort(), gaps.sort());
 }

@@ -9,15 +9,19 @@ import {
   type Holding,
   insist,
   isNewest,
+  isValid,
+  NEW_SERIES_LEVEL,
   type Reasons,
+  type Series,
   same,
   type Ticket,
 } from "./books.js";
-import { includes, isDate } from "./calendar.js";
+import { daysBetween, includes, isDate } from "./calendar.js";
 import { Key } from "./draws.js";
-import { admit, dateReasons, issueNext, scopeText, textsOf } from "./numbers.js";
+import { admit, dateReasons, forgetDate, issueNext, rememberDate, scopeText, textsOf } from "./numbers.js";
 
 type Settling = Call<Confirm | Release | Void>;
+type Naming = Pick<Settling | Call<CorrectDate>, "command" | "rest">;
 
 const OUTCOMES = { confirm: "confirmed", release: "released", void: "void" } as const;
 const CAN_BECOME: Readonly<Record<Holding["state"], readonly string[]>> = {
@@ -78,6 +82,9 @@ function settle(books: Books, call: Settling, holdings: readonly Holding[], tick
   for (const holding of changed) {
     insist(CAN_BECOME[books.stateOf(holding)].includes(to), `${holding.text} went from ${holding.state} to ${to}`);
     holding.series.sequence.changes.push({ date: holding.date, call });
+    // A number that was dated ahead and is given up no longer holds up a chronological series.
+    const isAhead = holding.date > books.today(holding.series.sequence);
+    if (to !== "confirmed" && holding.state !== "released" && isAhead) forgetDate(holding.series, holding.date);
     holding.state = to;
     holding.changedBy = call;
     holding.isReusable = holding.series.sequence.settings.gapPolicy === "reuse";
@@ -115,23 +122,40 @@ function judgeNumber(books: Books, call: Settling): void {
   key?.store({});
 }
 
-/** The number that a call names: by its text if it came through the REST app, or else by its counter. */
-function findNamed(books: Books, { command, rest }: Settling | Call<CorrectDate>) {
-  const { prefix, period, scopeKey, counter = -1, fullNumber, messageId } = command;
-  const series = findSeries(books.sequence(prefix), period, scopeKey);
-  const lives =
-    rest !== undefined && fullNumber !== ""
-      ? books.holdings(prefix).filter(({ text }) => text === fullNumber)
-      : books.holdings(prefix).filter((one) => one.series === series && one.counter === counter);
+/** The lives of the number that a call names: by its text or counter through REST, or else by its slot. */
+function livesNamed(books: Books, { command, rest }: Naming): readonly Holding[] {
+  const { prefix, period, scopeKey, counter, fullNumber, messageId } = command;
+  const all = books.holdings(prefix);
+  if (rest !== undefined && fullNumber !== "") return all.filter(({ text }) => text === fullNumber);
+  const lives = all.filter(
+    (one) => one.counter === counter && one.series.period === period && one.series.scopeKey === scopeKey,
+  );
+  if (rest === undefined) {
+    const { epoch = findSeries(books.sequence(prefix), period, scopeKey)?.epoch } = command;
+    return lives.filter(({ series }) => series.epoch === epoch);
+  }
+  const valid = lives.filter(({ series }) => isValid(series));
+  const meant = valid.find((one) => one.drawId === messageId && isNewest(one));
+  return valid.filter(({ series }) => series === (meant?.series ?? series));
+}
+
+function findNamed(books: Books, call: Naming) {
+  const { command, rest } = call;
+  const { prefix, period, scopeKey, messageId, epoch } = command;
+  const lives = livesNamed(books, call);
   const holding = lives.at(-1);
   const isOthers = holding !== undefined && messageId !== "" && holding.drawId !== messageId;
-  const isGone = holding !== undefined && (holding.series.isOver || holding.series.sequence.isDeleted);
+  const isNamedEpoch = (one: Series) => one.period === period && one.scopeKey === scopeKey && one.epoch === epoch;
+  const hasEpoch =
+    epoch === undefined || books.sequence(prefix)?.epochs.some((one) => isNamedEpoch(one) && isValid(one));
   const must: Reasons = {
     "NOT_FOUND: the number was never issued": holding === undefined,
     "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined,
     "CONFLICT: it belongs to another draw": isOthers && (rest !== undefined || lives.length > 1),
     "CONFLICT: its counter was drawn again with another text": holding !== undefined && !isNewest(holding),
-    "CONFLICT: its counter has started over": isGone,
+    "CONFLICT: a forced reset or a deletion has followed": holding ? !isValid(holding.series) : !hasEpoch,
+    "CONFLICT: two series have this counter":
+      command.fullNumber === "" && lives.some(({ series }) => series !== holding?.series),
     "CONFLICT: the same release was made before, and the number was drawn again":
       rest !== undefined && command.kind === "release" && messageId === "" && isReleasedAgain(books, command, lives),
   };
@@ -146,8 +170,8 @@ function isReleasedAgain(books: Books, { provenance, reason }: Release, lives: r
   return before.provenance.principal === provenance.principal && before.reason === reason;
 }
 
-export function judgeCorrection(books: Books, call: Call<CorrectDate>): void {
-  const { command, result } = call;
+export function planCorrection(books: Books, call: Pick<Call<CorrectDate>, "command" | "level" | "rest">) {
+  const { command } = call;
   const { prefix, documentDate: date } = command;
   const sequence = books.sequenceOrNew(prefix);
   const { closedDays } = sequence;
@@ -162,27 +186,53 @@ export function judgeCorrection(books: Books, call: Call<CorrectDate>): void {
       isDate(date) && {
         ...dateReasons(books, command, { sequence, date }, date),
         "CONFLICT: the old or the new day is closed": closedDays.has(holding.date) || closedDays.has(date),
+        "VALIDATION_ERROR: its date is too far back": call.level >= NEW_SERIES_LEVEL && isFarBack(books, holding, date),
         "CONFLICT: the date is in another period": !includes(holding.series.days, date),
       }),
   };
-  if (!books.wasAccepted(call, must, named.may)) return;
+  return { holding, must, may: named.may };
+}
+
+export function judgeCorrection(books: Books, call: Call<CorrectDate>): void {
+  const { result } = call;
+  const { prefix, documentDate: date } = call.command;
+  const sequence = books.sequenceOrNew(prefix);
+  const { holding, must, may } = planCorrection(books, call);
+  if (!books.wasAccepted(call, must, may)) return;
   insist(holding !== undefined && result.kind === "dateCorrected", "corrected a number that was never issued");
   const isChanged = holding.date !== date;
   same("old date, changed", [result.oldDocumentDate, result.earlier.length > 0], [holding.date, isChanged]);
   if (!isChanged) return;
   sequence.changes.push({ date, call }, { date: holding.date, call });
-  if (date > holding.series.lastDate) holding.series.lastDate = date;
+  const { series } = holding;
+  const { memory } = series;
+  if (memory.recentDates !== undefined) {
+    rememberDate(series, date);
+    forgetDate(series, holding.date);
+  } else {
+    // Without the other numbers' dates, today is the best bound once the last one is corrected.
+    const isLast = series === findSeries(sequence, series.period, series.scopeKey) && holding.counter === series.runEnd;
+    const today = books.today(sequence);
+    if (isLast && call.level >= NEW_SERIES_LEVEL && memory.lastDate > today) memory.lastDate = today;
+    if (date > memory.lastDate) memory.lastDate = date;
+  }
   holding.date = date;
+}
+
+function isFarBack(books: Books, { series, counter, date: oldDate }: Holding, date: string): boolean {
+  const { anyDate, daysBack } = series.sequence.settings;
+  const limit = series.imported.has(counter) ? 36_525 : Math.max(3653, daysBack);
+  return !anyDate && daysBetween(date, oldDate) > limit && daysBetween(date, books.today(series.sequence)) > limit;
 }
 
 function isGone(books: Books, { holdings: [first], request }: Ticket): boolean {
   const sequence = books.sequence(request.prefix);
-  return sequence === undefined || (first !== undefined && (first.series.isOver || first.series.sequence !== sequence));
+  return sequence === undefined || (first !== undefined && !isValid(first.series));
 }
 
 function judgeTicketAgain(books: Books, call: Settling, settled: NonNullable<Ticket["settled"]>): void {
   const { to, document, holdings } = settled;
-  const isVoid = ({ state, series }: Holding) => state === "void" && !series.isOver && !series.sequence.isDeleted;
+  const isVoid = ({ state, series }: Holding) => state === "void" && isValid(series);
   const must: Reasons = {
     "CONFLICT: it was settled differently": to !== OUTCOMES[call.command.kind] || document !== documentOf(call),
     "CONFLICT: a number is void": to === "confirmed" && holdings.some(isVoid),
