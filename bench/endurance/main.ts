@@ -3,6 +3,7 @@ import Table from "cli-table3";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
 import { UsageError } from "../options.js";
 import { folioVersion } from "../version.js";
+import { archive } from "./archive.js";
 import { backup } from "./backup.js";
 import { bounded } from "./bounded.js";
 import { certified, runCertified } from "./certified.js";
@@ -25,7 +26,7 @@ import { twoFailures } from "./two-failures.js";
 
 const scenarios: readonly Scenario[] = [
   ...[draws, transfer, restart, join, twoFailures, growth, bounded, flips, backup, stores, orders, credentials],
-  ...[scale, cutOff],
+  ...[archive, scale, cutOff],
 ];
 
 function write(text: string): void {

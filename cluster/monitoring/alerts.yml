@@ -136,8 +136,17 @@ groups:
           description: At the limit, calls with a new key are rejected. Send a document_ref instead, and keep one client per program.
           runbook: docs/operations/alerts.md#foliokeysrunout
 
+      - alert: FolioArchiveBehind
+        expr: max(archive_lag_seconds{job="folio"}) > 60
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The archive is {{ $value | humanizeDuration }} behind"
+          description: Draws continue, but losing every disk would lose the documents since then. folio doctor says why.
+          runbook: docs/operations/alerts.md#folioarchivebehind
+
       - alert: FolioBackupOld
-        expr: time() - max(backup_timestamp_seconds{job="folio"} > 0) > 2 * 86400
+        expr: time() - max(backup_timestamp_seconds{job="folio"} > 0) > 2 * 86400 unless max(archive_enabled{job="folio"}) == 1
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -146,12 +155,12 @@ groups:
           runbook: docs/operations/alerts.md#foliobackupold
 
       - alert: FolioNoBackup
-        expr: max(backup_timestamp_seconds{job="folio"}) == 0
+        expr: max(backup_timestamp_seconds{job="folio"}) == 0 unless max(archive_enabled{job="folio"}) == 1
         for: 26h
         labels: { severity: warning }
         annotations:
           summary: The cluster has never had a backup
-          description: Schedule folio backup. If it is scheduled, its own log says why it fails.
+          description: Set BACKUP_TO, or schedule folio backup. If it is scheduled, its own log says why it fails.
           runbook: docs/operations/alerts.md#folionobackup
 
       - alert: FolioCertificateEnds

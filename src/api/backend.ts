@@ -72,6 +72,22 @@ export interface ClusterView {
   readonly timeZone: string;
   /** The last verified backup; undefined if none was reported. */
   readonly lastBackup: LastBackup | undefined;
+  /** Absent if this node has no BACKUP_TO. */
+  readonly archive?: ArchiveView | undefined;
+  /** Present while new series skip the safety distance of a restore. */
+  readonly skipping?: { readonly time: number; readonly distance: number } | undefined;
+}
+
+/** The archive as one node sees it. */
+export interface ArchiveView {
+  /** The newest archived entry and its time; undefined if none is known. */
+  readonly end: { readonly index: number; readonly time: number } | undefined;
+  /** How long the oldest entry that isn't archived has been waiting. */
+  readonly lagMs: number;
+  /** When the newest full backup was taken; undefined if none is known. */
+  readonly fullBackupTime: number | undefined;
+  /** What keeps the archive from working, in a sentence; "": nothing. */
+  readonly problem: string;
 }
 
 /**

@@ -19,7 +19,7 @@ import { findCommand, previewCommand } from "./numbers/find.js";
 import { confirmCommand, releaseCommand, reserveCommand, voidCommand } from "./numbers/settle.js";
 import { buildProgram, runProgram } from "./program.js";
 import { configCommand } from "./sequences/config.js";
-import { resetCommand } from "./sequences/reset.js";
+import { endSkippingCommand, resetCommand } from "./sequences/reset.js";
 
 /** Runs `folio` with these parameters. @returns the exit code */
 export async function runFolio(version: string, parameters: readonly string[]): Promise<number> {
@@ -59,6 +59,7 @@ export async function folioProgram(version: string, parameters: readonly string[
     membersCommand(),
     keysCommand(),
     clockCommand(),
+    endSkippingCommand(),
     demoCommand(),
     completionCommand(),
     ...(await loadLazyCommands(parameters, version)),

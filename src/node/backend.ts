@@ -31,7 +31,7 @@ const SEEDING = "The sequences that this cluster begins with are not defined yet
 const DISK_FULL = "The node's disk is almost full, and the node stops once it can't write.";
 
 /** The cluster-wide values in the state. */
-type ClusterFacts = Pick<ClusterView, "timeZone" | "lastBackup">;
+type ClusterFacts = Pick<ClusterView, "timeZone" | "lastBackup" | "skipping">;
 
 /** The API's view of a node: the sequence machine's typed commands and queries, over the replica. */
 export class NodeBackend implements Backend {
@@ -45,6 +45,7 @@ export class NodeBackend implements Backend {
   readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
   readonly #seedIsAwaited: boolean;
   readonly #clusterFacts: ClusterFacts;
+  readonly #archive: (() => ClusterView["archive"]) | undefined;
   readonly #isDiskFull: (() => boolean) | undefined;
 
   /** The number of internal commands in flight. */
@@ -68,6 +69,7 @@ export class NodeBackend implements Backend {
      */
     readonly seedIsAwaited?: boolean;
     readonly clusterFacts?: ClusterFacts;
+    readonly archive?: () => ClusterView["archive"];
     readonly isDiskFull?: () => boolean;
   }) {
     this.#nodeId = options.nodeId;
@@ -78,6 +80,7 @@ export class NodeBackend implements Backend {
     this.#seed = options.seed;
     this.#seedIsAwaited = options.seedIsAwaited ?? false;
     this.#clusterFacts = options.clusterFacts ?? { timeZone: "", lastBackup: undefined };
+    this.#archive = options.archive;
     this.#isDiskFull = options.isDiskFull;
   }
 
@@ -213,6 +216,8 @@ export class NodeBackend implements Backend {
       warning: view.warning,
       timeZone: this.#clusterFacts.timeZone,
       lastBackup: this.#clusterFacts.lastBackup,
+      archive: this.#archive?.(),
+      skipping: this.#clusterFacts.skipping,
     };
   }
 }

@@ -119,7 +119,7 @@ async function startOn(
   // The file only matters to a new cluster, so an invalid one must not keep an existing node from starting.
   const isDefining = isFounder && config.sequencesFile !== "" && !seed.isApplied();
   const beginning = isDefining ? await readInitialSequences(config, systemClock.wall()) : NO_INITIAL_SEQUENCES;
-  const archiver = await createArchiver(options, state);
+  const archiver = await createArchiver(options, state, sequence);
   const transport = buildTransport(options, security.peers, log.storeId);
   const replica = buildReplica(options, {
     stores,
@@ -142,6 +142,7 @@ async function startOn(
     // A joining node does not know whether the founders have a file.
     seedIsAwaited: isDefining || !isFounder || config.timeZone !== "",
     clusterFacts: sequence,
+    archive: () => archiver?.status(),
     isDiskFull: fullDiskCheck(config.dataDir),
   });
   const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, watchDraws(metrics, inner, logger));
@@ -162,8 +163,7 @@ async function startOn(
   logListening(options, log.storeId, servers, keys);
   logSecurityWarnings(servers.safety(), config, logger);
   const founding = new Seeder({ beginning, seed, backend: inner, logger });
-  const founded = isFounder ? founding.run() : Promise.resolve();
-  founded.then(() => logZone(config.timeZone, sequence, logger)).catch(fatal);
+  (isFounder ? founding.run() : Promise.resolve()).then(() => logZone(config.timeZone, sequence, logger)).catch(fatal);
   membership.start();
   const named = askNamedPeers(namedPeers(config), { calls, replica });
   const upkeep = startKeySweep(sequence, replica, logger);
@@ -187,14 +187,18 @@ async function startOn(
   };
 }
 
-async function createArchiver({ config, logger }: NodeOptions, state: StateStore): Promise<Archiver | undefined> {
+async function createArchiver(
+  { config, logger }: NodeOptions,
+  state: StateStore,
+  { tables }: SequenceMachine,
+): Promise<Archiver | undefined> {
   if (config.archive === undefined) return undefined;
   return new Archiver({
     nodeId: config.nodeId,
     target: await openTarget(config.archive),
     keepMs: config.archiveKeepDays * 24 * HOUR_MS,
     state,
-    predecessors: () => [],
+    predecessors: () => tables.restore()?.predecessors ?? [],
     clock: systemClock,
     timers: systemTimers,
     notice: (level, message, details = {}) => logger[level](details, message),

@@ -36,8 +36,8 @@ export function securityWarnings({ config, access, plugins, lastBackup }: Facts)
       ? undefined
       : ["callers", "keys and numbers cross the network unencrypted", "run folio certs and set TLS_DIR"],
     plainPeers && ["peers", plainPeers.problem, plainPeers.remedy],
-    lastBackup === undefined
-      ? ["backups", "no backup was ever made", "run folio backup FOLDER --every 24h --keep 7"]
+    lastBackup === undefined && config.archive === undefined
+      ? ["backups", "no backup was ever made", "set BACKUP_TO, or run folio backup FOLDER --every 24h --keep 7"]
       : undefined,
   ];
   return risks.flatMap((one) => {

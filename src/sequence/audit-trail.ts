@@ -39,6 +39,8 @@ export const CLUSTER_KINDS = [
   "keyChanged",
   "memberChanged",
   "clockSetBack",
+  "restoreNoted",
+  "skippingEnded",
   COMMAND_FAILED,
 ] as const satisfies readonly AuditKind[];
 

@@ -15,6 +15,7 @@ import { NOTE_MEMBER } from "./commands/record-member-change.js";
 import { RELEASE } from "./commands/release.js";
 import { RESERVE } from "./commands/reserve.js";
 import { RESET } from "./commands/reset.js";
+import { END_SKIPPING, NOTE_RESTORE } from "./commands/restore.js";
 import { SEED_SETTINGS } from "./commands/seed-settings.js";
 import { SET_CLOCK_BACK } from "./commands/set-clock-back.js";
 import { VOID } from "./commands/void.js";
@@ -57,6 +58,8 @@ export const COMMANDS = {
   changeKey: CHANGE_KEY,
   noteMember: NOTE_MEMBER,
   noteBackup: RECORD_BACKUP,
+  noteRestore: NOTE_RESTORE,
+  endSkipping: END_SKIPPING,
   explain: EXPLAIN,
   correctDate: CORRECT_DATE,
 } satisfies { readonly [Name in CommandMessage["$case"]]: KindNamed<Name> };

@@ -94,6 +94,8 @@ const SINCE = {
   overlapRecords: 9,
   /** A corrected date can't be centuries back, and a mistyped one no longer holds a chronological series up. */
   correctionChecks: 9,
+  /** A restore records its predecessors, and series that it didn't know skip its distance at their first draw. */
+  skipsAfterRestore: 9,
 } as const;
 
 export type Rule = keyof typeof SINCE;

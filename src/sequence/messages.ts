@@ -15,6 +15,7 @@ export const MESSAGES = {
   noSequence: "there is no sequence {prefix}",
   otherLetterCase: "there is no sequence {prefix}, but there is {meant}: letter case counts. Define {prefix} if you mean another one",
   exhausted: "{prefix} ends at {maximum}: no number is left",
+  distanceTooLong: "{prefix} ends at {maximum}, and the safety distance of the last restore leaves too few numbers: raise the maximum, or run folio end-skipping",
   tooFewLeft: "{prefix} ends at {maximum}: {room} are left, fewer than the {count} requested",
   farDate: "the document date {documentDate} is {far}: correct it, or let the sequence {prefix} take any date",
   validUntil: "{prefix} is valid until {validUntil}, and not on {day}",

@@ -14,6 +14,7 @@ export interface Finding {
 
 const DAY_SECONDS = 86_400;
 const BACKUP_SECONDS_MAX = 2 * DAY_SECONDS;
+const ARCHIVE_LAG_SECONDS_MAX = 60;
 const CERTIFICATE_SECONDS_MIN = 14 * DAY_SECONDS;
 const LAG_ENTRIES_MAX = 10_000;
 const TIME_AHEAD_SECONDS_MAX = 10;
@@ -49,6 +50,8 @@ export function diagnose(reports: readonly NodeReport[], now: number): readonly 
     ...checkVoters(nodes),
     ...checkVersions(cluster),
     ...checkIdempotencyKeys(best),
+    ...checkArchive(answering),
+    ...checkSkipping(cluster),
     ...checkBackup(cluster, now),
     ...checkFailedCommands(best, now),
     ...certificates.filter(({ hasExpired }) => !hasExpired).map(({ finding }) => finding),
@@ -194,10 +197,41 @@ function checkDocumentIds({ metrics }: NodeReport): readonly Finding[] {
   }));
 }
 
+function checkArchive(reports: readonly FullReport[]): readonly Finding[] {
+  if (reports.every(({ cluster }) => cluster.archive === undefined)) return [];
+  const alert = "FolioArchiveBehind";
+  const remedy = "see docs/operations/archive.md";
+  const findings = reports.flatMap((report): readonly Finding[] => {
+    const { archive, reason } = report.cluster;
+    const about = describeNode(report);
+    if (archive === undefined) {
+      return [
+        { about, problem: "has no BACKUP_TO, so nothing is archived while it leads", remedy: "set it on every node" },
+      ];
+    }
+    // The reason for not being ready is already reported.
+    return archive.problem === "" || archive.problem === reason
+      ? []
+      : [{ about, problem: archive.problem, remedy, alert }];
+  });
+  const lag = Math.max(...reports.map(({ cluster }) => (cluster.ready ? (cluster.archive?.lag_seconds ?? 0) : 0)));
+  if (lag <= ARCHIVE_LAG_SECONDS_MAX) return findings;
+  const problem = `the archive is ${Math.floor(lag)} s behind, and losing every disk would lose that much`;
+  return [{ about: CLUSTER, problem, remedy, alert }, ...findings];
+}
+
+function checkSkipping({ skipping }: Cluster): readonly Finding[] {
+  if (skipping === undefined) return [];
+  const count = skipping.distance > 0 ? skipping.distance : "the lost";
+  const problem = `since the restore on ${skipping.restored_at.slice(0, 10)}, new sequences, sites and periods skip ${count} numbers, so next year would start with a gap`;
+  const remedy = "once all that were in use have drawn again, run folio end-skipping --reason TEXT";
+  return [{ about: CLUSTER, problem, remedy }];
+}
+
 function checkBackup(cluster: Cluster, now: number): readonly Finding[] {
   const time = cluster.last_backup?.time;
   // Older nodes don't report backups.
-  if (cluster.last_backup === undefined) return [];
+  if (cluster.last_backup === undefined || cluster.archive !== undefined) return [];
   const remedy = "folio backup FOLDER --every 24h --keep 7 makes one every day";
   const alert = "FolioBackupOld";
   if (typeof time !== "string")

@@ -35,8 +35,8 @@ export class NumberAccounts {
     // A changed definition may skip ahead to avoid issuing a number twice.
     if (kind === "configured") this.#changes++;
     if (kind === "reset") this.#passOver(this.#seriesOf(record), record, Number(record["new_value"]));
-    if (kind === "takenOver" && record["skipped"] !== undefined && record["filled"] !== true) {
-      // The import skipped numbers that the old system never issued.
+    if (kind !== "reset" && record["skipped"] !== undefined && record["filled"] !== true) {
+      // An import skipped numbers that the old system never issued, or a draw the safety distance of a restore.
       const last = rangesOf([record["skipped"]])[0]?.last;
       if (last !== undefined) this.#passOver(this.#seriesOf(record), record, last);
     }

@@ -6,7 +6,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { primeStream } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";
-import { consistencyField } from "../schema/fields.js";
+import { consistencyField, reasonField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { instant, problemResponses } from "../schema/responses.js";
@@ -68,5 +68,26 @@ export const RECORD_BACKUP = defineEndpoint({
   handler: async ({ index, bytes }, { propose }) => {
     const { time } = await propose({ kind: "noteBackup", index, bytes }, "backupNoted");
     return { time: instantText(time) };
+  },
+});
+
+export const END_SKIPPING = defineEndpoint({
+  name: "endSkipping",
+  route: "POST /cluster/end-skipping",
+  access: "administrator",
+  tag: "administration",
+  summary: "Stop skipping the last restore's safety distance in new sequences, sites and periods",
+  request: { reason: reasonField, ...authorProperties },
+  response: Type.Object({ message: Type.String(), was_skipping: Type.Boolean() }),
+  example: {
+    request: { reason: "every site has drawn since the restore" },
+    response: { message: "new sequences, sites and periods begin at their start again", was_skipping: true },
+  },
+  handler: async ({ reason }, { propose }) => {
+    const { wasSkipping } = await propose({ kind: "endSkipping", reason }, "skippingEnded");
+    const message = wasSkipping
+      ? "new sequences, sites and periods begin at their start again"
+      : "nothing was being skipped";
+    return { message, was_skipping: wasSkipping };
   },
 });

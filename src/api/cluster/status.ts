@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import type { ClusterView, MemberView, SecurityWarning } from "../backend.js";
+import type { ArchiveView, ClusterView, MemberView, SecurityWarning } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { instant, nullableInteger } from "../schema/responses.js";
@@ -43,6 +43,24 @@ const response = Type.Object({
   last_backup: Type.Union([Type.Object({ time: instant, index: Type.Integer(), bytes: Type.Integer() }), Type.Null()], {
     description: "The last verified backup; null: none was reported",
   }),
+  archive: Type.Optional(
+    Type.Object(
+      {
+        lag_seconds: Type.Number({ description: "How long the oldest entry that isn't archived has been waiting" }),
+        last_index: nullableInteger,
+        ends_at: Type.Union([instant, Type.Null()]),
+        full_backup_at: Type.Union([instant, Type.Null()]),
+        problem: Type.String({ description: "What keeps the archive from working; empty: nothing" }),
+      },
+      { description: "The continuous backup as this node last saw it; absent without BACKUP_TO" },
+    ),
+  ),
+  skipping: Type.Optional(
+    Type.Object(
+      { restored_at: instant, distance: Type.Integer() },
+      { description: "Present while new sequences, sites and periods skip the safety distance of a restore" },
+    ),
+  ),
   nodes: Type.Array(
     Type.Object({
       id: Type.Integer(),
@@ -130,6 +148,10 @@ export const GET_CLUSTER = defineEndpoint({
       reason: view.reason,
       time_zone: view.timeZone,
       last_backup: backupJson(view.lastBackup),
+      ...(view.archive && { archive: archiveJson(view.archive) }),
+      ...(view.skipping && {
+        skipping: { restored_at: instantText(view.skipping.time), distance: view.skipping.distance },
+      }),
       nodes: view.nodes.map(memberJson),
       // Callers expect these fields, with or without the plugin that sets them.
       serves_orders: false,
@@ -148,6 +170,16 @@ function warningJson({ about, problem, remedy, isExposed }: SecurityWarning) {
 
 function backupJson(backup: ClusterView["lastBackup"]) {
   return backup === undefined ? null : { ...backup, time: instantText(backup.time) };
+}
+
+function archiveJson({ lagMs, end, fullBackupTime, problem }: ArchiveView) {
+  return {
+    lag_seconds: Math.round(lagMs) / 1000,
+    last_index: end?.index ?? null,
+    ends_at: end === undefined ? null : instantText(end.time),
+    full_backup_at: fullBackupTime === undefined ? null : instantText(fullBackupTime),
+    problem,
+  };
 }
 
 function memberJson(member: MemberView): Static<typeof response>["nodes"][number] {

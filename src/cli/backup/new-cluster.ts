@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "commander";
-import { isPeerAddress } from "../../node/config/parsers.js";
+import { isPeerAddress, plainText } from "../../node/config/parsers.js";
 import type { RecoveryReport } from "../../node/recovery/force-new-cluster.js";
 import type { SkippedSeries } from "../../node/recovery/safety-distance.js";
 import type { PeerAddress } from "../../raft/transport/transport.js";
@@ -19,7 +19,14 @@ export function notice(message: string): void {
 }
 
 /** Describes the new cluster with the API's field names. */
-export function clusterReport({ configuration, end, series, revoked, lastCursor }: Omit<RecoveryReport, "before">) {
+export function clusterReport({
+  configuration,
+  end,
+  series,
+  firstUseDistance,
+  revoked,
+  lastCursor,
+}: Omit<RecoveryReport, "before">) {
   const { clusterId, members } = configuration;
   return {
     cluster_id: clusterId,
@@ -29,7 +36,20 @@ export function clusterReport({ configuration, end, series, revoked, lastCursor 
     ...(lastCursor === undefined ? {} : { last_event: lastCursor }),
     series: series.map(seriesReport),
     revoked_keys: revoked,
+    ...(firstUseDistance !== undefined && { reminder: skippingReminder(firstUseDistance) }),
   };
+}
+
+function skippingReminder(distance: number): string {
+  return (
+    `New sequences, sites and periods skip ${distance > 0 ? distance : "the lost"} numbers at their first draw, because the lost data may have used them. ` +
+    "Once those that were in use have drawn again, run `folio end-skipping --reason TEXT`. Otherwise next year starts with a gap."
+  );
+}
+
+/** HOLD_LEVEL keeps the data readable for the previous version, as it does for a node. */
+export function holdsLevel(): boolean {
+  return plainText(process.env["HOLD_LEVEL"] ?? "") === "true";
 }
 
 function seriesReport({ prefix, period, scopeKey, isKnown, outcome }: SkippedSeries) {

@@ -13,7 +13,7 @@ import { nodeId, safetyDistance } from "../base/option-values.js";
 import { ask } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
-import { clusterReport, eventsNotice, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
+import { clusterReport, eventsNotice, holdsLevel, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
 
 interface RecoverOptions {
   readonly dataDir: string;
@@ -72,7 +72,8 @@ async function run(options: RecoverOptions): Promise<RecoveryReport> {
     if (options.yes === undefined) await confirm();
     const address = options.address ?? own;
     const clusterId = systemRandomness.id();
-    return recoverNewCluster(stores, { nodeId, address, clusterId, safetyDistance, now: systemClock.wall() }, keeper);
+    const cluster = { nodeId, address, clusterId, safetyDistance, now: systemClock.wall(), holdsLevel: holdsLevel() };
+    return recoverNewCluster(stores, cluster, keeper);
   });
 }
 
@@ -119,10 +120,11 @@ function reportOf(report: RecoveryReport) {
 }
 
 function writeReport(report: RecoveryReport, options: RecoverOptions): void {
-  const { before: _, series: __, revoked_keys: ___, members, ...cluster } = reportOf(report);
+  const { before: _, series: __, revoked_keys: ___, members, reminder, ...cluster } = reportOf(report);
   writeLine(`Node ${options.nodeId} is the only member of a new cluster:`);
   writeProperties(cluster);
   writeSeries(clusterReport(report));
+  if (reminder !== undefined) writeLine(`\n${reminder}`);
   const others = report.before.configuration.members.filter(
     ({ id, kind }) => kind === "voter" && id !== options.nodeId,
   );

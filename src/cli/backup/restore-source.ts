@@ -22,6 +22,7 @@ import { withSecretFiles } from "../../node/config/secret-files.js";
 import { fillStores } from "../../node/data-dir/fill-stores.js";
 import { readReaches, recentRate } from "../../node/recovery/issued.js";
 import { DigestMismatch, type LaterHistory, loadState, type RestoreSource } from "../../node/recovery/restore.js";
+import { mountMachines } from "../../node/state-machines.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import { explainFileError } from "../base/file-errors.js";
@@ -248,7 +249,14 @@ async function readLater(target: ArchiveTarget, cluster: ArchivedCluster, after:
         fillStores({ dataDir, nodeId: 1, notice }, async ({ state }) => {
           const { position, time } = await loadState(state, source);
           const reaches = await readReaches(state, { after, last: position.index });
-          return { clusters, reaches, time, rate: recentRate(state, { index: position.index, time }) };
+          const firstUseDistance = mountMachines(state).sequence.skipping?.distance ?? 0;
+          return {
+            clusters,
+            reaches,
+            firstUseDistance,
+            time,
+            rate: recentRate(state, { index: position.index, time }),
+          };
         }),
       ),
     );
@@ -260,7 +268,9 @@ async function readLater(target: ArchiveTarget, cluster: ArchivedCluster, after:
     notice(
       `some numbers that the archive holds are unknown, and only the safety distance skips them: ${error.message}`,
     );
-    const known = isBroken ? await replay(error.soundUntil) : { clusters, reaches: [], time: after, rate: 0 };
+    const known = isBroken
+      ? await replay(error.soundUntil)
+      : { clusters, reaches: [], firstUseDistance: 0, time: after, rate: 0 };
     return { ...known, isComplete: false };
   }
 }

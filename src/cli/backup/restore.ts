@@ -18,7 +18,7 @@ import { nodeId, safetyDistance } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine, writeRecord } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
-import { clusterReport, eventsNotice, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
+import { clusterReport, eventsNotice, holdsLevel, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
 import { readReplaced, replaceData } from "./replaced-data.js";
 import {
   describeBackup,
@@ -187,7 +187,13 @@ async function prepare(source: Source, compared: readonly string[], options: Res
   const knowledge = { replaced, later };
   return ({ dataDir, nodeId, address }: FirstNode) =>
     source.load(async ({ parts, log }, file) => {
-      const cluster = { nodeId, address, clusterId: systemRandomness.id(), now: systemClock.wall() };
+      const cluster = {
+        nodeId,
+        address,
+        clusterId: systemRandomness.id(),
+        now: systemClock.wall(),
+        holdsLevel: holdsLevel(),
+      };
       const report = await fillStores({ dataDir, nodeId, notice }, (stores) =>
         restore(stores, parts, { ...cluster, ...knowledge, log, safetyDistance, keepsKeys: keepKeys }),
       );
@@ -230,11 +236,12 @@ function writeResult({ file, report, moved }: Restored, { archive }: Source, nod
   writeLine(`Restored into ${node.dataDir}, as node ${node.nodeId} of a new cluster, from this backup:`);
   writeProperties({ ...backup, ...archive });
   writeLine("The new cluster:");
-  const { series: _, revoked_keys: revoked, members: __, ...shown } = cluster;
+  const { series: _, revoked_keys: revoked, members: __, reminder, ...shown } = cluster;
   writeProperties(shown);
   writeSeries(cluster);
   if (moved.length > 0) writeLine(`\nThe old data is in ${moved.join(", ")}, until you delete it.`);
   writeLine(`\n${warning}`);
+  if (reminder !== undefined) writeLine(`\n${reminder}`);
   writeLine(eventsNotice(report));
   if (revoked.length > 0) writeLine(`\n${keysAdvice(revoked)}`);
   if (options.nextSteps) writeLine(nextSteps(node));

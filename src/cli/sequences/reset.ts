@@ -1,9 +1,10 @@
 import { Command } from "commander";
+import type { Body } from "../../admin/responses.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period } from "../base/dates.js";
 import { counter, version } from "../base/option-values.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
-import { writeRecord } from "../output/output.js";
+import { writeLine, writeRecord } from "../output/output.js";
 
 interface ResetOptions extends ConnectionOptions, ScopeOptions {
   readonly reason: string;
@@ -43,5 +44,29 @@ export function resetCommand(): Command {
       repeatability: "once",
     });
     writeRecord(options.output, body);
+  });
+}
+
+interface EndSkippingOptions extends ConnectionOptions {
+  readonly reason: string;
+  readonly clientId?: string;
+}
+
+export function endSkippingCommand(): Command {
+  const command = new Command("end-skipping")
+    .description("after a restore, let new sequences, sites and periods begin at their start again (administrators)")
+    .requiredOption("--reason <text>", "why, for the audit trail (required)")
+    .option("--client-id <text>", "who ends it, for the audit trail");
+  return addServerOptions(command, [
+    "FOLIO_API_KEY=admin-demo folio end-skipping --reason 'every site has drawn since the restore'",
+  ]).action(async ({ reason, clientId, ...options }: EndSkippingOptions) => {
+    const body = (await connect(options).call({
+      method: "POST",
+      path: "/cluster/end-skipping",
+      body: { reason, client_id: clientId },
+      repeatability: "once",
+    })) as Body<"endSkipping">;
+    if (options.output === "table") writeLine(body.message);
+    else writeRecord(options.output, body);
   });
 }

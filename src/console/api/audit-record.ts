@@ -48,6 +48,10 @@ export function describeAction(record: AuditEntry): string {
       return `node ${node} ${MEMBER_ACTIONS[action] ?? action}`;
     case "commandFailed":
       return `${action} failed because of a bug, and changed nothing`;
+    case "restoreNoted":
+      return "cluster restored";
+    case "skippingEnded":
+      return "new series no longer skip the restore's safety distance";
     case "clockSetBack":
       return "clock set back";
     default:

@@ -63,7 +63,7 @@ export function ClusterPage() {
         )}
         <EarlierChanges />
       </section>
-      <Backups last={cluster.last_backup} />
+      <Backups cluster={cluster} />
       <Keys />
       {action !== undefined && (
         <Confirm
@@ -239,7 +239,7 @@ function describeElection(before: Cluster, { leader_id: leader, term }: Cluster)
 
 const MEBIBYTE = 1024 ** 2;
 
-function Backups({ last }: { readonly last: Cluster["last_backup"] }) {
+function Backups({ cluster: { last_backup: last, archive } }: { readonly cluster: Cluster }) {
   const { connection } = useShared();
   const save = async (): Promise<void> => {
     const day = new Date().toISOString().slice(0, "2026-12-18".length);
@@ -248,10 +248,23 @@ function Backups({ last }: { readonly last: Cluster["last_backup"] }) {
   return (
     <section class="card">
       <h2>Backups</h2>
+      {archive === undefined ? (
+        <p>
+          Continuous backup is off. Set <code>BACKUP_TO</code> on every node.
+        </p>
+      ) : (
+        <p>
+          {archive.lag_seconds < 2
+            ? "The archive is up to date."
+            : `The archive is ${count(Math.floor(archive.lag_seconds))} s behind.`}{" "}
+          {archive.full_backup_at !== null && `Its last full backup is from ${instant(archive.full_backup_at)}. `}
+          {archive.problem}
+        </p>
+      )}
       <p>
         {last == null
-          ? "None was ever made."
-          : `The last one was made on ${instant(last.time)} (${count(Math.ceil(last.bytes / MEBIBYTE))} MiB).`}{" "}
+          ? "No backup file was ever made."
+          : `The last backup file was made on ${instant(last.time)} (${count(Math.ceil(last.bytes / MEBIBYTE))} MiB).`}{" "}
         <code>folio backup FOLDER --every 24h --keep 7</code> makes and checks one every day.
       </p>
       <div class="actions">

@@ -1,3 +1,4 @@
+import type { ArchiveView } from "../../api/backend.js";
 import { invariant } from "../../lib/assert.js";
 import type { Entry, LogIndex } from "../../raft/core/types.js";
 import type { Clock, ReplicaObserver, Timer, Timers } from "../../raft/replica/ports.js";
@@ -50,19 +51,6 @@ export const ARCHIVE_LIMITS = {
 };
 
 const ENTRIES_PER_READ = 16;
-
-/** The archive as one node sees it. */
-export interface ArchiveStatus {
-  readonly target: string;
-  /** The newest archived entry and its time; undefined if none is known. */
-  readonly end: Pick<JournalMark, "index" | "time"> | undefined;
-  /** How long the oldest entry that isn't archived has been waiting. */
-  readonly lagMs: number;
-  /** When the newest full backup was taken; undefined if none is known. */
-  readonly fullBackupTime: number | undefined;
-  /** What keeps the archive from working, in a sentence; "": nothing. */
-  readonly problem: string;
-}
 
 export interface ArchiverOptions {
   readonly nodeId: number;
@@ -167,11 +155,10 @@ export class Archiver {
     return `the archive ${name} ${why}, and it may hold numbers that a new cluster would issue again`;
   }
 
-  status(): ArchiveStatus {
+  status(): ArchiveView {
     const own = this.#own;
     const end = this.#writer?.end ?? own?.end;
     return {
-      target: this.#options.target.name,
       end: end && { index: end.index, time: end.time },
       lagMs: this.#lagMs(),
       fullBackupTime: (this.#writer?.full ?? own?.fulls.at(-1))?.takenAt,

@@ -28,6 +28,8 @@ export interface NewCluster {
   readonly safetyDistance: number;
   /** Milliseconds since the epoch. */
   readonly now: number;
+  /** Keeps the data's level, even if it is too low to record the restore. */
+  readonly holdsLevel?: boolean;
 }
 
 export interface RecoveryReport {
@@ -39,6 +41,8 @@ export interface RecoveryReport {
   readonly end: Position;
   /** One per series; empty without a safety distance. */
   readonly series: readonly SkippedSeries[];
+  /** The slots that any other series skips at its first draw; undefined if none skips. */
+  readonly firstUseDistance: number | undefined;
   /** The cursor of the last event that both clusters share; undefined if there was none. */
   readonly lastCursor: string | undefined;
   /** The names of the clients whose API keys were revoked. */
@@ -91,12 +95,19 @@ export async function recoverNewCluster(
     ...plan,
     end: endOf(stores.log.recovery),
     term: before.term + 1,
+    predecessors: clustersIn(stores),
     by: "recover",
     revokesKeys: false,
     reason,
   });
   await keeper.drop();
   return { before, ...after };
+}
+
+/** Every cluster that the log names. After an interrupted run, the newest is one that never started. */
+function clustersIn({ log: { recovery } }: Stores): readonly string[] {
+  const configurations = [recovery.baseConfiguration, ...recovery.configurations.map((entry) => entry.configuration)];
+  return [...new Set(configurations.flatMap((configuration) => configuration?.clusterId || []))];
 }
 
 /** The state of the stores, and the reason to record in the audit trail. */
@@ -109,6 +120,10 @@ interface Beginning extends RecoveryPlan {
   readonly base?: LogCut;
   /** Numbers that the stores lack, but that are known to have been issued. */
   readonly known?: readonly Reach[];
+  /** As in SkipOptions. */
+  readonly laterDistance?: number;
+  /** The ids of the clusters that the new one continues. */
+  readonly predecessors: readonly string[];
   readonly by: "recover" | "restore";
   readonly reason: string;
   /** The surviving data can't show which keys were revoked since. */
@@ -119,7 +134,19 @@ interface Beginning extends RecoveryPlan {
 export async function continueAlone(
   stores: Stores,
   cluster: NewCluster,
-  { knownUntil, safetyDistance, known = [], end, term, base, by, reason, revokesKeys }: Beginning,
+  {
+    knownUntil,
+    safetyDistance,
+    known = [],
+    laterDistance = 0,
+    predecessors,
+    end,
+    term,
+    base,
+    by,
+    reason,
+    revokesKeys,
+  }: Beginning,
 ): Promise<Omit<RecoveryReport, "before">> {
   const { nodeId, address, clusterId, now } = cluster;
   const { log, state } = stores;
@@ -132,13 +159,23 @@ export async function continueAlone(
   };
   const node = new OfflineNode(stores, { nodeId, nonce: `${by} ${clusterId}`, end });
   await node.lead(configuration, term, base);
+  if (cluster.holdsLevel !== true) await node.raiseLevel();
   const provenance: Provenance = { principal: by, clientId: "", generatedBy: "", correlationId: "", requestId: "" };
   const window = { from: knownUntil, to: Math.max(node.time, now), now };
-  const series = await skipAhead(node, state, { distance: safetyDistance, known, provenance, reason, window });
+  const series = await skipAhead(node, state, {
+    distance: safetyDistance,
+    known,
+    laterDistance,
+    predecessors,
+    provenance,
+    reason,
+    window,
+  });
   const revoked = revokesKeys ? await revokeKeys(node, provenance, window.to) : [];
   await node.checkpoint();
   const lastCursor = await new EventCursors(state).lastUpTo(end.index);
-  return { configuration, end: node.end, series, revoked, lastCursor };
+  const firstUseDistance = node.machine.skipping?.distance;
+  return { configuration, end: node.end, series, firstUseDistance, revoked, lastCursor };
 }
 
 async function revokeKeys(node: OfflineNode, provenance: Provenance, time: number): Promise<readonly string[]> {

@@ -1,6 +1,7 @@
 import { Batch, Group, SessionCommand } from "../../generated/folio/log/v1/log.js";
 import { invariant } from "../../lib/assert.js";
 import type { Configuration, Entry, EntryBody, LogCut, Position } from "../../raft/core/types.js";
+import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
 import { type OwnOutcomes, ReplicatedState, SESSION_MACHINE_ID } from "../../raft/state-machine/replicated-state.js";
 import type { Command } from "../../sequence/command.js";
 import { encodeCommand } from "../../sequence/machine/codec/commands.js";
@@ -66,6 +67,12 @@ export class OfflineNode {
     await this.applyLog();
   }
 
+  /** Raises the cluster to the newest level, as its only member would at its next start. */
+  async raiseLevel(): Promise<void> {
+    if (this.#replicated.level >= NEWEST_LEVEL) return;
+    await this.#appendOwn({ $case: "raiseLevel", value: { level: NEWEST_LEVEL } }, this.time);
+  }
+
   /** Applies the commands as one entry with this timestamp, and returns their results. */
   async run(commands: readonly Command[], time: number): Promise<readonly CommandResult[]> {
     if (this.#session === 0) await this.#register(time);
@@ -95,11 +102,15 @@ export class OfflineNode {
 
   async #register(time: number): Promise<void> {
     const value = { nodeId: this.#nodeId, storeId: this.#stores.log.storeId, nonce: this.#nonce };
-    const payload = SessionCommand.encode({ body: { $case: "register", value } }).finish();
+    await this.#appendOwn({ $case: "register", value }, time);
+    invariant(this.#session !== 0, "the only member of a cluster may open a session");
+  }
+
+  async #appendOwn(body: SessionCommand["body"], time: number): Promise<void> {
+    const payload = SessionCommand.encode({ body }).finish();
     const commands = [{ request: 0, machine: SESSION_MACHINE_ID, payload }];
     const group = Group.encode({ session: 0, lowWater: 0, commands }).finish();
     await this.#append({ kind: "command", payload: Batch.encode({ time, groups: [group] }).finish() });
-    invariant(this.#session !== 0, "the only member of a cluster may open a session");
   }
 
   async #append(body: EntryBody): Promise<void> {

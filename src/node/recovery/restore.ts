@@ -47,6 +47,8 @@ export interface RestoreSource {
 export interface LaterHistory {
   readonly clusters: readonly string[];
   readonly reaches: readonly Reach[];
+  /** What its new series skipped, after a restore of its own. */
+  readonly firstUseDistance: number;
   /** Of its newest entry, in ms since the epoch. */
   readonly time: number;
   readonly rate: number;
@@ -101,7 +103,8 @@ export async function restore(
   const { later, now } = cluster;
   const knownUntil = Math.max(time, later?.time ?? 0);
   const rate = Math.max(recentRate(state, { index: position.index, time }), later?.rate ?? 0);
-  const restored = await readReaches(state);
+  const hasOthers = later !== undefined || (cluster.replaced ?? []).length > 0;
+  const restored = hasOthers ? await readReaches(state) : [];
   const known = beyond(later?.reaches ?? [], restored);
   const shortfall = findShortfall(state, cluster.replaced ?? [], [...restored, ...known]);
   const proposedDistance = Math.min(DISTANCE_MAX, (shortfall?.slots ?? 0) + proposeDistance(rate, now - knownUntil));
@@ -116,6 +119,8 @@ export async function restore(
       knownUntil: time,
       safetyDistance,
       known,
+      laterDistance: later?.firstUseDistance ?? 0,
+      predecessors: [header.clusterId, ...(later?.clusters ?? [])],
       end: position,
       term: Math.max(position.term, header.currentTerm) + 1,
       base: { position, configuration, keepsTail: false, stateGeneration: state.generation },

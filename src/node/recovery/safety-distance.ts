@@ -1,6 +1,7 @@
 import { invariant } from "../../lib/assert.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { Provenance, Reset } from "../../sequence/command.js";
+import { pendingDistance } from "../../sequence/commands/restore.js";
 import { dayOfPeriod, periodStartDays } from "../../sequence/definition/period.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
 import type { SequenceTables } from "../../sequence/machine/tables/tables.js";
@@ -38,6 +39,10 @@ export interface SkipOptions {
   readonly distance: number;
   /** Numbers that were issued although the state lacks them. The distance starts after them. */
   readonly known?: readonly Reach[];
+  /** The slots that new series skipped in the lost data, if that was restored itself. */
+  readonly laterDistance?: number;
+  /** The ids of the clusters that the new one continues. */
+  readonly predecessors?: readonly string[];
   readonly provenance: Provenance;
   /** The reason for the audit trail. */
   readonly reason: string;
@@ -54,9 +59,32 @@ const RESETS_PER_ENTRY = 500;
 
 /**
  * Advances every series that may have been drawn from since the surviving state. It uses real resets, so the journal
- * shows the slots as skipped. A series near its maximum skips as far as it can.
+ * shows the slots as skipped. A series near its maximum skips as far as it can. Then it records the restore, which makes
+ * all other series skip at their first draw.
  */
 export async function skipAhead(
+  node: OfflineNode,
+  state: StateStore,
+  options: SkipOptions,
+): Promise<readonly SkippedSeries[]> {
+  const { known = [], laterDistance = 0, predecessors = [], provenance, reason, window } = options;
+  const report = await resetKnownSeries(node, state, options);
+  const slots = new Map<string, number>();
+  for (const { prefix, period, scopeKey, slots: used } of known) {
+    const definition = node.machine.tables.sequence(prefix)?.definition;
+    if (definition !== undefined && reaches(definition, period, scopeKey)) continue;
+    slots.set(prefix, Math.max(used, slots.get(prefix) ?? 0));
+  }
+  const extras = [...slots].map(([prefix, most]) => ({ prefix, slots: most }));
+  // The record adds this to the state's own distance.
+  const distance = options.distance + Math.max(0, laterDistance - (node.machine.tables.restore()?.distance ?? 0));
+  // A cluster that is held at an older level refuses this.
+  await node.run([{ kind: "noteRestore", provenance, predecessors, distance, extras, reason }], window.to);
+  await node.checkpoint();
+  return report;
+}
+
+async function resetKnownSeries(
   node: OfflineNode,
   state: StateStore,
   options: SkipOptions,
@@ -84,7 +112,6 @@ export async function skipAhead(
       report.push(...(await carryOut(node, plans.slice(at, at + RESETS_PER_ENTRY), options.window.to)));
     }
   }
-  await node.checkpoint();
   return report;
 }
 
@@ -119,7 +146,15 @@ function planOf(
     return { reset: resetTo(Math.max(series.current, floor)), done: exhausted };
   }
   const room = roomFrom(definition, first);
-  const slots = Math.min(Math.max(0, Math.floor((issued - first) / definition.step) + 1) + options.distance, room);
+  // In the lost data, the series may have skipped an earlier restore's distance before it drew.
+  const pending = Math.max(
+    pendingDistance(tables.restore(), prefix, series),
+    isKnown || issued >= 0 ? 0 : (options.laterDistance ?? 0),
+  );
+  const slots = Math.min(
+    Math.max(pending, Math.floor((issued - first) / definition.step) + 1) + options.distance,
+    room,
+  );
   const last = first + (slots - 1) * definition.step;
   // Only released numbers were drawn again, and the reset withholds them.
   if (slots === 0) return { reset: resetTo(Math.max(0, last)), done: undefined };

@@ -15,6 +15,7 @@ import { type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { recordedStep } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
+import { SKIP_REASON } from "./restore.js";
 
 /** Marks numbers as permanently used: a whole reservation, one of its numbers, or any drawn number. */
 export interface Confirm extends NumberRef, ReservationRef, NormalForms {
@@ -34,6 +35,8 @@ export interface Confirmed extends Settlement {
 const AUDIT_FIELDS = {
   ...SETTLED_FIELDS,
   drawn: "flag",
+  skipped: "range",
+  reason: "text",
   step: "integer",
   reservation: "text",
   documentRef: "text",
@@ -62,7 +65,16 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
       if (details === undefined) return undefined;
       // Only a late reservation draws its numbers now.
       const step = record.drawn ? recordedStep(history.definitionVersion(prefix, record.definitionVersion)) : undefined;
-      return { ...details, drawn: record.drawn || undefined, step, reservation, documentRef };
+      const { skipped } = record;
+      return {
+        ...details,
+        drawn: record.drawn || undefined,
+        skipped,
+        reason: skipped && SKIP_REASON,
+        step,
+        reservation,
+        documentRef,
+      };
     },
   },
 };

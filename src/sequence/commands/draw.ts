@@ -24,6 +24,7 @@ import { normalForms, normalizedDocument, normalizedScope } from "../state/norma
 import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
+import { SKIP_REASON } from "./restore.js";
 
 const AUDIT_FIELDS = {
   period: "text",
@@ -34,6 +35,8 @@ const AUDIT_FIELDS = {
   documentType: "text",
   ranges: "ranges",
   reused: "ranges",
+  skipped: "range",
+  reason: "text",
   step: "integer",
   firstFullNumber: "text",
   lastFullNumber: "text",
@@ -86,7 +89,20 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
   },
   apply: applyDraw,
   toRecord: (
-    { period, epoch, ranges, definition, replayed, created, messageId, time, date, scope, reused = NOTHING_REUSED },
+    {
+      period,
+      epoch,
+      ranges,
+      definition,
+      replayed,
+      created,
+      messageId,
+      time,
+      date,
+      scope,
+      reused = NOTHING_REUSED,
+      skipped,
+    },
     draw,
   ) => ({
     period,
@@ -101,6 +117,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
     date: replayed && !isSameDay(date, dateOf(definition, draw.documentDate, time)) ? formatCivilDate(date) : "",
     scope: isSameScope(scope, draw.scope) ? undefined : scope,
     reused: reused as LastChange[],
+    skipped,
   }),
   fromRecord: (record, draw, place, history) => {
     const { period, epoch, ranges, replayOf, replayTime, created, definitionVersion, scope = draw.scope } = record;
@@ -126,7 +143,8 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
       replayed,
       created,
     };
-    return record.reused.length === 0 ? drawn : { ...drawn, reused: record.reused };
+    const withReused = record.reused.length === 0 ? drawn : { ...drawn, reused: record.reused };
+    return record.skipped === undefined ? withReused : { ...withReused, skipped: record.skipped };
   },
   audit: {
     fields: AUDIT_FIELDS,
@@ -146,6 +164,8 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
         documentType: where.documentType,
         ranges: drawn.ranges,
         reused: drawn.reused.length === 0 ? undefined : drawn.reused,
+        skipped: drawn.skipped,
+        reason: drawn.skipped && SKIP_REASON,
         step: ends.step,
         firstFullNumber: ends.firstFullNumber,
         lastFullNumber: ends.lastFullNumber,

@@ -50,7 +50,7 @@ export interface TakeOver extends NormalForms {
   readonly behind?: number;
 }
 
-export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused"> {
+export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused" | "skipped"> {
   readonly kind: "takenOver";
   /** All numbers were known already, and nothing changed. */
   readonly repeated: boolean;

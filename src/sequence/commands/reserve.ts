@@ -27,6 +27,7 @@ import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from
 import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
+import { SKIP_REASON } from "./restore.js";
 
 /** Holds numbers for a limited time. They are released unless confirmed in time. */
 export interface Reserve extends NormalForms {
@@ -60,6 +61,8 @@ const AUDIT_FIELDS = {
   documentType: "text",
   ranges: "ranges",
   reused: "ranges",
+  skipped: "range",
+  reason: "text",
   step: "integer",
   count: "integer",
   late: "flag",
@@ -86,7 +89,20 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
   }),
   apply: applyReserve,
-  toRecord: ({ period, epoch, ranges, definition, created, scope, late, reused = [], replayed, messageId, time }) => ({
+  toRecord: ({
+    period,
+    epoch,
+    ranges,
+    definition,
+    created,
+    scope,
+    late,
+    reused = [],
+    replayed,
+    messageId,
+    time,
+    skipped,
+  }) => ({
     period,
     epoch,
     ranges: [...ranges],
@@ -94,6 +110,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
     created,
     scopeKey: late ? "" : scopeKeyOf(definition.scope, scope),
     reused: [...reused],
+    skipped,
     scope: presentScope(scope),
     replayOf: replayed ? messageId : "",
     replayTime: replayed ? time : 0,
@@ -121,13 +138,14 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
       created,
       late,
       expiresAt: time + limitMs,
+      ...(record.skipped && { skipped: record.skipped }),
     };
     return reused.length === 0 ? reserved : { ...reserved, reused };
   },
   audit: {
     fields: AUDIT_FIELDS,
     detailsOf: (
-      { period, epoch, scopeKey, ranges, reused, scope, definitionVersion, replayOf },
+      { period, epoch, scopeKey, ranges, reused, scope, definitionVersion, replayOf, skipped },
       { prefix, count, late, limitMs, documentDate },
       _place,
       history,
@@ -141,6 +159,8 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
         ...givenScope(scope ?? EMPTY_SCOPE),
         ranges,
         reused: reused.length === 0 ? undefined : reused,
+        skipped,
+        reason: skipped && SKIP_REASON,
         step: recordedStep(history.definitionVersion(prefix, definitionVersion)),
         count,
         late,

@@ -30,6 +30,7 @@ import {
 } from "../state/series.js";
 import { scopeKeyOf, seriesFields } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
+import { waiveSkipIfForced } from "./restore.js";
 
 /** Moves a counter. */
 export interface Reset extends NormalForms {
@@ -172,6 +173,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   if (plan.isNewSeries) startNewSeries(state, ledger, series, newValue);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
   if (context.rules.indexesResets) indexReset(state, series, plan, context.index);
+  waiveSkipIfForced(state, series, plan);
   if (reset.mayBeIssued === true) skipSafetyDistance(state, sequence, series, { days, reached }, context);
   ledger.auditedIndex = context.index;
   state.indexAudit(prefix, context.index);

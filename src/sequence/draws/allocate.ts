@@ -1,4 +1,5 @@
 import type { CommandContext } from "../apply-context.js";
+import { pendingSkip } from "../commands/restore.js";
 import { closedProblem } from "../definition/closed-periods.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
@@ -6,7 +7,7 @@ import { buildSequence, initialDefinition } from "../definition-checks/validate.
 import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
 import { lowestFree, pooledDay, putIntoPool, type Reuse, reuseLimits, takeFromPool } from "../slots/pool.js";
-import { recordDay } from "../slots/slot-dates.js";
+import { dateSkipped, recordDay } from "../slots/slot-dates.js";
 import { markSlots, runOf } from "../slots/slots.js";
 import { type Draw, type Drawn, prefixProblem } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
@@ -44,6 +45,8 @@ export interface Allocation {
   readonly reuse: Reuse | undefined;
   /** Numbers that were never drawn. */
   readonly fresh: NumberRange | undefined;
+  /** The safety distance of a restore, which comes before them. */
+  readonly skipped?: NumberRange | undefined;
 }
 
 /** The initial state of reserved or confirmed numbers. */
@@ -101,17 +104,29 @@ export function planAllocation(
     floor,
     reuse,
     fresh: undefined,
+    skipped: undefined,
   };
-  const left = count - (reuse?.count ?? 0);
-  if (left === 0) return allocation;
-  const first = nextCounter(definition, found?.current, floor);
-  const room = first === undefined ? 0 : roomFrom(definition, first);
-  if (first === undefined || room < left) return exhausted(wanted, definition.maximum, room + count - left);
-  const fresh = { first, last: first + (left - 1) * definition.step };
+  if (reuse?.count === count) return allocation;
+  allocation.skipped = pendingSkip(state, definition, found, floor);
+  const fresh = freshNumbers(allocation, wanted);
+  if ("kind" in fresh) return fresh;
   const unfit =
     definition.profile === "" ? undefined : profiledDrawProblem(definition, fresh, { ...place, scope }, context.rules);
   allocation.fresh = fresh;
   return unfit ?? allocation;
+}
+
+/** The numbers that the pool doesn't supply. */
+function freshNumbers(allocation: Allocation, wanted: NormalizedRequest): NumberRange | Refused {
+  const { sequence, found, floor, reuse, skipped } = allocation;
+  const { definition } = sequence;
+  const { prefix, maximum, step } = definition;
+  const left = wanted.count - (reuse?.count ?? 0);
+  const first = nextCounter(definition, skipped?.last ?? found?.current, floor);
+  const room = first === undefined ? 0 : roomFrom(definition, first);
+  if (first !== undefined && room >= left) return { first, last: first + (left - 1) * step };
+  if (skipped !== undefined) return refused("EXHAUSTED", "", "distanceTooLong", { prefix, maximum });
+  return exhausted(wanted, maximum, room + wanted.count - left);
 }
 
 /**
@@ -125,7 +140,7 @@ export function takeNumbers(
   context: CommandContext,
   standing?: Standing,
 ): Drawn {
-  const { sequence, created, place, found, floor, reuse, fresh } = allocation;
+  const { sequence, created, place, found, floor, reuse, fresh, skipped } = allocation;
   const { definition, ledger } = sequence;
   const { prefix, count, scope } = wanted;
   const { time, index } = context;
@@ -133,6 +148,12 @@ export function takeNumbers(
   const series = found ?? state.newSeries(prefix, place.period, place.scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
+  if (skipped !== undefined) {
+    series.wasRestored = true;
+    series.firstAfterRestore = skipped.first;
+    state.indexSlot(series, skipped.first, index);
+    dateSkipped(state, series, skipped, { day: place.day, rules: context.rules });
+  }
   if (fresh !== undefined) {
     const { step } = definition;
     const fields = { range: fresh, count: count - (reuse?.count ?? 0), step, time };
@@ -161,7 +182,8 @@ export function takeNumbers(
     replayed: false,
     created,
   };
-  return reuse === undefined ? drawn : { ...drawn, reused: reuse.reused };
+  const withReused = reuse === undefined ? drawn : { ...drawn, reused: reuse.reused };
+  return skipped === undefined ? withReused : { ...withReused, skipped };
 }
 
 function takeReused(

@@ -74,7 +74,8 @@ export class PeriodRecords {
   read(record: ExportedRecord): boolean {
     const { kind } = record;
     const numbers = this.numbers.read(record);
-    const changesGaps = (kind === "reset" || kind === "takenOver") && this.#countsSkipped && this.#readSkipped(record);
+    const maySkip = kind === "reset" || kind === "takenOver" || record["skipped"] !== undefined;
+    const changesGaps = maySkip && this.#countsSkipped && this.#readSkipped(record);
     const isClosing = this.#readClosing(record);
     this.#readConfirmations(record, numbers.length > 0);
     const isNoteworthy =

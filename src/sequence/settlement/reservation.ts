@@ -182,8 +182,13 @@ function confirmLate(
   holder.recordNumbers({ ...drawn, prefix, scope, documentDate: "", count });
   const settled = { outcome: "confirmed", ranges, documentRef: holder.documentRef } as const;
   state.putReservation(id, { ...reservation, drawn, settled });
-  const { definition, date } = taken;
-  return { ...settlementOf({ reservation, drawn, definition, date }, ranges), repeated: false, drawn: true };
+  const { definition, date, skipped } = taken;
+  return {
+    ...settlementOf({ reservation, drawn, definition, date }, ranges),
+    repeated: false,
+    drawn: true,
+    ...(skipped && { skipped }),
+  };
 }
 
 function settleWhole(

@@ -20,6 +20,8 @@ export interface Settlement {
   readonly repeated: boolean;
   /** The confirming command also drew the numbers (late binding). */
   readonly drawn: boolean;
+  /** As in a draw. */
+  readonly skipped?: NumberRange;
   readonly earlier: readonly LastChange[];
   /** They would be reused, but their period is closed. */
   readonly isClosed?: true;
@@ -34,6 +36,7 @@ export interface Written {
 export function settledRecord({ written, ranges, earlier, ...settlement }: Settlement): SettledRecord {
   return {
     ...settlement,
+    skipped: settlement.skipped,
     isClosed: settlement.isClosed === true,
     ranges: [...ranges],
     earlier: [...earlier],
@@ -44,8 +47,8 @@ export function settledRecord({ written, ranges, earlier, ...settlement }: Settl
 }
 
 export function settlementOf(record: SettledRecord, history: History): Settlement {
-  const { definitionVersion, date: day, scope = EMPTY_SCOPE, isClosed, ...rest } = record;
-  const settlement = isClosed ? { ...rest, isClosed } : rest;
+  const { definitionVersion, date: day, scope = EMPTY_SCOPE, isClosed, skipped, ...rest } = record;
+  const settlement = { ...rest, ...(isClosed && { isClosed }), ...(skipped && { skipped }) };
   if (definitionVersion === 0) return { ...settlement, written: undefined };
   const date = parseCivilDate(day);
   invariant(date !== undefined, "numbers that are written have a date");

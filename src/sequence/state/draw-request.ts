@@ -54,6 +54,8 @@ export interface Drawn {
   readonly created: boolean;
   /** The numbers that came from the pool; absent if none did. */
   readonly reused?: readonly LastChange[];
+  /** The safety distance that the series skipped first (commands/restore.ts); absent if it skipped none. */
+  readonly skipped?: NumberRange;
 }
 
 const COUNT_MAX = 1_000_000;

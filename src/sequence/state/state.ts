@@ -17,6 +17,18 @@ export interface LastBackup {
   readonly bytes: number;
 }
 
+/** What the restores and recoveries of this cluster left behind. */
+export interface Restore {
+  /** Of the last one, in ms since the epoch. */
+  readonly time: number;
+  /** The ids of the clusters that this one continues. */
+  readonly predecessors: readonly string[];
+  /** The slots that a series skips at its first draw, unless a restore advanced it; 0 once that was ended. */
+  readonly distance: number;
+  /** Further slots for the series of some sequences. */
+  readonly extras: readonly { readonly prefix: string; readonly slots: number }[];
+}
+
 /**
  * Everything that apply reads and changes, synchronously. Sequences, series and the key usage are changed in place and
  * then put; the state may cache them for as long as it likes. A refused command puts nothing, except that it may stop
@@ -90,6 +102,10 @@ export interface SequenceState {
   putClockSetBack(index: number): void;
 
   putLastBackup(backup: LastBackup): void;
+
+  /** undefined if the cluster was never restored. */
+  restore(): Restore | undefined;
+  putRestore(restore: Restore): void;
 
   /** Indexes the entry in the sequence's audit trail. */
   indexAudit(prefix: string, index: number): void;

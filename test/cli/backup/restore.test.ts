@@ -1,8 +1,6 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { rulesAt } from "../../../src/sequence/levels.js";
-import { until } from "../../cluster/harness/wait.js";
 import { folio } from "../harness/command-line.js";
 import { backUp, draw, leave, soloNode } from "../harness/single-node.js";
 import { folioProcess } from "../harness/subprocess.js";
@@ -64,9 +62,8 @@ t.test("the caller's full list brings back the numbers drawn after the backup", 
   t.teardown(() => node.stop(1000));
   const env = { FOLIO_SERVER: `http://127.0.0.1:${restPort}`, FOLIO_API_KEY: "admin-key" };
   const [list, records] = [join(folder, "erp.csv"), join(folder, "SG.ndjson")];
-  writeFileSync(list, "counter,order\n1,\n2,\n3,\n4,\n5,b5\n14,");
-  t.same(await draw(node, "SG", 1), [14]);
-  await until(() => rulesAt(node.backend.cluster().level).fills);
+  writeFileSync(list, "counter,order\n1,\n2,\n3,\n4,\n5,b5\n14,b14");
+  t.equal((await folio("next SG --document-ref b14 --plain", env)).stdout, "SG000014\n");
   const imported = await folio(["import", "SG", list, "--write", "--reason", "restore"], env);
   t.match(JSON.parse(imported.stdout), { taken_over: 2, repeated: 4 });
   t.equal((await folio("next SG --document-ref b5 --plain", env)).stdout, "SG000005\n");

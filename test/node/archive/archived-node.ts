@@ -11,6 +11,7 @@ import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
 
+const ADMIN_KEY = "test-admin";
 export const PROVENANCE = { principal: "", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
 
 /** Folders for an archive and for single nodes without ports, which run in this process. */
@@ -26,13 +27,13 @@ export async function archiveWorld(t: Test) {
   const path = (name: string) => join(root, name);
 
   async function start(name: string, env: NodeJS.ProcessEnv = {}) {
-    const timing = { ELECTION_TIMEOUT_MS: "30", HEARTBEAT_MS: "10" };
+    const presets = { ADMIN_API_KEYS: ADMIN_KEY, ELECTION_TIMEOUT_MS: "30", HEARTBEAT_MS: "10" };
     const config = loadConfig({
       DATA_DIR: path(name),
       BACKUP_TO: archive,
       PORT: "0",
       GRPC_PORT: "0",
-      ...timing,
+      ...presets,
       ...env,
     });
     const log: string[] = [];
@@ -43,7 +44,7 @@ export async function archiveWorld(t: Test) {
       store,
       version: "test",
       logger,
-      opens: { rest: false, grpc: false, peers: false },
+      opens: { rest: env["PORT"] !== undefined, grpc: false, peers: false },
       loneFounderMs: 0,
       fatal: (failure) => t.fail(failure.message),
     });
@@ -55,6 +56,8 @@ export async function archiveWorld(t: Test) {
     return {
       backend,
       log,
+      /** Runs a command as administrator; needs PORT. */
+      folio: (...words: string[]) => folio([...words, "--server", `127.0.0.1:${config.port}`, "--api-key", ADMIN_KEY]),
       stop,
       run: (command: Command) => backend.propose(command),
       /** @returns the last counter that was drawn */

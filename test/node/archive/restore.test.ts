@@ -10,8 +10,17 @@ import {
 } from "../../../src/node/archive/layout.js";
 import { openTarget } from "../../../src/node/archive/target.js";
 import { proposeDistance } from "../../../src/node/recovery/issued.js";
+import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { type ArchiveWorld, archiveWorld, drawAndStop } from "./archived-node.js";
+import { until } from "../../cluster/harness/wait.js";
+import { type ArchiveWorld, archiveWorld, drawAndStop, PROVENANCE } from "./archived-node.js";
+
+/** A time after everything so far, and before everything that follows. */
+async function instantBetween(): Promise<string> {
+  const time = Date.now();
+  await until(() => Date.now() > time);
+  return new Date(time).toISOString();
+}
 
 async function flipByte(path: string): Promise<void> {
   const bytes = await readFile(path);
@@ -59,6 +68,53 @@ t.test("the proposal is twice what the recent rate draws in the time since the a
   const shown = JSON.parse((await folio(["restore", world.archive, "--dry-run"])).stdout);
   t.equal(shown.numbers_per_second, 500);
   t.ok(shown.proposed_safety_distance >= 10_000);
+});
+
+t.test("--until undoes later commands, and skips every number that the archive knows", async (t) => {
+  const world = await archiveWorld(t);
+  const old = await world.start("old");
+  await old.draw("INV", { documentRef: "kept" });
+  await old.stop();
+  const later = await world.start("old");
+  const time = await instantBetween();
+  await later.draw("INV", { count: 40, batch: true });
+  await later.draw("NEW", { count: 7, batch: true });
+  const reset = { prefix: "INV", newValue: 0, reason: "a mistake", force: true, scope: EMPTY_SCOPE, period: "" };
+  await later.run({ kind: "reset", provenance: PROVENANCE, ...reset });
+  await later.stop();
+
+  t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "0"), { code: 0 });
+  const restored = await world.start("new");
+  t.equal(await restored.draw("INV", { documentRef: "kept" }), 1);
+  t.equal(await restored.draw("INV"), 42);
+  t.equal(await restored.draw("NEW"), 8, "a sequence that was created later, too");
+  await restored.stop();
+
+  t.match(await world.restore(world.archive, "newer", "--until", time, "--safety-distance", "0"), { code: 0 });
+  t.equal(await drawAndStop(world, "newer", 1), 43, "a time before the last restore is found in its predecessor");
+  const early = await world.restore(world.archive, "never", "--until", "2020-01-01", "--safety-distance", "0");
+  t.match(early, { code: 2, stderr: /is before the archive's start/ });
+});
+
+t.test("a damaged or missing segment is named, and --until restores what comes before it", async (t) => {
+  const world = await archiveWorld(t);
+  const segments = await threeRuns(world);
+  const victim = segments.at(-2) ?? "";
+  await flipByte(victim);
+  const damaged = await world.restore(world.archive, "new", "--safety-distance", "100");
+  t.equal(damaged.code, 1);
+  t.match(damaged.stderr, `nothing was restored: ${victim} is damaged`);
+  await t.rejects(readdir(world.path("new")), { code: "ENOENT" });
+
+  await rm(victim);
+  const missing = await world.restore(world.archive, "new", "--safety-distance", "100");
+  t.match(missing, { code: 1, stderr: /the entries after \d+ are missing/ });
+  const time = /--until (\S+Z)/.exec(missing.stderr)?.[1] ?? "";
+  const guessed = await world.restore(world.archive, "new", "--until", time, "--safety-distance", "auto");
+  t.match(guessed, { code: 2, stderr: /give --safety-distance a number/ });
+  const partial = await world.restore(world.archive, "new", "--until", time, "--safety-distance", "100");
+  t.match(partial, { code: 0, stderr: /some numbers that the archive holds are unknown/ });
+  t.ok((await drawAndStop(world, "new", 1)) > 100);
 });
 
 t.test("a new leader replaces a damaged end with a full backup, and a restore names a damaged one", async (t) => {

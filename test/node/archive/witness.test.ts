@@ -5,6 +5,8 @@ import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
 import { archiveWorld, drawAndStop } from "./archived-node.js";
 
+/** A node without a cluster only stops once its own requests have timed out. */
+const IMPATIENT = { REQUEST_DEADLINE_MS: "500" };
 const STATUS = { kind: "definition", prefix: "INV" } as const;
 
 t.test("an empty node waits beside an archive until an operator starts afresh", async (t) => {
@@ -29,7 +31,7 @@ t.test("an empty node waits beside an archive until an operator starts afresh", 
     before.every((name) => kept.includes(name)),
     "nothing was deleted",
   );
-  await (await world.start("third")).waitsWith(/holds the numbers of cluster/);
+  await (await world.start("third", IMPATIENT)).waitsWith(/holds the numbers of cluster/);
 });
 
 t.test("a rolled-back disk issues nothing, even once its log is as long as the archive", async (t) => {
@@ -50,11 +52,26 @@ t.test("a rolled-back disk issues nothing, even once its log is as long as the a
   t.same(await world.objects(), before);
 });
 
+t.test("a disk that is behind the archive says so, and `folio recover` continues the archive", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "node", 5);
+  await cp(world.path("node"), world.path("snapshot"), { recursive: true });
+  for (let restarts = 0; restarts < 2; restarts++) await drawAndStop(world, "node", 5);
+  const behind = await world.start("snapshot");
+  await t.rejects(behind.draw("INV"), { code: "NOT_EXECUTED", message: /reaches entry \d+ .* rolled back/ });
+  await behind.stop();
+
+  const options = ["--data-dir", world.path("snapshot"), "--node-id", "1", "--safety-distance", "100", "--yes"];
+  t.match(await folio(["recover", "--new-cluster", ...options]), { code: 0 });
+  t.equal(await drawAndStop(world, "snapshot", 1), 106);
+  await (await world.start("node")).waitsWith(/cluster was replaced/);
+});
+
 t.test("without an answer from the archive, a node with data warns and an empty one waits", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "node", 5);
   await rename(world.archive, world.path("unmounted"));
-  const [node, empty] = [await world.start("node"), await world.start("empty")];
+  const [node, empty] = [await world.start("node"), await world.start("empty", IMPATIENT)];
   t.equal(await node.draw("INV"), 6);
   await until(() => node.log.some((line) => /can't be read \(the folder doesn't exist\)/.test(line)));
   await empty.waitsWith(/can't be read \(the folder doesn't exist\)/);
@@ -81,7 +98,7 @@ t.test("a cluster can't use another one's archive, unless that one is given up",
 t.test("no cluster is created beside backup files, or beside data that a restore moved aside", async (t) => {
   const world = await archiveWorld(t);
   await writeFile(join(world.archive, "folio-20260101T000000Z.backup"), "");
-  await (await world.start("beside-files")).waitsWith(/holds folio-20260101T000000Z.backup/);
+  await (await world.start("beside-files", IMPATIENT)).waitsWith(/holds folio-20260101T000000Z.backup/);
 
   const aside = join(world.path("node"), "before-restore-20260101T000000Z");
   await mkdir(aside, { recursive: true });

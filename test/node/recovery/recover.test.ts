@@ -114,18 +114,18 @@ t.test("the survivor of a lost quorum goes on alone: all of its log counts, and 
     clusterId: "facade",
     members: [{ id: 1, kind: "voter", storeId: directory.storeId, address: "here:7070" }],
   };
-  t.match(report, { before: { applied: { index: 4 } }, configuration, end: { index: 8, term: 5 }, series: [] });
+  t.match(report, { before: { applied: { index: 4 } }, configuration, end: { index: 11, term: 5 }, series: [] });
   await close(stores);
 
   const next = directory.open();
-  t.match(survey(next, 1), { configuration, kind: "voter", term: 5, applied: { index: 8, term: 5 } });
+  t.match(survey(next, 1), { configuration, kind: "voter", term: 5, applied: { index: 11, term: 5 } });
   const { replicated, machine } = replicatedOf(next);
   t.same(replicated.configuration, configuration, "it is committed: the old cluster is not heard any more");
   t.equal(replicated.isSessionOpen(2), false, "a session of a node that is lost acts no more");
   t.equal(machine.tables.series("INV", "2026", "")?.current, 6, "what was in the log is applied");
   t.equal(checkChain(next, 8), 5);
   const core = await leadAlone(next);
-  t.same([core.roleName, core.term, core.applicableIndex], ["leader", 6, 9]);
+  t.same([core.roleName, core.term, core.applicableIndex], ["leader", 6, 12]);
   t.equal(log.entries.length, 7);
   await close(next);
 });
@@ -188,7 +188,8 @@ t.test("a safety distance is skipped in every series, and the journal says so", 
   const { machine, replicated } = replicatedOf(next);
   t.equal(machine.tables.series("INV", "2026", "")?.current, 26);
   t.equal(replicated.applied.index, report.end.index);
-  const block = readJournal(next.state, report.end.index);
+  // The record of the recovery follows the resets.
+  const block = readJournal(next.state, report.end.index - 1);
   const [outcome] = (block?.commands ?? []).map(({ payload, record, ordinal }) =>
     machine.outcomeOf(payload, record, { index: block?.index ?? 0, ordinal, time: block?.time ?? 0 }),
   );

@@ -153,7 +153,7 @@ t.test("a restored cluster goes on where its backup ends, with one member and no
     time: NOVEMBER,
     rows: old.rows.length,
     configuration,
-    end: { index: 7, term: 4 },
+    end: { index: 10, term: 4 },
     series: [],
   });
   await close(stores);
@@ -164,12 +164,12 @@ t.test("a restored cluster goes on where its backup ends, with one member and no
     configuration,
     kind: "voter",
     logBase: { index: 6, term: 1 },
-    applied: { index: 7, term: 4 },
+    applied: { index: 10, term: 4 },
   });
   const { replicated } = replicatedOf(next);
   t.same(replicated.configuration, configuration);
   t.equal(replicated.isSessionOpen(2), false);
-  t.equal((await leadAlone(next)).applicableIndex, 8);
+  t.equal((await leadAlone(next)).applicableIndex, 11);
   const [keyed, document, number, unknown] = await goOn(next, [
     batch("INV", 3, { idempotencyKey: "order" }),
     draw("PO", { documentRef: "SO-1" }),
@@ -301,7 +301,8 @@ t.test(
       { kind: "refused", code: "CONFLICT" },
       { kind: "drawn", ranges: [{ first: 1004 }] },
       { kind: "configured" },
-      { kind: "drawn", ranges: [{ first: 1004 }], period: "2026" },
+      // The new series starts above the old one, and skips the distance like any that the restore didn't know.
+      { kind: "drawn", ranges: [{ first: 2004 }], period: "2026" },
       { kind: "reset", epoch: 1 },
     ]);
     await close(stores);
@@ -346,7 +347,7 @@ t.test("a backup that is damaged or cut off leaves the directory as empty as it 
     }
   }
   const stores = directory.open();
-  t.match(await restore(stores, partsOf(bytes), CLUSTER), { end: { index: 5 } });
+  t.match(await restore(stores, partsOf(bytes), CLUSTER), { end: { index: 8 } });
   await close(stores);
 });
 
@@ -386,7 +387,7 @@ t.test("killed at any moment, the directory is as empty as it was, or the new cl
     const after = directory.open();
     if (after.log.recovery.empty) {
       seen.add(`${outcome} empty`);
-      t.match(await restore(after, partsOf(bytes), cluster), { end: { index: 10 } }, `again, after ${work}`);
+      t.match(await restore(after, partsOf(bytes), cluster), { end: { index: 12 } }, `again, after ${work}`);
     } else {
       seen.add(`${outcome} restored`);
       t.match(survey(after, 1), { configuration: { clusterId: "facade" }, kind: "voter" });

@@ -149,6 +149,13 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
   }),
   correctDate: fc.record({ ...named, counter: number, documentDate: text, reason: text }),
   explain: fc.record({ prefix, reason: text, documentRef: text }),
+  noteRestore: fc.record({
+    predecessors: fc.array(text),
+    distance: number,
+    extras: fc.array(fc.record({ prefix: text, slots: number })),
+    reason: text,
+  }),
+  endSkipping: fc.record({ reason: text }),
   noteBackup: fc.record({ index: number, bytes: number }),
   noteMember: fc.record({ action: text, nodeId: number, address: text }),
   changeKey: fc.record({

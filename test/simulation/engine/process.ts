@@ -133,7 +133,8 @@ function newReplica(
   const { plan, founders, nodeRandom, network } = world;
   const { id, time, origin } = node;
   const { log, state, machines } = stores;
-  return new Replica(
+  const archiver = world.archive?.open(node, state);
+  const replica = new Replica(
     {
       nodeId: id,
       address: node.address,
@@ -171,9 +172,12 @@ function newReplica(
       randomness: { uint32: () => nodeRandom.uint32(), id: () => nodeRandom.id() },
       observer: observerOf(world, node),
       memberChangeBegun: (change) => watchMemberChange(world, node, change),
+      foundingObjection: () => archiver?.foundingObjection() ?? "",
       fatal: (failure) => node.thrown(failure),
     },
   );
+  archiver?.start(replica);
+  return replica;
 }
 
 /** Deletes expired idempotency keys now and then, as the node's upkeep does; what it cannot read it leaves. */

@@ -3,6 +3,7 @@ import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import type { ChangeMembersRequest } from "../../../src/raft/transport/transport.js";
 import { quorumOf, votersOf } from "../checkers/stores.js";
 import { HOT } from "../operations/prefixes.js";
+import { ARCHIVED_WITHIN_MS } from "./archive.js";
 import { FinalCalls } from "./final-calls.js";
 import type { SimulatedNode } from "./simulated-node.js";
 import { isSound, type Simulation } from "./simulation.js";
@@ -55,8 +56,21 @@ export async function runRecovery(simulation: Simulation): Promise<RecoveryFigur
   calls.checkReads();
   if (simulation.violation !== undefined) return { livenessShare };
   simulation.clients.checkEnded((id) => simulation.serving().some((node) => node.id === id));
+  await checkArchive(simulation);
   await compareStates(simulation, simulation.serving());
   return { livenessShare };
+}
+
+/** Waits until the leader has archived everything, and restores the archive. */
+async function checkArchive(simulation: Simulation): Promise<void> {
+  const { archive, queue } = simulation;
+  if (archive === undefined) return;
+  const leader = () => simulation.serving().find((node) => node.isLeader && archive.hasCaughtUp(node));
+  await simulation.runUntil(queue.nowMs + ARCHIVED_WITHIN_MS, () => leader() !== undefined);
+  const sound = leader();
+  if (sound === undefined) simulation.report("archive", `it still lags ${ARCHIVED_WITHIN_MS} ms after all was healed`);
+  else await archive.check(sound);
+  await settle(simulation, LIVENESS_TIMEOUTS * 2 * simulation.plan.electionTimeoutMs);
 }
 
 /**

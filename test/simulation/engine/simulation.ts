@@ -13,6 +13,7 @@ import { StateRows } from "../checkers/state-rows.js";
 import { Stores } from "../checkers/stores.js";
 import type { Violation } from "../checkers/violation.js";
 import { faultNamed } from "../faults/catalogue.js";
+import { SimulatedArchive } from "./archive.js";
 import { Clients } from "./clients.js";
 import { type EventOwner, EventQueue, type SimulatedEvent } from "./event-queue.js";
 import { SimulatedNetwork } from "./network.js";
@@ -41,6 +42,7 @@ export class Simulation implements OperatorWorld {
   readonly nodes: SimulatedNode[] = [];
   readonly founders: readonly { readonly id: number; readonly address: string }[];
   readonly clients: Clients;
+  readonly archive: SimulatedArchive | undefined;
   readonly operators: Operators;
   readonly committed: CommittedLog;
   readonly stores = new Stores();
@@ -100,6 +102,7 @@ export class Simulation implements OperatorWorld {
     this.sessions = new SessionModel(hasEffect, this.report);
     this.stateRows = new StateRows(this.report);
     this.clients = new Clients(this);
+    this.archive = plan.archive && new SimulatedArchive(this, plan.archive);
     this.operators = new Operators(this);
   }
 

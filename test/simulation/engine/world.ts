@@ -4,6 +4,7 @@ import type { CommandPlace } from "../../../src/raft/state-machine/state-machine
 import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import type { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import type { MemoryStateDisks } from "../../../src/raft/storage/memory/state-store.js";
+import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import type { CommittedLog } from "../checkers/committed-log.js";
@@ -115,6 +116,12 @@ export interface FaultyNodeWatch {
   explains(...nodes: readonly number[]): boolean;
 }
 
+/** The archive that the nodes share. */
+export interface WorldArchive {
+  /** Creates the archiver of a node's new process. */
+  open(node: WorldNode, state: StateStore): { foundingObjection(): string; start(replica: Replica): void };
+}
+
 /** A run as nodes, faults and operations see it. */
 export interface World {
   readonly plan: Plan;
@@ -125,6 +132,7 @@ export interface World {
   readonly nodes: readonly WorldNode[];
   readonly founders: readonly { readonly id: number; readonly address: string }[];
   readonly clients: Callers;
+  readonly archive: WorldArchive | undefined;
   readonly operators: ClusterOperators;
   readonly committed: CommittedLog;
   readonly stores: Stores;

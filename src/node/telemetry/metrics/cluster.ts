@@ -34,6 +34,8 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     "backup_timestamp_seconds",
     "When a backup was last made and verified, since the epoch; 0 if none was reported.",
   );
+  const archiveLag = gauge("archive_lag_seconds", "Age of the oldest entry that isn't archived; 0 without BACKUP_TO.");
+  const archiving = gauge("archive_enabled", "1 if this node has BACKUP_TO.");
   const match = perMember("raft_member_match_index", "Up to here the member's durable log equals the leader's.");
   const lag = perMember("raft_member_lag_entries", "Entries that the member is behind the leader's last one.");
 
@@ -51,6 +53,8 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     ready.set(cluster.ready ? 1 : 0);
     timeAhead.set(cluster.timeAheadMs / 1000);
     backup.set((cluster.lastBackup?.time ?? 0) / 1000);
+    archiveLag.set((cluster.archive?.lagMs ?? 0) / 1000);
+    archiving.set(cluster.archive === undefined ? 0 : 1);
   }
 
   function setMembers(cluster: ClusterView): void {

@@ -43,6 +43,7 @@ export const KEY_USAGE_KEY = "m1/keys";
 export const FORMAT_CHANGES_KEY = "m1/formats";
 export const CLOCK_KEY = "m1/clock";
 export const BACKUP_KEY = "m1/backup";
+export const RESTORE_KEY = "m1/restore";
 export const KEY_RING_KEY = "m1/callers";
 
 const PLAIN = /^[A-Za-z0-9._=~-]*$/;

@@ -2,6 +2,7 @@ import { NEWEST_LEVEL } from "../../../raft/state-machine/feature-levels.js";
 import { journalKey, linksOfBlock } from "../../../raft/state-machine/journal.js";
 import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
+import { pendingSkip } from "../../commands/restore.js";
 import { type CivilDate, daysFromCivil } from "../../definition/civil-date.js";
 import { isClosedForGood } from "../../definition/closed-periods.js";
 import { periodOf } from "../../definition/period.js";
@@ -334,7 +335,11 @@ export class SequenceQueries {
     const scope = normalizedScope(given, rules);
     const series = tables.series(definition.prefix, period, scopeKeyOf(definition.scope, scope));
     const floor = seriesFloor(tables, sequence, { place: { date, period }, scope, found: series }, given, rules);
-    const next = nextCounter(definition, series?.current, floor);
+    const next = nextCounter(
+      definition,
+      pendingSkip(tables, definition, series, floor)?.last ?? series?.current,
+      floor,
+    );
     return { sequence, date, period, scope, series, floor, next, limits: reuseLimits(sequence, date, rules) };
   }
 

@@ -151,10 +151,9 @@ export class SlotEvents {
   }
 
   #skippedBy(outcome: CommandResult): SlotRange | undefined {
-    if (outcome.kind !== "reset" && outcome.kind !== "takenOver") return undefined;
+    if (!("skipped" in outcome) || outcome.skipped === undefined) return undefined;
     const { skipped, prefix } = outcome;
-    if (skipped === undefined) return undefined;
-    if (outcome.kind === "takenOver") return { ...skipped, step: outcome.definition.step };
+    if (outcome.kind !== "reset") return { ...skipped, step: takingOf(outcome)?.definition.step ?? 1 };
     const { version = 0 } = outcome;
     // The oldest resets do not say which definition was in force.
     return { ...skipped, step: version === 0 ? 1 : this.#machine.history.definitionVersion(prefix, version).step };
@@ -169,7 +168,7 @@ function rangesNamed(command: JournaledCommand): readonly RangeNamed[] {
     case "drawn":
     case "reserved":
     case "confirmed":
-      return named("drawn", value.ranges);
+      return [...named("drawn", value.ranges), ...named("skipped", [value.skipped])];
     case "takenOver":
       return [...named("drawn", [value.range]), ...named("skipped", [value.skipped])];
     case "reset":

@@ -8,6 +8,7 @@ import {
   StoredFormerSequence,
   StoredMemo,
   StoredPrefix,
+  StoredRestore,
   Segment as StoredSegment,
   StoredSettings,
   StoredSkippedDays,
@@ -36,7 +37,7 @@ import type { Reservation } from "../../state/reservation.js";
 import { newSeries, type Segment, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
 import type { CorrectedDate, SkippedDay, SlotDates } from "../../state/slot-mark.js";
-import type { DefinitionListener, Fills, LastBackup, SequenceState } from "../../state/state.js";
+import type { DefinitionListener, Fills, LastBackup, Restore, SequenceState } from "../../state/state.js";
 import {
   auditKey,
   BACKUP_KEY,
@@ -58,6 +59,7 @@ import {
   letterCaseKey,
   marksKey,
   poolKey,
+  RESTORE_KEY,
   recentFormatKey,
   reservationKey,
   SETTINGS_KEY,
@@ -124,6 +126,7 @@ export class SequenceTables implements SequenceState {
   /** The prefixes for which the current command has audit records. */
   readonly #audited: string[] = [];
   #settings: Settings | undefined;
+  #restore: Restore | undefined;
   /** undefined until first used. */
   #keyRing: KeyRing | undefined;
   #keyUsage: KeyUsage = emptyKeyUsage();
@@ -171,6 +174,8 @@ export class SequenceTables implements SequenceState {
   #loadWhole(): void {
     const settings = this.#state.get(SETTINGS_KEY);
     this.#settings = settings && StoredSettings.decode(settings);
+    const restore = this.#state.get(RESTORE_KEY);
+    this.#restore = restore && StoredRestore.decode(restore);
     this.#keyRing = undefined;
     const usage = this.#state.get(KEY_USAGE_KEY);
     this.#keyUsage = usage === undefined ? emptyKeyUsage() : decodeKeyUsage(usage);
@@ -409,6 +414,16 @@ export class SequenceTables implements SequenceState {
   lastBackup(): LastBackup | undefined {
     const bytes = this.#state.get(BACKUP_KEY);
     return bytes && StoredBackup.decode(bytes);
+  }
+
+  restore(): Restore | undefined {
+    return this.#restore;
+  }
+
+  putRestore(restore: Restore): void {
+    this.#restore = restore;
+    const stored = { ...restore, predecessors: [...restore.predecessors], extras: [...restore.extras] };
+    this.#state.put(RESTORE_KEY, StoredRestore.encode(stored).finish());
   }
 
   putLastBackup(backup: LastBackup): void {

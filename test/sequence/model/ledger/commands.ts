@@ -48,6 +48,8 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
   setClockBack: alwaysSucceeds,
   noteMember: alwaysSucceeds,
   noteBackup: alwaysSucceeds,
+  noteRestore: alwaysSucceeds,
+  endSkipping: alwaysSucceeds,
 };
 
 /** @throws Discrepancy if the result contradicts the manual or the earlier calls */

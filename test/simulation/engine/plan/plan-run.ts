@@ -6,6 +6,7 @@ import { COMMANDS, READS } from "../../operations/catalogue.js";
 import { JOINT } from "../../operations/joint.js";
 import { LIFE } from "../../operations/life.js";
 import { JUMPING, readablePrefix } from "../../operations/prefixes.js";
+import { planArchive } from "../archive.js";
 import { Random } from "../random.js";
 import type { FaultStep, OperationStep, Plan } from "./plan.js";
 
@@ -78,6 +79,7 @@ export function planRun({ seed, nodeCount: wanted }: PlanOptions): Plan {
     sweep: random.chance(0.6) ? { everyMs: random.between(50, 1000), rowsMax: random.integer(1, 40) } : undefined,
     autoCreate: settings.autoCreate,
     keysExpire,
+    archive: planArchive(new Random(seed, "archive"), chaosMs),
     faults,
     operations: [
       ...planSeeds(random, settings, nodeCount),

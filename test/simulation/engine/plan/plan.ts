@@ -1,4 +1,5 @@
 import type { ReplicaOptions } from "../../../../src/raft/replica/options.js";
+import type { ArchivePlan } from "../archive.js";
 import type { LinkWeather } from "../network.js";
 
 /** One fault, as data: what it does is in faults/<kind>.ts. */
@@ -72,6 +73,8 @@ export interface Plan {
   readonly autoCreate: boolean;
   /** Keys may be forgotten within the run: a repeated call may then draw again. */
   readonly keysExpire: boolean;
+  /** Absent: the nodes have no archive. */
+  readonly archive?: ArchivePlan | undefined;
   readonly faults: readonly FaultStep[];
   readonly operations: readonly OperationStep[];
 }

@@ -25,6 +25,8 @@ export interface Command {
     | { $case: "changeKey"; value: ChangeKey }
     | { $case: "noteMember"; value: NoteMember }
     | { $case: "noteBackup"; value: NoteBackup }
+    | { $case: "noteRestore"; value: NoteRestore }
+    | { $case: "endSkipping"; value: EndSkipping }
     | { $case: "explain"; value: Explain }
     | undefined;
 }
@@ -381,6 +383,8 @@ export interface Result {
     | { $case: "keyChanged"; value: KeyChanged }
     | { $case: "memberChanged"; value: MemberChanged }
     | { $case: "backupNoted"; value: BackupNoted }
+    | { $case: "restoreNoted"; value: RestoreNoted }
+    | { $case: "skippingEnded"; value: SkippingEnded }
     | { $case: "explained"; value: Explained }
     | undefined;
 }
@@ -411,6 +415,8 @@ export interface Drawn {
     | undefined;
   /** Of numbers that had been drawn before. */
   reused: LastChange[];
+  /** The safety distance that a series skipped at its first draw after a restore. */
+  skipped: Range | undefined;
 }
 
 /** Slots, and which command had changed them last; index 0: nothing but their first draw had. */
@@ -455,6 +461,8 @@ export interface Reserved {
   /** As in a draw. */
   replayOf: string;
   replayTime: number;
+  /** As in a draw. */
+  skipped: Range | undefined;
 }
 
 /** Numbers that were confirmed, released or declared void. */
@@ -477,6 +485,8 @@ export interface Settled {
   drawn: boolean;
   /** They would be reused, but their period is closed. */
   isClosed: boolean;
+  /** As in a draw. */
+  skipped: Range | undefined;
 }
 
 export interface Refused {
@@ -937,6 +947,41 @@ export interface StoredFormat {
   separator: string;
 }
 
+/** Follows the resets of a restore or recovery. */
+export interface NoteRestore {
+  /** Field 1 is a prefix wherever there is one. The ids of the clusters that this one continues. */
+  predecessors: string[];
+  distance: number;
+  extras: ExtraDistance[];
+  reason: string;
+}
+
+/** Slots that a sequence skips on top of the distance, because the lost data is known to have used them. */
+export interface ExtraDistance {
+  prefix: string;
+  slots: number;
+}
+
+export interface RestoreNoted {
+}
+
+export interface EndSkipping {
+  reason: string;
+}
+
+export interface SkippingEnded {
+  /** False if nothing was being skipped. */
+  wasSkipping: boolean;
+}
+
+export interface StoredRestore {
+  /** Milliseconds since the epoch. */
+  time: number;
+  predecessors: string[];
+  distance: number;
+  extras: ExtraDistance[];
+}
+
 function createBaseCommand(): Command {
   return { provenance: undefined, body: undefined };
 }
@@ -994,6 +1039,12 @@ export const Command: MessageFns<Command> = {
         break;
       case "noteBackup":
         NoteBackup.encode(message.body.value, writer.uint32(962).fork()).join();
+        break;
+      case "noteRestore":
+        NoteRestore.encode(message.body.value, writer.uint32(970).fork()).join();
+        break;
+      case "endSkipping":
+        EndSkipping.encode(message.body.value, writer.uint32(978).fork()).join();
         break;
       case "explain":
         Explain.encode(message.body.value, writer.uint32(1042).fork()).join();
@@ -1149,6 +1200,22 @@ export const Command: MessageFns<Command> = {
             }
 
             message.body = { $case: "noteBackup", value: NoteBackup.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 121: {
+            if (tag !== 970) {
+              break;
+            }
+
+            message.body = { $case: "noteRestore", value: NoteRestore.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 122: {
+            if (tag !== 978) {
+              break;
+            }
+
+            message.body = { $case: "endSkipping", value: EndSkipping.decode(reader, reader.uint32()) };
             continue;
           }
           case 130: {
@@ -4107,6 +4174,12 @@ export const Result: MessageFns<Result> = {
       case "backupNoted":
         BackupNoted.encode(message.body.value, writer.uint32(962).fork()).join();
         break;
+      case "restoreNoted":
+        RestoreNoted.encode(message.body.value, writer.uint32(970).fork()).join();
+        break;
+      case "skippingEnded":
+        SkippingEnded.encode(message.body.value, writer.uint32(978).fork()).join();
+        break;
       case "explained":
         Explained.encode(message.body.value, writer.uint32(1042).fork()).join();
         break;
@@ -4263,6 +4336,22 @@ export const Result: MessageFns<Result> = {
             message.body = { $case: "backupNoted", value: BackupNoted.decode(reader, reader.uint32()) };
             continue;
           }
+          case 121: {
+            if (tag !== 970) {
+              break;
+            }
+
+            message.body = { $case: "restoreNoted", value: RestoreNoted.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 122: {
+            if (tag !== 978) {
+              break;
+            }
+
+            message.body = { $case: "skippingEnded", value: SkippingEnded.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 130: {
             if (tag !== 1042) {
               break;
@@ -4354,6 +4443,7 @@ function createBaseDrawn(): Drawn {
     date: "",
     scope: undefined,
     reused: [],
+    skipped: undefined,
   };
 }
 
@@ -4391,6 +4481,9 @@ export const Drawn: MessageFns<Drawn> = {
     }
     for (const v of message.reused) {
       LastChange.encode(v!, writer.uint32(90).fork()).join();
+    }
+    if (message.skipped !== undefined) {
+      Range.encode(message.skipped, writer.uint32(322).fork()).join();
     }
     return writer;
   },
@@ -4494,6 +4587,14 @@ export const Drawn: MessageFns<Drawn> = {
             }
 
             message.reused.push(LastChange.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 40: {
+            if (tag !== 322) {
+              break;
+            }
+
+            message.skipped = Range.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -4756,6 +4857,7 @@ function createBaseReserved(): Reserved {
     scope: undefined,
     replayOf: "",
     replayTime: 0,
+    skipped: undefined,
   };
 }
 
@@ -4790,6 +4892,9 @@ export const Reserved: MessageFns<Reserved> = {
     }
     if (message.replayTime !== 0) {
       writer.uint32(80).int64(message.replayTime);
+    }
+    if (message.skipped !== undefined) {
+      Range.encode(message.skipped, writer.uint32(322).fork()).join();
     }
     return writer;
   },
@@ -4887,6 +4992,14 @@ export const Reserved: MessageFns<Reserved> = {
             message.replayTime = longToNumber(reader.int64());
             continue;
           }
+          case 40: {
+            if (tag !== 322) {
+              break;
+            }
+
+            message.skipped = Range.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4914,6 +5027,7 @@ function createBaseSettled(): Settled {
     repeated: false,
     drawn: false,
     isClosed: false,
+    skipped: undefined,
   };
 }
 
@@ -4954,6 +5068,9 @@ export const Settled: MessageFns<Settled> = {
     }
     if (message.isClosed !== false) {
       writer.uint32(96).bool(message.isClosed);
+    }
+    if (message.skipped !== undefined) {
+      Range.encode(message.skipped, writer.uint32(322).fork()).join();
     }
     return writer;
   },
@@ -5065,6 +5182,14 @@ export const Settled: MessageFns<Settled> = {
             }
 
             message.isClosed = reader.bool();
+            continue;
+          }
+          case 40: {
+            if (tag !== 322) {
+              break;
+            }
+
+            message.skipped = Range.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -9283,6 +9408,348 @@ export const StoredFormat: MessageFns<StoredFormat> = {
             }
 
             message.separator = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseNoteRestore(): NoteRestore {
+  return { predecessors: [], distance: 0, extras: [], reason: "" };
+}
+
+export const NoteRestore: MessageFns<NoteRestore> = {
+  encode(message: NoteRestore, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.predecessors) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.distance !== 0) {
+      writer.uint32(24).uint64(message.distance);
+    }
+    for (const v of message.extras) {
+      ExtraDistance.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.reason !== "") {
+      writer.uint32(42).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NoteRestore {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNoteRestore();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.predecessors.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.distance = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.extras.push(ExtraDistance.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseExtraDistance(): ExtraDistance {
+  return { prefix: "", slots: 0 };
+}
+
+export const ExtraDistance: MessageFns<ExtraDistance> = {
+  encode(message: ExtraDistance, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.slots !== 0) {
+      writer.uint32(16).uint64(message.slots);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ExtraDistance {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseExtraDistance();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.slots = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRestoreNoted(): RestoreNoted {
+  return {};
+}
+
+export const RestoreNoted: MessageFns<RestoreNoted> = {
+  encode(_: RestoreNoted, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoreNoted {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoreNoted();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseEndSkipping(): EndSkipping {
+  return { reason: "" };
+}
+
+export const EndSkipping: MessageFns<EndSkipping> = {
+  encode(message: EndSkipping, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EndSkipping {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEndSkipping();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSkippingEnded(): SkippingEnded {
+  return { wasSkipping: false };
+}
+
+export const SkippingEnded: MessageFns<SkippingEnded> = {
+  encode(message: SkippingEnded, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.wasSkipping !== false) {
+      writer.uint32(8).bool(message.wasSkipping);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SkippingEnded {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSkippingEnded();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.wasSkipping = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredRestore(): StoredRestore {
+  return { time: 0, predecessors: [], distance: 0, extras: [] };
+}
+
+export const StoredRestore: MessageFns<StoredRestore> = {
+  encode(message: StoredRestore, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.time !== 0) {
+      writer.uint32(8).int64(message.time);
+    }
+    for (const v of message.predecessors) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.distance !== 0) {
+      writer.uint32(24).uint64(message.distance);
+    }
+    for (const v of message.extras) {
+      ExtraDistance.encode(v!, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredRestore {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredRestore();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.time = longToNumber(reader.int64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.predecessors.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.distance = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.extras.push(ExtraDistance.decode(reader, reader.uint32()));
             continue;
           }
         }

@@ -1,0 +1,269 @@
+import { setImmediate as drainMicrotasks } from "node:timers/promises";
+import { type ArchivedReplica, Archiver } from "../../../src/node/archive/archiver.js";
+import {
+  ArchiveDamaged,
+  type ArchiveTarget,
+  type Bytes,
+  listSegments,
+  markUpTo,
+  readCatalog,
+  readSegment,
+} from "../../../src/node/archive/layout.js";
+import { ArchiveBroken, loadArchived } from "../../../src/node/archive/replay.js";
+import { DigestMismatch, loadState } from "../../../src/node/recovery/restore.js";
+import type { Replica } from "../../../src/raft/replica/replica.js";
+import { journalLink } from "../../../src/raft/state-machine/journal.js";
+import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import type { StateStore } from "../../../src/raft/storage/state-store.js";
+import type { SnapshotSource } from "../../../src/raft/transport/transport.js";
+import { Random } from "./random.js";
+import type { World, WorldNode } from "./world.js";
+
+/** How a run's archive behaves until the chaos ends. */
+export interface ArchivePlan {
+  readonly latencyMs: number;
+  /** The share of calls that fail, half of the writes after they took effect. */
+  readonly failureChance: number;
+  /** The share of writes that take seconds, and so may land after their leader was deposed or has died. */
+  readonly lateChance: number;
+  readonly outages: readonly { readonly atMs: number; readonly forMs: number }[];
+  /** The archive is copied at this time, as if every disk was lost then. */
+  readonly disasterAtMs: number;
+  readonly keepMs: number;
+  readonly limits: {
+    readonly segmentBytes: number;
+    readonly fullAfterBytes: number;
+    readonly upkeepIntervalMs: number;
+  };
+}
+
+/** One run in three has an archive. */
+export function planArchive(random: Random, chaosMs: number): ArchivePlan | undefined {
+  if (!random.chance(1 / 3)) return undefined;
+  return {
+    latencyMs: random.between(1, 40),
+    failureChance: random.pick([0, 0.02, 0.1]),
+    lateChance: random.pick([0, 0.1]),
+    outages: Array.from({ length: random.integer(0, 2) }, () => ({
+      atMs: random.between(1000, chaosMs),
+      forMs: random.between(500, 6000),
+    })),
+    disasterAtMs: random.between(2000, chaosMs),
+    keepMs: random.pick([2000, 86_400_000]),
+    limits: {
+      segmentBytes: random.pick([500, 2_000_000]),
+      fullAfterBytes: random.pick([5000, 30_000_000]),
+      upkeepIntervalMs: random.pick([4000, 600_000]),
+    },
+  };
+}
+
+const CHECKER = "archive";
+/** How long a healed cluster may take to archive everything. */
+export const ARCHIVED_WITHIN_MS = 10_000;
+const WITNESS_OBJECTS = /differs from the one in the archive|was replaced|doesn't continue/;
+
+type Objects = Map<string, Buffer>;
+/** Carries out a call to the store, at some time or never. */
+type Delivery = <Result>(call: () => Result, isWrite?: boolean) => Promise<Result>;
+
+/** A store of objects that all nodes share, with the production archiver on each, and the checks of what they write. */
+export class SimulatedArchive {
+  readonly #world: World;
+  readonly #plan: ArchivePlan;
+  readonly #random: Random;
+  readonly #objects: Objects = new Map();
+  #atDisaster: Objects = new Map();
+  readonly #processes = new Map<number, { readonly archiver: Archiver; readonly state: StateStore }>();
+  /** A node that didn't know of its wrong state has written, so a restore may rightly stop. */
+  #isTainted = false;
+
+  constructor(world: World, plan: ArchivePlan) {
+    this.#world = world;
+    this.#plan = plan;
+    this.#random = new Random(world.plan.seed, "archive calls");
+    world.later(plan.disasterAtMs, () => {
+      this.#atDisaster = new Map(this.#objects);
+    });
+  }
+
+  /** Creates the archiver of a node's new process. Call `start` with the replica. */
+  open(node: WorldNode, state: StateStore) {
+    const world = this.#world;
+    const archiver = new Archiver({
+      nodeId: node.id,
+      target: memoryTarget(this.#objects, this.#deliveryFor(node), (key, bytes) => this.#written(node, key, bytes)),
+      keepMs: this.#plan.keepMs,
+      limits: this.#plan.limits,
+      state,
+      predecessors: () => [],
+      clock: node.time,
+      timers: { after: (delayMs, callback) => node.time.after(delayMs, this.#draining(callback)) },
+      notice: (level, message) => {
+        world.trace?.note(node.name, `${level}: ${message}`);
+        if (WITNESS_OBJECTS.test(message) && node.integrity === "sound")
+          world.report(CHECKER, `${node.name}: ${message}`);
+      },
+    });
+    this.#processes.set(node.id, { archiver, state });
+    return {
+      foundingObjection: () => archiver.foundingObjection(),
+      start: (replica: Replica) => {
+        archiver.start(this.#withDraining(node, replica));
+        world.awaited(drainMicrotasks());
+      },
+    };
+  }
+
+  /** The archiver uses promises. They must settle within the step that resolves them, or the run couldn't be repeated. */
+  #draining<Parameters extends unknown[]>(callback: (...parameters: Parameters) => void) {
+    return (...parameters: Parameters) => {
+      callback(...parameters);
+      this.#world.awaited(drainMicrotasks());
+    };
+  }
+
+  #withDraining({ time }: WorldNode, replica: Replica): ArchivedReplica {
+    const { life } = time;
+    const ifAlive = (run: () => void) => (time.life === life ? run() : undefined);
+    const wrap = (source: SnapshotSource): SnapshotSource => ({
+      next: (done) => ifAlive(() => source.next(this.#draining(done))),
+      close: () => ifAlive(() => source.close()),
+    });
+    const open = replica.openSnapshot.bind(replica);
+    replica.openSnapshot = (done) =>
+      ifAlive(() =>
+        open(this.#draining((answer) => done("source" in answer ? { source: wrap(answer.source) } : answer))),
+      );
+    return replica;
+  }
+
+  #deliveryFor({ time }: WorldNode): Delivery {
+    const { life } = time;
+    const { latencyMs, failureChance, lateChance, outages } = this.#plan;
+    const { queue } = this.#world;
+    const random = this.#random;
+    return <Result>(call: () => Result, isWrite = false) =>
+      new Promise<Result>((resolve, reject) => {
+        if (time.life !== life) return;
+        const { isChaos } = this.#world;
+        const isDown = outages.some(({ atMs, forMs }) => queue.nowMs >= atMs && queue.nowMs < atMs + forMs);
+        const fails = isChaos && (isDown || random.chance(failureChance));
+        const takesEffect = !fails || (!isDown && random.chance(0.5));
+        const isLate = isChaos && isWrite && random.chance(lateChance);
+        this.#world.later(random.between(0, isLate ? 3000 : latencyMs), () => {
+          let answer = () => reject(new Error("the store failed"));
+          try {
+            const result = takesEffect ? call() : undefined;
+            if (!fails) answer = () => resolve(result as Result);
+          } catch (error) {
+            answer = () => reject(error);
+          }
+          if (time.life === life) queue.schedule(0, "input", time, this.#draining(answer));
+        });
+      });
+  }
+
+  #written(node: WorldNode, key: string, bytes: Buffer): void {
+    this.#world.trace?.note(node.name, `archived ${key}`);
+    this.#isTainted ||= node.integrity === "faulty";
+    if (this.#objects.get(key)?.equals(bytes) === false) this.#world.report(CHECKER, `${node.name} changed ${key}`);
+  }
+
+  /** Whether the archive has everything that this node has applied. */
+  hasCaughtUp({ id, appliedIndex }: WorldNode): boolean {
+    const process = this.#processes.get(id);
+    const { end, lagMs } = process?.archiver.status() ?? {};
+    return process !== undefined && lagMs === 0 && end?.index === markUpTo(process.state, appliedIndex)?.index;
+  }
+
+  /** Restores the archive as it was at the disaster and as it is now, and compares both with a sound node's journal. */
+  async check({ id, appliedIndex }: WorldNode): Promise<void> {
+    const state = this.#processes.get(id)?.state;
+    if (state === undefined) return;
+    await this.#checkRestore(this.#atDisaster, state, undefined);
+    await this.#checkRestore(this.#objects, state, markUpTo(state, appliedIndex)?.index);
+  }
+
+  async #checkRestore(objects: Objects, sound: StateStore, last: number | undefined): Promise<void> {
+    const report = (message: string) => this.#world.report(CHECKER, message);
+    const target = memoryTarget(objects, async (call) => call());
+    const [cluster, other] = (await readCatalog(target)).clusters;
+    if (other !== undefined) report("it holds two clusters");
+    if (cluster === undefined) return last === undefined ? undefined : report("it is empty");
+    await this.#checkEntries(target, cluster.id);
+    const state = () =>
+      openMemoryStateStore({
+        disk: new MemoryStateDisks("restored"),
+        generation: 0,
+        nodeId: 1,
+        storeId: "1".repeat(32),
+        defer: setImmediate,
+      });
+    try {
+      const index = last ?? cluster.end.index;
+      const link = await loadArchived(target, cluster, { until: undefined, warn: report }, async (source) => {
+        const restored = state();
+        await loadState(restored, source);
+        return journalLink(restored, index);
+      });
+      if (link !== journalLink(sound, index) && !this.#isTainted)
+        report(`a restore lacks entry ${index}, or has another`);
+    } catch (error) {
+      // At a disaster, the full backup that the newest segments build on may have been under way.
+      const lacksBase = (cluster.lastSegment?.base ?? 0) > (cluster.fulls.at(-1)?.index ?? 0);
+      const isIncomplete = error instanceof ArchiveBroken || error instanceof ArchiveDamaged;
+      if (isIncomplete && lacksBase && last === undefined) return;
+      if (!(error instanceof DigestMismatch && this.#isTainted)) report(`a restore fails: ${String(error)}`);
+    }
+  }
+
+  async #checkEntries(target: ArchiveTarget, clusterId: string): Promise<void> {
+    for (const segment of await listSegments(target, clusterId, 0)) {
+      for (const { index, term } of await readSegment(target, segment)) {
+        if (this.#world.committed.entry(index)?.term === term) continue;
+        this.#world.report(CHECKER, `${segment.key} has an entry ${index} that never committed`);
+      }
+    }
+  }
+}
+
+function memoryTarget(
+  objects: Objects,
+  deliver: Delivery,
+  written?: (key: string, bytes: Buffer) => void,
+): ArchiveTarget {
+  const get = (key: string) => {
+    const bytes = objects.get(key);
+    if (bytes === undefined) throw new Error(`there is no object ${key}`);
+    return bytes;
+  };
+  const list = (folder: string) => {
+    const prefix = folder === "" ? "" : `${folder}/`;
+    const paths = [...objects.keys()].filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
+    const folders = paths.filter((path) => path.includes("/")).map((path) => path.slice(0, path.indexOf("/")));
+    return { files: paths.filter((path) => !path.includes("/")).sort(), folders: [...new Set(folders)].sort() };
+  };
+  return {
+    name: "simulated",
+    list: (folder) => deliver(() => list(folder)),
+    size: (key) => deliver(() => get(key).length),
+    async *read(key) {
+      yield await deliver(() => get(key));
+    },
+    async write(key: string, bytes: Bytes) {
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of bytes) chunks.push(chunk);
+      const whole = Buffer.concat(chunks);
+      await deliver(() => {
+        written?.(key, whole);
+        objects.set(key, whole);
+      }, true);
+    },
+    remove: (folder, names) =>
+      deliver(() => {
+        for (const name of names) objects.delete(`${folder}/${name}`);
+      }),
+    close: () => undefined,
+  };
+}
