@@ -311,7 +311,7 @@ class Gap:
     #: YYYY-MM-DD: until when an authority has to hear that they were not used; empty: it need not.
     declare_by: str
     #: How often the counter had started again.
-    epoch: int = undefined
+    epoch: int = 0
 
 
 def gap_of(message: wire.Gap) -> Gap:
