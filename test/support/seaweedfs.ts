@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CreateBucketCommand, DeleteObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { CreateBucketCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import type { Test } from "tap";
 import { isInstalled } from "../../bench/child.js";
 import { ServerProcess } from "../../bench/systems/server-process.js";
@@ -9,6 +9,7 @@ import { freePorts } from "../../cluster/free-ports.js";
 
 const HOST = "127.0.0.1";
 const CREDENTIALS = { accessKeyId: "folio-test", secretAccessKey: "folio-test-secret" };
+const WARM_UP_WRITES = 20;
 export const BUCKET = "backups";
 
 /** The `skip` option for tests that need S3. With FOLIO_TEST_ALL=1 nothing is skipped. */
@@ -64,13 +65,12 @@ export async function seaweed(t: Test) {
   process.env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] = "true";
   const settings = { endpoint, region: "us-east-1", forcePathStyle: true, maxAttempts: 1 };
   const client = new S3Client({ ...settings, credentials: { ...CREDENTIALS } });
-  const probe = { Bucket: BUCKET, Key: "probe" };
   await server.waitUntil(() => client.send(new CreateBucketCommand({ Bucket: BUCKET })).then(() => true));
-  // The first write waits for volumes to be created.
-  await server.waitUntil(() =>
-    client.send(new PutObjectCommand({ ...probe, Body: "x".repeat(4096) })).then(() => true),
-  );
-  await client.send(new DeleteObjectCommand(probe));
+  // A new server accepts a write, and then stalls for about 15 s while it creates its volumes.
+  for (let count = 0; count < WARM_UP_WRITES; count++) {
+    const probe = { Bucket: BUCKET, Key: `warm-up/${count}`, Body: "x" };
+    await server.waitUntil(() => client.send(new PutObjectCommand(probe)).then(() => true));
+  }
   client.destroy();
   const env = {
     AWS_ENDPOINT_URL: endpoint,

@@ -72,6 +72,8 @@ t.test("each fault is named once, with what to do", async (t) => {
       look({ ...well, nodes: [member(1), member(2), member(3, { version: "1.1.0" })] }),
       /versions 1\.0\.0 and 1\.1\.0$/,
     ],
+    [look({ ...well, last_backup: null, archive: { lag_seconds: 90, problem: "" } }), /archive is 90 s behind/],
+    [look({ ...well, archive: { lag_seconds: 1, problem: "The archive is full." } }), /The archive is full/],
     [look({ ...well, last_backup: null }), /^the cluster: no backup was ever made/],
     [look({ ...well, last_backup: { time: new Date(NOW - 5 * DAY_MS).toISOString() } }), /backup is 5 days old$/],
     [look(well, { metrics: 'raft_state_divergence_total{what="rows"} 1' }), /data and another node's differ$/],

@@ -84,6 +84,20 @@ t.test("without an answer from the archive, a node with data warns and an empty 
   t.equal(await drawAndStop(world, "restored", 1), 7, "the archive has caught up");
 });
 
+t.test("an idle cluster writes nothing, and a draw is archived without another call", async (t) => {
+  const world = await archiveWorld(t);
+  const node = await world.start("node");
+  await node.draw("INV");
+  const isArchived = () => node.backend.cluster().archive?.end?.index === node.backend.cluster().appliedIndex;
+  await until(isArchived);
+  await node.draw("INV");
+  await until(isArchived);
+  const before = await world.objects();
+  // Stopping makes the leader write whatever it has left.
+  await node.stop();
+  t.same(await world.objects(), before);
+});
+
 t.test("a cluster can't use another one's archive, unless that one is given up", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "first", 5);
