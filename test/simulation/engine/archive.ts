@@ -16,26 +16,9 @@ import { journalLink } from "../../../src/raft/state-machine/journal.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import type { SnapshotSource } from "../../../src/raft/transport/transport.js";
+import type { ArchivePlan } from "./plan/plan.js";
 import { Random } from "./random.js";
 import type { World, WorldNode } from "./world.js";
-
-/** How a run's archive behaves until the chaos ends. */
-export interface ArchivePlan {
-  readonly latencyMs: number;
-  /** The share of calls that fail, half of the writes after they took effect. */
-  readonly failureChance: number;
-  /** The share of writes that take seconds, and so may land after their leader was deposed or has died. */
-  readonly lateChance: number;
-  readonly outages: readonly { readonly atMs: number; readonly forMs: number }[];
-  /** The archive is copied at this time, as if every disk was lost then. */
-  readonly disasterAtMs: number;
-  readonly keepMs: number;
-  readonly limits: {
-    readonly segmentBytes: number;
-    readonly fullAfterBytes: number;
-    readonly upkeepIntervalMs: number;
-  };
-}
 
 /** One run in three has an archive. */
 export function planArchive(random: Random, chaosMs: number): ArchivePlan | undefined {

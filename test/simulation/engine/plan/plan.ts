@@ -1,5 +1,4 @@
 import type { ReplicaOptions } from "../../../../src/raft/replica/options.js";
-import type { ArchivePlan } from "../archive.js";
 import type { LinkWeather } from "../network.js";
 
 /** One fault, as data: what it does is in faults/<kind>.ts. */
@@ -36,6 +35,24 @@ export interface OperationStep {
   /** How often the call is made at most: more than once only where repeating it is safe. */
   readonly attemptsMax: number;
   readonly settings: Readonly<Record<string, unknown>>;
+}
+
+/** How a run's archive behaves until the chaos ends. */
+export interface ArchivePlan {
+  readonly latencyMs: number;
+  /** The share of calls that fail, half of the writes after they took effect. */
+  readonly failureChance: number;
+  /** The share of writes that take seconds, and so may land after their leader was deposed or has died. */
+  readonly lateChance: number;
+  readonly outages: readonly { readonly atMs: number; readonly forMs: number }[];
+  /** The archive is copied at this time, as if every disk was lost then. */
+  readonly disasterAtMs: number;
+  readonly keepMs: number;
+  readonly limits: {
+    readonly segmentBytes: number;
+    readonly fullAfterBytes: number;
+    readonly upkeepIntervalMs: number;
+  };
 }
 
 /** Everything a run is made of besides its residual chance; made from the seed alone. */
