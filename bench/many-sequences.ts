@@ -6,7 +6,7 @@ import type { GrpcCall, LoadOutcome } from "./load.js";
 import { leaderOf, pidsOf } from "./measured-cluster.js";
 import type { BenchOptions } from "./options.js";
 
-const IN_FLIGHT = 64;
+export const IN_FLIGHT = 64;
 
 /** The result of drawing at random from this many sequences. */
 export interface Spread {
@@ -16,14 +16,14 @@ export interface Spread {
 }
 
 /** Draws once from each sequence, so that none is created during the measurement. */
-async function createAll(at: { host: string; port: number }, calls: readonly GrpcCall[]): Promise<void> {
+export async function createAll(at: { host: string; port: number }, calls: readonly GrpcCall[]): Promise<void> {
   const { connections, streams } = spread(IN_FLIGHT);
   const sessions = await sessionsTo(at.host, at.port, connections);
   let next = 0;
   const caller = async (session: (typeof sessions)[number]): Promise<void> => {
     for (let call = calls[next++]; call !== undefined; call = calls[next++]) {
       const status = await callOn(session, call);
-      if (status !== "0") throw new Error(`a sequence could not be founded: gRPC's status is ${status}`);
+      if (status !== "0") throw new Error(`a sequence could not be created: gRPC's status is ${status}`);
     }
   };
   await Promise.all(sessions.flatMap((session) => Array.from({ length: streams }, () => caller(session))));

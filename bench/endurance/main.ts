@@ -1,3 +1,4 @@
+import { tenants } from "./tenants.js";
 import { cpus, loadavg } from "node:os";
 import Table from "cli-table3";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
@@ -26,7 +27,7 @@ import { twoFailures } from "./two-failures.js";
 
 const scenarios: readonly Scenario[] = [
   ...[draws, transfer, restart, join, twoFailures, growth, bounded, flips, backup, stores, orders, credentials],
-  ...[archive, scale, cutOff],
+  ...[archive, scale, tenants, cutOff],
 ];
 
 function write(text: string): void {

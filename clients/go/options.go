@@ -282,6 +282,8 @@ type ConfigChange struct {
 	Description *string
 	// Draws without a document_ref are refused.
 	DocumentRequired *bool
+	// Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX.
+	PerTenant *bool
 }
 
 // UpdateOptions are all optional. See Ptr.

@@ -188,6 +188,7 @@ func updateConfigRequest(prefix string, change ConfigChange, options UpdateOptio
 			SeriesCode:         change.SeriesCode,
 			GapPolicy:          change.GapPolicy,
 			DocumentRequired:   change.DocumentRequired,
+			PerTenant:          change.PerTenant,
 		},
 	}
 }

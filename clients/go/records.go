@@ -134,6 +134,8 @@ type SequenceConfig struct {
 	Version int64
 	// Draws without a document_ref are refused.
 	DocumentRequired bool
+	// Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX.
+	PerTenant bool
 }
 
 func sequenceConfigOf(message *sequentialid.ConfigInfo) SequenceConfig {
@@ -164,6 +166,7 @@ func sequenceConfigOf(message *sequentialid.ConfigInfo) SequenceConfig {
 		Description:        message.GetDescription(),
 		Version:            message.GetVersion(),
 		DocumentRequired:   message.GetDocumentRequired(),
+		PerTenant:          message.GetPerTenant(),
 	}
 }
 

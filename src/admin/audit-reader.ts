@@ -33,10 +33,17 @@ export async function* auditRecords(client: Reader, prefix: string, filters: Que
   }
 }
 
-/** Yields all definitions, ordered by prefix. */
-export async function* allSequences(client: Reader): AsyncGenerator<Body<"listSequences">["sequences"][number]> {
+/** Yields all definitions, or those that a pattern selects, ordered by prefix. */
+export async function* allSequences(
+  client: Reader,
+  prefix?: string,
+): AsyncGenerator<Body<"listSequences">["sequences"][number]> {
   for (let after: string | null | undefined; after !== null; ) {
-    const page: Body<"listSequences"> = await get<"listSequences">(client, "/sequences", { limit: PAGE, after });
+    const page: Body<"listSequences"> = await get<"listSequences">(client, "/sequences", {
+      prefix,
+      limit: PAGE,
+      after,
+    });
     yield* page.sequences;
     after = page.next ?? null;
   }

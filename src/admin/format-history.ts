@@ -7,6 +7,7 @@ import {
   hasKnownWords,
 } from "../sequence/definition/definition.js";
 import { changeDefinition } from "../sequence/definition-checks/validate.js";
+import { tenantOf } from "../sequence/tenants.js";
 import { auditRecords, get, type Reader } from "./audit-reader.js";
 import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";
@@ -21,7 +22,8 @@ export interface SequenceFormats {
 export async function readFormats(client: Reader, prefix: string): Promise<SequenceFormats> {
   const config = await get<"getDefinition">(client, `/config/${segment(prefix)}`);
   const current = parseDefinition(prefix, config);
-  const earlier = current.version > 1 ? (await earlierDefinitions(client, prefix)).reverse() : [];
+  const readEarlier = tenantOf(prefix) === "" ? earlierDefinitions : earlierVersions;
+  const earlier = current.version > 1 ? (await readEarlier(client, prefix, current.version)).reverse() : [];
   const seen = new Set([formatKey(current)]);
   const distinct = earlier.filter((one) => !seen.has(formatKey(one)) && seen.add(formatKey(one)));
   return { formats: [current, ...distinct], timeZone: config.time_zone };
@@ -39,6 +41,17 @@ export function parseDefinition(prefix: string, config: Body<"getDefinition">): 
     exitCode.conflict,
     `the node knows settings of ${prefix} that this folio does not: update it`,
   );
+}
+
+/** A tenant's sequence starts as a copy, whose settings no audit record shows. Nodes with tenants serve every version. */
+async function earlierVersions(client: Reader, prefix: string, current: number): Promise<Definition[]> {
+  const definitions: Definition[] = [];
+  for (let version = 1; version < current; version++) {
+    definitions.push(
+      parseDefinition(prefix, await get<"getDefinition">(client, `/config/${segment(prefix)}`, { version })),
+    );
+  }
+  return definitions;
 }
 
 /** Rebuilds the sequence's definitions from its audit trail, oldest first. */

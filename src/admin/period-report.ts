@@ -1,4 +1,5 @@
 import type { PeriodReport } from "../api/periods/report-schema.js";
+import { fileStem } from "../sequence/tenants.js";
 
 /** Lays out a period's report for a bookkeeper, and assembles the auditor's file. The command line and the console share it. */
 
@@ -26,7 +27,7 @@ export interface ReportDocument {
 
 /** The name of the saved files, without an extension. */
 export function reportName({ prefix, period }: Pick<PeriodReport, "prefix" | "period">): string {
-  return `${prefix}-${period}`;
+  return `${fileStem(prefix)}-${period}`;
 }
 
 /** November 2026 for 2026-11; other periods keep their names. */

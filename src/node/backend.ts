@@ -14,6 +14,7 @@ import type { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID } from "../sequence/machine/sequence-machine.js";
 import type { Query } from "../sequence/query.js";
 import type { CommandResult } from "../sequence/result.js";
+import { isOneSequence } from "../sequence/tenants.js";
 import { caughtUp, propose } from "./replica-calls.js";
 
 /** A node reads its journal for one caller at a time. Any more waiting than this would time out anyway. */
@@ -150,7 +151,7 @@ export class NodeBackend implements Backend {
   }
 
   async query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult> {
-    const isLong = LONG_READS.has(query.kind) || (query.kind === "number" && query.prefix === undefined);
+    const isLong = LONG_READS.has(query.kind) || (query.kind === "number" && !isOneSequence(query.prefix));
     if (!isLong) return this.#read(query, consistency, options);
     if (this.#longReads >= LONG_READS_MAX) {
       throw new OperatingFailure("NOT_EXECUTED", "Too many long reads are waiting at this node.", 1000);

@@ -91,7 +91,8 @@ export function kindOfResult(result: Exclude<CommandResult, Refused>["kind"]): A
 /** The lowest cluster level that supports this command. */
 export function levelOf(command: Command): number {
   const kind = kindNamed(command.kind);
-  return levelFor([kind.needs, ...(kind.fieldsNeed?.(command) ?? [])]);
+  const hasTenant = "prefix" in command && command.prefix.includes(":");
+  return levelFor([kind.needs, hasTenant ? "tenants" : undefined, ...(kind.fieldsNeed?.(command) ?? [])]);
 }
 
 /**

@@ -96,6 +96,8 @@ const SINCE = {
   correctionChecks: 9,
   /** A restore records its predecessors, and series that it didn't know skip its distance at their first draw. */
   skipsAfterRestore: 9,
+  /** A prefix can have a tenant, whose first draw copies a `perTenant` definition. Keys can be restricted by patterns. */
+  tenants: 9,
 } as const;
 
 export type Rule = keyof typeof SINCE;

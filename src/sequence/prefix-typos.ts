@@ -1,4 +1,5 @@
 import { isOneEditAway } from "../lib/similar-names.js";
+import { localName, tenantOf } from "./tenants.js";
 
 /** A cluster with more sequences generates their names, and reading them all would take too long. */
 export const PREFIXES_COMPARED_MAX = 2000;
@@ -15,11 +16,13 @@ export interface Typo {
   readonly meant: string;
 }
 
-/** The suspects that were created by a draw and are one keystroke away from a defined or older prefix. */
+/** The suspects that were created by a draw and are one keystroke away from a defined or older prefix of their tenant. */
 export function typosAmong(suspects: readonly PrefixInUse[], inUse: readonly PrefixInUse[]): readonly Typo[] {
   const known = inUse.map(withSpelling);
   return suspects.map(withSpelling).flatMap((suspect) => {
-    const meant = suspect.explicit ? undefined : known.find((other) => isTypoOf(suspect, other));
+    const meant = suspect.explicit
+      ? undefined
+      : known.find((other) => other.tenant === suspect.tenant && isTypoOf(suspect, other));
     return meant === undefined ? [] : [{ prefix: suspect.prefix, meant: meant.prefix }];
   });
 }
@@ -29,8 +32,8 @@ export function typoRemedy({ prefix }: Typo): string {
 }
 
 function withSpelling({ prefix, explicit, createdAt }: PrefixInUse) {
-  const text = prefix.toUpperCase();
-  return { prefix, explicit, createdAt, text, letters: text.replace(/[0-9]/g, "") };
+  const text = localName(prefix).toUpperCase();
+  return { prefix, tenant: tenantOf(prefix), explicit, createdAt, text, letters: text.replace(/[0-9]/g, "") };
 }
 
 /** Prefixes this short, such as PO and SO, differ by one letter without being typos. */

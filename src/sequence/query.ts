@@ -22,7 +22,8 @@ export type { AuditKind, AuditRecord } from "./audit-trail.js";
 
 export type Query =
   | { readonly kind: "status"; readonly prefix: string; readonly scope: ScopeValues }
-  | { readonly kind: "definition"; readonly prefix: string }
+  /** The definition in force, or an earlier version. */
+  | { readonly kind: "definition"; readonly prefix: string; readonly version?: number | undefined }
   /** The sequence's closed days. */
   | { readonly kind: "closings"; readonly prefix: string }
   | DefinitionsQuery
@@ -51,7 +52,7 @@ export type Query =
   | { readonly kind: "keyHolders" }
   | EventsQuery;
 
-/** A page of definitions by prefix, ascending. */
+/** A page of definitions by prefix, ascending; those of tenants come last. */
 export interface DefinitionsQuery {
   readonly kind: "definitions";
   /** Start after this prefix; "" starts at the first. */
@@ -59,13 +60,18 @@ export interface DefinitionsQuery {
   readonly limit: number;
   /** Only prefixes that start with this text. */
   readonly start?: string;
+  /** Only the sequences that this selects (tenants.ts). */
+  readonly pattern?: string | undefined;
 }
+
+/** A search by text stops after this many numbers, since every tenant may have the same text. */
+export const FOUND_MAX = 1000;
 
 /** Who drew a full number, when, and what became of it. */
 export interface NumberQuery {
   readonly kind: "number";
   readonly fullNumber: string;
-  /** undefined searches every sequence that could produce the text. */
+  /** A prefix or pattern; undefined searches every sequence that could produce the text. */
   readonly prefix: string | undefined;
   /** Return only this many of the number's newest draws; absent: all. */
   readonly drawsMost?: number;
@@ -106,6 +112,8 @@ export interface SharedNumbersQuery {
 export interface OverlapsQuery {
   readonly kind: "overlaps";
   readonly limit: number;
+  /** Only pairs with a sequence that this selects. */
+  readonly pattern?: string | undefined;
 }
 
 /** The first listed number whose slot was issued with another text, or has another one earlier in the list. */
@@ -148,7 +156,7 @@ export interface AuditFilter {
 
 export interface AuditQuery {
   readonly kind: "audit";
-  /** Absent: all sequences. */
+  /** A prefix or pattern; absent: all sequences. */
   readonly prefix?: string;
   /** Absent: oldest first. */
   readonly newestFirst?: boolean;
@@ -402,6 +410,8 @@ export interface Absent {
   readonly wasDeleted?: boolean;
   /** true: a draw won't create it, so it has to be defined. */
   readonly needsDefinition?: true;
+  /** The definition that the tenant's first draw would copy. */
+  readonly copy?: Definition;
 }
 
 export type QueryAnswer =

@@ -1,4 +1,8 @@
-const PREFIX = /^[A-Za-z0-9_-][A-Za-z0-9._-]{0,49}$/;
+/** The two parts of a prefix (tenants.ts), as regular expressions. */
+export const TENANT_SYNTAX = "[A-Za-z0-9_-][A-Za-z0-9._-]{0,63}";
+export const NAME_SYNTAX = "[A-Za-z0-9_-][A-Za-z0-9._-]{0,49}";
+export const PREFIX_SYNTAX = `(?:${TENANT_SYNTAX}:)?${NAME_SYNTAX}`;
+const PREFIX = new RegExp(`^${PREFIX_SYNTAX}$`);
 
 /** The prefix of audit records about the cluster itself. No sequence can have it. */
 export const CLUSTER = "";

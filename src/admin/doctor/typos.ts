@@ -1,11 +1,14 @@
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, type Typo, typosAmong } from "../../sequence/prefix-typos.js";
+import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
 import { allSequences, get, type Reader } from "../audit-reader.js";
 import type { Finding } from "./diagnose.js";
 
 /** @param planned a prefix to check as if a draw had just created it */
 export async function readTypos(reader: Reader, planned?: string): Promise<readonly Typo[]> {
   const inUse: PrefixInUse[] = [];
-  for await (const { prefix, explicit, created_at: createdAt } of allSequences(reader)) {
+  const tenant = tenantOf(planned ?? "");
+  const sequences = allSequences(reader, tenant === "" ? undefined : withTenant(tenant, ANY));
+  for await (const { prefix, explicit, created_at: createdAt } of sequences) {
     if (inUse.push({ prefix, explicit, createdAt: Date.parse(createdAt) }) >= PREFIXES_COMPARED_MAX) break;
   }
   if (planned === undefined) return typosAmong(inUse, inUse);

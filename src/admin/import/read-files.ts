@@ -2,6 +2,7 @@ import type { Definition } from "../../sequence/definition/definition.js";
 import { templateOf } from "../../sequence/definition/definition-template.js";
 import { type PlacedCounter, placeReader } from "../../sequence/draws/locate-number.js";
 import { numberRenderer } from "../../sequence/format/render.js";
+import { localName } from "../../sequence/tenants.js";
 import type { SequenceFormats } from "../format-history.js";
 import { COLUMN_ROLES, type ColumnRole } from "../number-lists/column-names.js";
 import { type ListOptions, type NumberList, readNumberList } from "../number-lists/number-list.js";
@@ -58,7 +59,7 @@ function searchCriteria(formats: ListedSequence["formats"]) {
   const readers = formats.map(placeReader);
   return {
     fits: (text: string) => readers.some((read) => isLikely(read(text))),
-    prefix: definition.prefix,
+    prefix: localName(definition.prefix),
     showsType: [...templateOf(definition).scopeFields].includes("documentType"),
     example: exampleNumber(definition),
     countersNeedDates: templateOf(definition).dateTokens.size > 0,

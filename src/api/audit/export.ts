@@ -4,6 +4,7 @@ import type { Logger } from "pino";
 import { Type } from "typebox";
 import type { ExportRecordsResponse } from "../../generated/sequentialid/sequential_id.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
+import { fileStem } from "../../sequence/tenants.js";
 import type { Backend } from "../backend.js";
 import { requestReader } from "../endpoint/messages.js";
 import type { StreamingRpcNamed } from "../endpoint/rpc.js";
@@ -164,7 +165,7 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
       reply
         .header("cache-control", "no-store")
         .header("content-type", EXPORT_TYPES[format] + (format === "csv" ? "; charset=utf-8" : ""))
-        .header("content-disposition", `attachment; filename="${prefix}.${format}"`);
+        .header("content-disposition", `attachment; filename="${fileStem(prefix)}.${format}"`);
       return reply.send(Readable.from(chunks ?? [], { objectMode: false }));
     },
   );

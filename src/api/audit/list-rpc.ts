@@ -7,7 +7,7 @@ import {
   messageIdField,
   PAGE_LIMIT_DEFAULT,
   pageLimitField,
-  prefixField,
+  patternField,
 } from "../schema/fields.js";
 import { auditFilter } from "./filter.js";
 import { eventOf, messageFilterProperties, timesOf } from "./record-messages.js";
@@ -16,7 +16,7 @@ export const LIST_RECORDS_RPC = defineEndpoint({
   rpc: "audit",
   access: "reader",
   request: {
-    prefix: Type.Optional(prefixField),
+    prefix: Type.Optional(patternField),
     after: Type.Optional(messageIdField),
     // An omitted limit arrives as 0.
     limit: { ...pageLimitField, minimum: 0 },

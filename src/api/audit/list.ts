@@ -4,7 +4,14 @@ import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { auditExample } from "../schema/examples.js";
-import { messageIdField, orderField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
+import {
+  messageIdField,
+  orderField,
+  PAGE_LIMIT_DEFAULT,
+  pageLimitField,
+  patternField,
+  prefixField,
+} from "../schema/fields.js";
 import { nextPage } from "../schema/responses.js";
 import { auditFilter, filterProperties } from "./filter.js";
 import { recordOf, recordSchema } from "./record-schema.js";
@@ -15,7 +22,7 @@ const pageFields = {
   order: Type.Optional(orderField),
   ...filterProperties,
 };
-const anyFields = Type.Object({ ...pageFields, prefix: Type.Optional(prefixField) });
+const anyFields = Type.Object({ ...pageFields, prefix: Type.Optional(patternField) });
 const page = {
   access: "reader",
   tag: "audit",

@@ -1,5 +1,6 @@
 import { type Static, Type } from "typebox";
 import type { SeriesCount, SeriesPlace } from "../../sequence/slot-query.js";
+import { PREFIX_SYNTAX } from "../../sequence/text.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { validationExample } from "../schema/examples.js";
@@ -9,7 +10,7 @@ import {
   laterPageField,
   PAGE_LIMIT_DEFAULT,
   pageLimitField,
-  prefixField,
+  patternField,
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 import { nextPage, nullableInteger } from "../schema/responses.js";
@@ -37,7 +38,7 @@ export const VALIDATE_NUMBERS = defineEndpoint({
   tag: "audit",
   summary: "Whether every number from first to last is accounted for, series by series",
   request: {
-    prefix: Type.Optional(prefixField),
+    prefix: Type.Optional(patternField),
     issued_twice: Type.Optional(flagField),
     after: Type.Optional(laterPageField),
     limit: Type.Optional(pageLimitField),
@@ -68,7 +69,7 @@ export const VALIDATE_NUMBERS = defineEndpoint({
   },
 });
 
-const SERIES_PLACE = /^([A-Za-z0-9._-]{1,50})~([0-9A-Z-]{0,11})~(.*)$/;
+const SERIES_PLACE = new RegExp(`^(${PREFIX_SYNTAX})~([0-9A-Z-]{0,11})~(.*)$`);
 
 function seriesPlaceOf(text: string): SeriesPlace {
   const [, prefix, period = "", scopeKey = ""] = SERIES_PLACE.exec(text) ?? [];

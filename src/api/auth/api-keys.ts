@@ -22,7 +22,7 @@ export type Authorisation =
       readonly callsPerMinute?: number;
       /** The key is restricted to some sequences or sites. */
       readonly isRestricted?: true;
-      /** The only sequences that the key may read or change. Absent: it reads all. */
+      /** The only sequences that the key may read or change, as prefixes or patterns. Absent: it reads all. */
       readonly readablePrefixes?: readonly string[];
     }
   | {
@@ -192,7 +192,13 @@ export class ApiKeys {
       const ended = "the key behind the token in Authorization has expired or was revoked";
       return held === undefined ? refused("UNAUTHENTICATED", ended) : this.#authoriseClusterKey(held, needed, false);
     }
-    const { principal, role } = bearer;
+    const { principal, role, tenants } = bearer;
+    if (tenants !== undefined) {
+      const readablePrefixes = tenants.map((tenant) => `${tenant}:*`);
+      // Administration concerns all tenants.
+      const ownRole = role === "administrator" ? "operator" : role;
+      return requireRole({ ok: true, principal, isRestricted: true, readablePrefixes }, ownRole, needed);
+    }
     return requireRole(
       { ok: true, principal, ...(role === "administrator" ? { isAdministrator: true } : {}) },
       role,

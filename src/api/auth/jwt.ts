@@ -9,6 +9,7 @@ import {
   type JWTVerifyResult,
   jwtVerify,
 } from "jose";
+import { TENANT_SYNTAX } from "../../sequence/text.js";
 import { isRole, ROLES, type Role } from "./roles.js";
 
 export interface TokenSettings {
@@ -18,11 +19,13 @@ export interface TokenSettings {
   readonly keysUrl: string;
   /** The claim with the roles. If no claim has this exact name, dots select nested claims. */
   readonly rolesClaim: string;
+  /** The claim with the tenant that a token is restricted to, named like `rolesClaim`. Absent: tokens have no tenant. */
+  readonly tenantClaim?: string;
 }
 
 /** A verified token: its subject and role, the cluster key that it stands for, or why it is invalid. */
 export type Bearer =
-  | { readonly principal: string; readonly role: Role }
+  | { readonly principal: string; readonly role: Role; readonly tenants?: readonly string[] }
   | { readonly keyId: string }
   | { readonly fault: string };
 
@@ -98,16 +101,32 @@ export class Tokens implements KnownTokens {
   #toBearer(payload: JWTPayload): Bearer {
     const { sub = "" } = payload;
     if (sub === "" || sub.length > SUBJECT_LENGTH_MAX) return { fault: "its subject is empty or too long" };
-    const { rolesClaim } = this.#settings;
-    const claimed = Object.hasOwn(payload, rolesClaim)
-      ? payload[rolesClaim]
-      : rolesClaim.split(".").reduce<unknown>((value, name) => Object(value)[name], payload);
+    const { rolesClaim, tenantClaim } = this.#settings;
+    const claimed = readClaim(payload, rolesClaim);
     const roles = (typeof claimed === "string" ? claimed.split(" ") : [claimed].flat()).map(String).filter(isRole);
     const role = ROLES.findLast((one) => roles.includes(one));
     if (role === undefined) return { fault: `its claim ${rolesClaim} has none of ${ROLES.join(", ")}` };
     // The prefix keeps a token's subject from colliding with the name of a key's owner.
-    return { principal: `token:${sub}`, role };
+    const caller = { principal: `token:${sub}`, role };
+    if (tenantClaim === undefined) return caller;
+    const tenants = readClaim(payload, tenantClaim);
+    // A provider that omits the claim by mistake must not open every tenant.
+    if (tenants === undefined && role === "administrator") return caller;
+    const ids = [tenants].flat().map((id) => (Number.isSafeInteger(id) ? String(id) : id));
+    if (ids.length > 0 && ids.every(isTenant)) return { ...caller, tenants: ids };
+    return { fault: `its claim ${tenantClaim} must name a tenant: 1 to 64 of A-Z a-z 0-9 . _ -` };
   }
+}
+
+const TENANT = new RegExp(`^${TENANT_SYNTAX}$`);
+
+function isTenant(id: unknown): id is string {
+  return typeof id === "string" && TENANT.test(id);
+}
+
+function readClaim(payload: JWTPayload, claim: string): unknown {
+  if (Object.hasOwn(payload, claim)) return payload[claim];
+  return claim.split(".").reduce<unknown>((value, name) => Object(value)[name], payload);
 }
 
 /** Like fetch, but stops reading a response that is too long for a key set. */

@@ -8,7 +8,7 @@ import { ROLE_MEANINGS, ROLES } from "../auth/roles.js";
 import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { expectAnswer } from "../endpoint/results.js";
-import { flagField, integer, prefixField, textField, word } from "../schema/fields.js";
+import { flagField, integer, patternField, textField, word } from "../schema/fields.js";
 import { invalidField, refusalProblem, snakeCase } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
 import { instant, nullable } from "../schema/responses.js";
@@ -26,9 +26,9 @@ const CALLS_MAX = 10_000_000;
 const meanings = ROLES.map((role) => `${role}: ${ROLE_MEANINGS[role]}`).join(". ");
 const roleField = Type.Unsafe<string>({ ...word(ROLES), description: meanings });
 const nameField = Type.String({ minLength: 1, maxLength: 63, description: CALLER_NAME_EXPECTED, examples: ["erp"] });
-const prefixesField = Type.Array(prefixField, {
+const prefixesField = Type.Array(patternField, {
   maxItems: PREFIXES_MAX,
-  description: "a list of prefixes; empty for all sequences",
+  description: "a list of prefixes, or patterns such as acme:*; empty for all sequences",
 });
 const sitesField = Type.Array(textField, {
   maxItems: PREFIXES_MAX,

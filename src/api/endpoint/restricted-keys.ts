@@ -1,6 +1,7 @@
 import { CLUSTER_KINDS } from "../../sequence/audit-trail.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { DefinitionsQuery } from "../../sequence/query.js";
+import { intersect, isPattern, selects, sortKey, tenantOf } from "../../sequence/tenants.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { Backend, Consistency } from "../backend.js";
 import { Problem } from "../schema/problem.js";
@@ -27,7 +28,14 @@ interface CallSubject {
 const CLUSTER_RECORD_KINDS: ReadonlySet<unknown> = new Set(["cluster", ...CLUSTER_KINDS]);
 
 export function mayRead({ readablePrefixes }: Pick<RestrictedCaller, "readablePrefixes">, prefix: unknown): boolean {
-  return readablePrefixes?.some((one) => one === prefix) !== false;
+  return readablePrefixes?.some((one) => typeof prefix === "string" && selects(one, prefix)) !== false;
+}
+
+/** Rejects a tenant's key or token at a plugin. A plugin's data has no tenants, and shows what other callers did. */
+export function tenantProblem({ principal, readablePrefixes }: RestrictedCaller): Problem | undefined {
+  if (readablePrefixes?.every((one) => tenantOf(one) !== "") !== true) return undefined;
+  const message = `${principal} is restricted to ${readablePrefixes.join(", ")}, and tenants can only use sequences`;
+  return new Problem("FORBIDDEN", message, { principal });
 }
 
 /** Extracts the prefix from a reservation id. */
@@ -67,16 +75,27 @@ function clusterProblem({ principal, isAdministrator = false }: RestrictedCaller
 export async function visibleDefinitions(
   { readablePrefixes }: Pick<RestrictedCaller, "readablePrefixes">,
   backend: Backend,
-  { after, limit, start = "" }: Omit<DefinitionsQuery, "kind">,
+  page: Omit<DefinitionsQuery, "kind">,
   consistency: Consistency,
 ): Promise<{ readonly definitions: readonly Definition[]; readonly next?: string | undefined }> {
-  if (readablePrefixes === undefined) {
-    const { answer } = await backend.query({ kind: "definitions", after, limit, start }, consistency);
-    return expectAnswer(answer, "definitions", after);
-  }
-  const own = [...new Set(readablePrefixes)].sort().filter((prefix) => prefix > after && prefix.startsWith(start));
-  const page = own.slice(0, limit);
-  const results = await Promise.all(page.map((prefix) => backend.query({ kind: "definition", prefix }, consistency)));
-  const definitions = results.flatMap(({ answer }) => (answer.kind === "definition" ? [answer.definition] : []));
-  return { definitions, next: own.length > limit ? page.at(-1) : undefined };
+  const { after, limit, start = "", pattern: wanted } = page;
+  const read = async (pattern: string | undefined) => {
+    if (pattern === undefined || isPattern(pattern)) {
+      const { answer } = await backend.query({ kind: "definitions", ...page, pattern }, consistency);
+      return expectAnswer(answer, "definitions", after);
+    }
+    const { answer } = await backend.query({ kind: "definition", prefix: pattern }, consistency);
+    const isOnPage = sortKey(pattern) > sortKey(after) && sortKey(pattern).startsWith(sortKey(start));
+    return { definitions: answer.kind === "definition" && isOnPage ? [answer.definition] : [], next: undefined };
+  };
+  if (readablePrefixes === undefined) return read(wanted);
+  const own = readablePrefixes.flatMap((one) => (wanted === undefined ? one : (intersect(one, wanted) ?? [])));
+  const pages = await Promise.all(own.map(read));
+  const found = new Map(pages.flatMap(({ definitions }) => definitions.map((one) => [sortKey(one.prefix), one])));
+  const definitions = [...found]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, one]) => one)
+    .slice(0, limit);
+  const isMore = found.size > limit || pages.some(({ next }) => next !== undefined);
+  return { definitions, next: isMore ? definitions.at(-1)?.prefix : undefined };
 }

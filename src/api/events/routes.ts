@@ -17,7 +17,7 @@ import {
   flagField,
   PAGE_LIMIT_DEFAULT,
   pageLimitField,
-  prefixField,
+  patternField,
   waitSecondsField,
 } from "../schema/fields.js";
 import { Problem, toProblem } from "../schema/problem.js";
@@ -36,7 +36,7 @@ const querystring = Type.Object(
     after: Type.Optional(eventsAfterField),
     limit: Type.Optional(pageLimitField),
     wait_seconds: Type.Optional(waitSecondsField),
-    prefix: Type.Optional(prefixField),
+    prefix: Type.Optional(patternField),
     expand: Type.Optional(flagField),
     ticket: Type.Optional(ticketField),
     ...filterProperties,

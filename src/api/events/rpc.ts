@@ -5,7 +5,7 @@ import { auditFilter } from "../audit/filter.js";
 import { eventOf, messageFilterProperties } from "../audit/record-messages.js";
 import { requestReader } from "../endpoint/messages.js";
 import type { StreamingRpcNamed } from "../endpoint/rpc.js";
-import { eventsAfterField, flagField, PAGE_LIMIT_DEFAULT, prefixField } from "../schema/fields.js";
+import { eventsAfterField, flagField, PAGE_LIMIT_DEFAULT, patternField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
 import type { EventFeed } from "./feed.js";
 
@@ -14,7 +14,7 @@ const QUIET_MS = 10_000;
 
 const readRequest = requestReader({
   after: Type.Optional(eventsAfterField),
-  prefix: Type.Optional(prefixField),
+  prefix: Type.Optional(patternField),
   expand: flagField,
   ...messageFilterProperties,
 });

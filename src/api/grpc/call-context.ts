@@ -5,7 +5,7 @@ import type { RateLimiter } from "../auth/rate-limit.js";
 import type { Role } from "../auth/roles.js";
 import type { TrustedProxies } from "../auth/trusted-proxies.js";
 import type { ProposeOptions } from "../backend.js";
-import { checkRestrictions, reservedPrefix } from "../endpoint/restricted-keys.js";
+import { checkRestrictions, reservedPrefix, tenantProblem } from "../endpoint/restricted-keys.js";
 import type { Rpc } from "../endpoint/rpc.js";
 import type { Caller } from "../schema/caller.js";
 import { authProblem, invalidField, keyLimitProblem, Problem } from "../schema/problem.js";
@@ -69,7 +69,12 @@ export function requireInScope<Request>(
   request: Request,
   rpc: AccessRules<Request>,
 ): void {
-  if (rpc.allowsRestrictedKeys === true) return;
+  if (rpc.allowsRestrictedKeys === true) {
+    // Only plugins have such RPCs.
+    const ofTenant = tenantProblem(caller);
+    if (ofTenant !== undefined) throw ofTenant;
+    return;
+  }
   const { prefix, reservationId, kind } = Object(request) as Partial<Readonly<Record<string, unknown>>>;
   const namedPrefixes = () => rpc.sequencesIn?.(request) ?? [prefix, reservedPrefix(reservationId)];
   const problem = checkRestrictions(caller, { named: namedPrefixes, kind, isChange: rpc.access !== "reader" });

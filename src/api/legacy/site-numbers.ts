@@ -89,7 +89,9 @@ export class SiteNumbers {
   async #heldMs(prefix: string): Promise<number> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
     const { suppressedSeconds } =
-      answer.kind === "absent" ? defaultDefinition(prefix, 0) : expectAnswer(answer, "definition", prefix).definition;
+      answer.kind === "absent"
+        ? (answer.copy ?? defaultDefinition(prefix, 0))
+        : expectAnswer(answer, "definition", prefix).definition;
     return suppressedSeconds * 1000;
   }
 

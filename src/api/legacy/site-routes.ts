@@ -539,7 +539,10 @@ class SiteRoutes {
     const { records } = expectAnswer(answer, "audit", prefix);
     const known = await this.#backend.query({ kind: "definition", prefix }, "local");
     // A deleted sequence keeps its audit trail.
-    const definition = known.answer.kind === "definition" ? known.answer.definition : defaultDefinition(prefix, 0);
+    const definition =
+      known.answer.kind === "definition"
+        ? known.answer.definition
+        : ((known.answer.kind === "absent" ? known.answer.copy : undefined) ?? defaultDefinition(prefix, 0));
     const placed = await withSites(this.#backend, definition, records);
     return placed.flatMap((record) => toSiteRecords(record, this.#node, definition.step)).slice(0, limit);
   }

@@ -1,12 +1,21 @@
 import { type Static, Type } from "typebox";
 import type { FoundNumber, Query } from "../../sequence/query.js";
+import { FOUND_MAX } from "../../sequence/query.js";
+import { isOneSequence, isPattern, tenantOf } from "../../sequence/tenants.js";
 import { recordOf, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { foundNumberExample } from "../schema/examples.js";
-import { counterField, FULL_NUMBERS_MAX, fullNumberField, prefixField, textField } from "../schema/fields.js";
+import {
+  counterField,
+  FULL_NUMBERS_MAX,
+  fullNumberField,
+  patternField,
+  prefixField,
+  textField,
+} from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
 import { instant } from "../schema/responses.js";
 import { batchMessage } from "./draw.js";
@@ -16,6 +25,7 @@ const foundNumber = Type.Object({
   full_number: Type.String(),
   counter: Type.Integer(),
   prefix: Type.String(),
+  tenant: Type.Optional(Type.String({ description: "The tenant in `prefix`, if it has one" })),
   period: Type.String(),
   epoch: Type.Integer({ description: "How often the counter had been forced back" }),
   generated_at: instant,
@@ -37,6 +47,7 @@ const numberAnswer = Type.Object({
   numbers: Type.Array(foundNumber, {
     description: "Usually one; several if sequences produce the same text, or a forced reset repeated it",
   }),
+  truncated: Type.Optional(Type.Boolean({ description: "More sequences may have this text: narrow `prefix`" })),
 });
 
 export const FIND_NUMBERS = defineEndpoint({
@@ -49,7 +60,7 @@ export const FIND_NUMBERS = defineEndpoint({
     full_number: Type.Optional(fullNumberField),
     counter: Type.Optional(counterField),
     document_ref: Type.Optional(textField),
-    prefix: Type.Optional(prefixField),
+    prefix: Type.Optional(patternField),
   },
   response: Type.Union([numberAnswer, batchResponse]),
   example: { response: foundNumberExample },
@@ -64,7 +75,7 @@ export const FIND_NUMBERS = defineEndpoint({
     }
     if (fullNumber !== undefined) return drawsOf(context, { kind: "number", fullNumber, prefix });
     if (documentRef === undefined) throw invalidField("document_ref", "given, or full_number");
-    if (prefix === undefined) throw invalidField("prefix", "given with document_ref");
+    if (prefix === undefined || isPattern(prefix)) throw invalidField("prefix", "given with document_ref, without *");
     return numbersOf(context, documentRef, prefix);
   },
 });
@@ -88,7 +99,9 @@ async function drawsOf(
   const fullNumber = query.kind === "number" ? query.fullNumber : String(query.counter);
   const reading = await backend.query(query, "linearizable", readOptions);
   const { numbers } = expectAnswer(reading.answer, "number", prefix ?? "");
-  if (numbers.length > 0) return { full_number: fullNumber, numbers: numbers.map(foundOf) };
+  const truncated = numbers.length >= FOUND_MAX && !isOneSequence(prefix);
+  if (numbers.length > 0)
+    return { full_number: fullNumber, numbers: numbers.map(foundOf), ...(truncated && { truncated }) };
   throw new Problem(
     "NOT_FOUND",
     `the number ${fullNumber} was never drawn${prefix === undefined ? "" : ` from ${prefix}`}`,
@@ -100,6 +113,7 @@ function foundOf({ fullNumber, counter, period, state, draw, changes }: FoundNum
     full_number: fullNumber,
     counter,
     prefix: draw.prefix,
+    ...(tenantOf(draw.prefix) !== "" && { tenant: tenantOf(draw.prefix) }),
     period,
     epoch: draw.epoch ?? 0,
     generated_at: instantText(draw.time),

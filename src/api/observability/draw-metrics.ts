@@ -1,4 +1,5 @@
 import { Gauge, type Registry } from "prom-client";
+import { localName } from "../../sequence/tenants.js";
 import { BufferedCounter, BufferedDurations, type Observe, type Series } from "./buffered-metrics.js";
 
 /** The outcome of a draw: the `status` label. */
@@ -64,7 +65,9 @@ export class DrawMetrics {
     observe(outcome.durationSeconds);
   }
 
-  #metricsFor({ prefix, explicit }: DrawOutcome): PrefixMetrics {
+  #metricsFor({ prefix: fullPrefix, explicit }: DrawOutcome): PrefixMetrics {
+    // All tenants share a label: there may be very many, and their ids are not for monitoring.
+    const prefix = localName(fullPrefix);
     const known = this.#labelled.get(prefix);
     if (known !== undefined) return known;
     if (explicit !== true || this.#labelled.size >= LABELLED_PREFIXES_MAX) return this.#other;

@@ -147,8 +147,9 @@ export function authProblem({ refusal }: Authorisation & { readonly ok: false })
 }
 
 /** The error for reading a sequence that doesn't exist. */
-export function noSequence(prefix: string, { wasDeleted = false }: Absent): Problem {
-  const message = wasDeleted ? `the sequence ${prefix} was deleted` : `the prefix ${prefix} was never used`;
+export function noSequence(prefix: string, { wasDeleted = false, copy }: Absent): Problem {
+  const fact = wasDeleted ? `the sequence ${prefix} was deleted` : `the prefix ${prefix} was never used`;
+  const message = copy === undefined ? fact : `${fact}: a draw or a change of its definition creates it as a copy`;
   const errors = [
     { field: "prefix", expected: wasDeleted ? "an existing sequence" : "a prefix that was used before", message },
   ];

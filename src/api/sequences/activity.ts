@@ -3,7 +3,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
 import { activityExample } from "../schema/examples.js";
-import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
+import { PAGE_LIMIT_DEFAULT, pageLimitField, patternField, prefixField, prefixStartField } from "../schema/fields.js";
 import { instant, nullableText } from "../schema/responses.js";
 import { TALLIED_HOURS } from "./activity-counter.js";
 import { DrawActivity } from "./activity-reader.js";
@@ -27,13 +27,17 @@ export const LIST_ACTIVITY = defineEndpoint({
   description: "Draws before `since` aren't counted yet. After a few calls at most, it reaches back a whole day.",
   request: {
     after: Type.Optional(prefixField),
-    starts_with: Type.Optional(prefixField),
+    prefix: Type.Optional(patternField),
+    starts_with: Type.Optional(prefixStartField),
     limit: Type.Optional(pageLimitField),
   },
   response: Type.Object({ since: instant, sequences: Type.Array(activitySchema), next: nullableText }),
   example: { response: activityExample },
-  handler: async ({ after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "" }, { backend, caller, shared }) => {
-    const { definitions, next } = await visibleDefinitions(caller, backend, { after, limit, start }, "local");
+  handler: async (
+    { prefix: pattern, after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "" },
+    { backend, caller, shared },
+  ) => {
+    const { definitions, next } = await visibleDefinitions(caller, backend, { after, limit, start, pattern }, "local");
     const { tally, since } = await shared(DrawActivity).read(Date.now() + backend.cluster().timeAheadMs);
     return {
       since: instantText(since),

@@ -29,19 +29,25 @@ import { ZoneCache } from "./zone-transitions.js";
 
 /** Reading, creating and changing a sequence's definition. Over REST, its version is its ETag. */
 
-const readRequest = { prefix: prefixField, consistency: Type.Optional(consistencyField) };
+const readRequest = {
+  prefix: prefixField,
+  consistency: Type.Optional(consistencyField),
+  version: Type.Optional(versionField),
+};
 
 const read = {
   access: "reader",
   tag: "sequences",
-  summary: "The definition of a sequence",
+  summary: "The definition of a sequence, or an earlier version of it",
   request: readRequest,
   headers: readingHeaders,
   response: definitionResponse,
   otherResponses: { 304: Type.Null({ description: "The version is the one in If-None-Match" }) },
   example: { response: definitionExample },
-  handler: async ({ prefix, consistency }: Fields<typeof readRequest>, { backend, reply }: RestContext) => {
-    const { answer } = await backend.query({ kind: "definition", prefix }, consistency ?? "linearizable");
+  handler: async ({ prefix, consistency, version }: Fields<typeof readRequest>, { backend, reply }: RestContext) => {
+    const { answer } = await backend.query({ kind: "definition", prefix, version }, consistency ?? "linearizable");
+    if (answer.kind === "absent" && version !== undefined)
+      throw new Problem("NOT_FOUND", `${prefix} has no version ${version}`);
     const { definition } = expectAnswer(answer, "definition", prefix);
     const { headers } = reply.request;
     requireIfMatch(definition.version, headers);

@@ -5,7 +5,14 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { definitionExample } from "../schema/examples.js";
-import { flagField, PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
+import {
+  flagField,
+  PAGE_LIMIT_DEFAULT,
+  pageLimitField,
+  patternField,
+  prefixField,
+  prefixStartField,
+} from "../schema/fields.js";
 import { nullableText } from "../schema/responses.js";
 import { definitionJson, definitionResponse } from "./definition-schema.js";
 
@@ -28,17 +35,23 @@ export const LIST_SEQUENCES = defineEndpoint({
   summary: "List the definitions of all sequences",
   request: {
     after: Type.Optional(prefixField),
-    starts_with: Type.Optional(prefixField),
+    prefix: Type.Optional(patternField),
+    starts_with: Type.Optional(prefixStartField),
     limit: Type.Optional(pageLimitField),
     with_status: Type.Optional(flagField),
   },
   response: Type.Object({ sequences: Type.Array(listed), next: nullableText }),
   example: { response: { sequences: [definitionExample], next: null } },
   handler: async (
-    { after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status },
+    { prefix: pattern, after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status },
     { backend, caller },
   ) => {
-    const { definitions, next } = await visibleDefinitions(caller, backend, { after, limit, start }, "linearizable");
+    const { definitions, next } = await visibleDefinitions(
+      caller,
+      backend,
+      { after, limit, start, pattern },
+      "linearizable",
+    );
     const sequences = definitions.map(definitionJson);
     if (with_status !== true) return { sequences, next: next ?? null };
     const statuses = await Promise.all(definitions.map(({ prefix }) => shortStatus(backend, prefix)));

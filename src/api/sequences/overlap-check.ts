@@ -11,6 +11,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
 import { expectAnswer } from "../endpoint/results.js";
 import type { Caller } from "../schema/caller.js";
+import { patternField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
 
 export const overlapField = Type.Boolean({
@@ -35,7 +36,7 @@ export async function proposeUnlessOverlap(
   for (let attempt = 1; ; attempt++) {
     const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", writeOptions);
     const current = answer.kind === "absent" ? undefined : expectAnswer(answer, "definition", prefix).definition;
-    const next = changeDefinition(prefix, current, change, 0);
+    const next = changeDefinition(prefix, current ?? (answer.kind === "absent" ? answer.copy : undefined), change, 0);
     // Apply reports a definition that is invalid in itself.
     const { messages, formatChanges } = await sharedNumbers(backend, "kind" in next ? [] : [next], caller);
     const [message] = messages;
@@ -85,22 +86,29 @@ export const LIST_OVERLAPS = defineEndpoint({
   access: "reader",
   tag: "sequences",
   summary: "Pairs of sequences that could produce the same number, unless allow_overlap was sent for them",
-  request: {},
+  request: { prefix: Type.Optional(patternField) },
   response: Type.Object({
     overlaps: Type.Array(
       Type.Object({
-        prefixes: Type.Array(Type.String(), { description: "The two sequences" }),
+        prefixes: Type.Array(Type.String(), { description: "The two sequences, unless the caller may only read one" }),
         full_number: Type.String({ description: "A text that both could produce" }),
       }),
     ),
     complete: Type.Boolean({ description: "False if there may be more" }),
   }),
   example: { response: { overlaps: [{ prefixes: ["INV", "OLD"], full_number: "INV111111" }], complete: true } },
-  handler: async (_request, { backend, readOptions }) => {
-    const { answer } = await backend.query({ kind: "overlaps", limit: OVERLAPS_MAX }, "linearizable", readOptions);
+  handler: async ({ prefix: pattern }, { backend, caller, readOptions }) => {
+    const { answer } = await backend.query(
+      { kind: "overlaps", limit: OVERLAPS_MAX, pattern },
+      "linearizable",
+      readOptions,
+    );
     const { overlaps, isComplete } = expectAnswer(answer, "overlaps", "");
     return {
-      overlaps: overlaps.map(({ prefixes, fullNumber }) => ({ prefixes: [...prefixes], full_number: fullNumber })),
+      overlaps: overlaps.map(({ prefixes, fullNumber }) => ({
+        prefixes: prefixes.filter((prefix) => mayRead(caller, prefix)),
+        full_number: fullNumber,
+      })),
       complete: isComplete,
     };
   },

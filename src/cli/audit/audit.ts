@@ -4,6 +4,7 @@ import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
 import type { FolioRestClient, QueryValue } from "../../client/rest/client.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { AUDIT_CHOICES, type AuditChoice, isOfCluster, kindsChosen } from "../../sequence/audit-trail.js";
+import { isPattern } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { from, until } from "../base/dates.js";
 import { pageLimit } from "../base/option-values.js";
@@ -80,7 +81,7 @@ function nodeOf(record: unknown): string {
 export function auditCommand(): Command {
   const command = new Command("audit")
     .description("show the audit trail of one or all sequences, oldest first")
-    .argument("[prefix]", "the sequence; default: all")
+    .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
     .option("--limit <count>", "records per page, 1 to 1000; default: 100, in csv all", pageLimit)
     .option("--after <message-id>", "records after this one: `next` of the previous page")
     .option("--newest-first", "newest records first")
@@ -113,8 +114,9 @@ function auditPage(
   prefix: string | undefined,
   query: Record<string, QueryValue>,
 ): Promise<unknown> {
-  const path = prefix === undefined ? "/audit" : `/audit/${segment(prefix)}`;
-  return client.call({ method: "GET", path, query, repeatability: "read" });
+  const isOne = prefix !== undefined && !isPattern(prefix);
+  const path = isOne ? `/audit/${segment(prefix)}` : "/audit";
+  return client.call({ method: "GET", path, query: isOne ? query : { ...query, prefix }, repeatability: "read" });
 }
 
 function filters(options: AuditOptions): Record<string, QueryValue> {

@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { createReadStream, existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { Command } from "commander";
@@ -15,31 +15,32 @@ import {
   reportName,
 } from "../../admin/period-report.js";
 import { segment } from "../../client/rest/path-segment.js";
+import { isPattern } from "../../sequence/tenants.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period as periodValue } from "../base/dates.js";
 import { asCommandFailure } from "../base/file-errors.js";
+import { addDryRun, forEachSequence, type ManyOptions, PATTERN_HELP, rejectDryRun } from "../base/many-sequences.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { widthOf } from "../output/box-table.js";
 import { writeListing } from "../output/output.js";
 import { formatCell } from "../output/tables.js";
 
-interface CloseOptions extends ConnectionOptions {
+interface CloseOptions extends ManyOptions {
   readonly reason: string;
   readonly folder: string;
   readonly generatedBy?: string;
   readonly hard?: true;
-  readonly yes?: true;
 }
 
 /** The first report on records from before level 7 reads all of them. */
 const REPORT_DEADLINE_MS = 600_000;
 const CHUNK_LENGTH = 65_536;
 
-function aboutPeriod(name: string, description: string): Command {
+function aboutPeriod(name: string, description: string, prefixHelp = "the sequence"): Command {
   return new Command(name)
     .description(description)
-    .argument("<prefix>", "the sequence")
+    .argument("<prefix>", prefixHelp)
     .argument("<period>", "a month such as 2026-11, or a year, quarter, week or day", periodValue);
 }
 
@@ -56,42 +57,99 @@ export function closeCommand(): Command {
   const command = aboutPeriod(
     "close",
     "review a month, close it, and save its report and a file for the auditor (operators)",
+    PATTERN_HELP,
   )
     .option("--reason <text>", "why, for the audit trail", "period-end closing")
     .option("--generated-by <text>", "your name, for the report and the audit trail")
     .option("--hard", "close it permanently, up to today: nothing can change its numbers")
     .option("--folder <folder>", "where to save the report and the auditor's file", ".")
     .option("-y, --yes", "don't ask");
-  return addServerOptions(command, [
+  return addServerOptions(addDryRun(command), [
     "FOLIO_API_KEY=admin-demo folio close INV 2026-11",
     "FOLIO_API_KEY=admin-demo folio close INV 2026 --hard --yes --folder closings",
+    "FOLIO_API_KEY=admin-demo folio close 'acme:*' 2026-11 --dry-run",
   ]).action(close);
 }
 
 async function close(prefix: string, period: string, options: CloseOptions): Promise<void> {
+  if (isPattern(prefix)) return closeMany(prefix, period, options);
+  rejectDryRun(options);
   const reviewed = await review(prefix, period, options);
-  const path = unusedPath(join(options.folder, reportName({ prefix, period })));
+  const { report, path } = await saveReport(prefix, period, options, async () => {
+    await sendClose(prefix, period, options);
+    process.stderr.write(`${periodName(period)} of ${prefix} is closed.\n`);
+  });
+  const hasChanged = !options.yes && figuresOf(reviewed) !== figuresOf(report);
+  if (hasChanged) process.stderr.write("The numbers changed while you were reading. This is the final report:\n");
+  if (options.yes || hasChanged || options.output !== "table") writeReport(report, options, basename(path));
+  process.stderr.write(`Saved the report as ${path}.txt, and the file for the auditor as ${path}.json.\n`);
+}
+
+/** A rerun skips the sequences that are closed and have their report, and saves the reports that are missing. */
+function closeMany(pattern: string, period: string, options: CloseOptions): Promise<void> {
+  const closed = new Set<string>();
+  const how = options.hard ? " permanently? You can't undo this." : "?";
+  return forEachSequence(pattern, options, {
+    writesFiles: true,
+    question: (count) => `Close ${periodName(period)} of ${count} sequences${how}`,
+    preview: async ({ prefix }) => {
+      const report = await readReport(prefix, period, options);
+      if (report.mode !== "hard" && (report.mode !== "soft" || options.hard)) {
+        const warnings = closingWarnings(report, options.hard === true);
+        return {
+          detail: [`Numbers: ${report.total}, gaps: ${report.gaps.length}.`, ...warnings].join(" "),
+          isDone: false,
+        };
+      }
+      closed.add(prefix);
+      const isDone = await hasSavedReport(join(options.folder, reportName(report)), report.mode);
+      return { detail: isDone ? "already closed" : "already closed, but its report is missing", isDone };
+    },
+    run: async ({ prefix }) => {
+      const closeIfOpen = async () => (closed.has(prefix) ? undefined : sendClose(prefix, period, options));
+      return `${(await saveReport(prefix, period, options, closeIfOpen)).path}.txt`;
+    },
+  });
+}
+
+/** Whether the newest report under this name shows the period closed in this mode. */
+async function hasSavedReport(wanted: string, mode: string): Promise<boolean> {
+  const newest = copiesOf(wanted).at(-2);
+  if (newest === undefined || !existsSync(`${newest}.txt`) || !existsSync(`${newest}.json`)) return false;
+  const input = createReadStream(`${newest}.json`);
+  try {
+    for await (const line of splitLines(input)) if (line.startsWith('  "mode": ')) return line.includes(`"${mode}"`);
+    return false;
+  } finally {
+    input.destroy();
+  }
+}
+
+async function sendClose(prefix: string, period: string, options: CloseOptions): Promise<void> {
+  await connect(options).call({
+    method: "POST",
+    path: `/periods/${segment(prefix)}/close`,
+    body: { period, mode: options.hard ? "hard" : "soft", reason: options.reason, generated_by: options.generatedBy },
+    repeatability: "once",
+  });
+}
+
+/** Runs `closePeriod`, then saves the report and the auditor's file. @returns their path without the extension */
+async function saveReport(prefix: string, period: string, options: CloseOptions, closePeriod: () => Promise<void>) {
+  const wanted = join(options.folder, reportName({ prefix, period }));
+  const path = copiesOf(wanted).at(-1) ?? wanted;
   // Both are opened first: a folder that can't be written must not leave a closed month without its report.
   const document = await BackupTarget.open(`${path}.txt`, false);
   let file: BackupTarget | undefined;
   try {
     file = await BackupTarget.open(`${path}.json`, false);
-    await connect(options).call({
-      method: "POST",
-      path: `/periods/${segment(prefix)}/close`,
-      body: { period, mode: options.hard ? "hard" : "soft", reason: options.reason, generated_by: options.generatedBy },
-      repeatability: "once",
-    });
-    process.stderr.write(`${periodName(period)} of ${prefix} is closed.\n`);
+    await closePeriod();
     const report = await readReport(prefix, period, options);
     await document.file.writeFile(`${reportText(report, basename(path))}\nDate, signature  ${"_".repeat(40)}\n`);
     await saveAuditorFile(file, report, options);
     await file.keep();
     await document.keep();
-    const hasChanged = !options.yes && figuresOf(reviewed) !== figuresOf(report);
-    if (hasChanged) process.stderr.write("The numbers changed while you were reading. This is the final report:\n");
-    if (options.yes || hasChanged || options.output !== "table") writeReport(report, options, basename(path));
-    process.stderr.write(`Saved the report as ${path}.txt, and the file for the auditor as ${path}.json.\n`);
+    return { report, path };
   } catch (error) {
     await Promise.all([document.discard(), file?.discard()]);
     throw asCommandFailure(error);
@@ -153,11 +211,13 @@ function figuresOf({ total, gaps, open }: PeriodReport): string {
   return JSON.stringify([total, gaps, open]);
 }
 
-/** An earlier report of the period is evidence, so it is never replaced. */
-function unusedPath(wanted: string): string {
+/** The paths of the period's saved reports, followed by the first unused one. A report is evidence, and never replaced. */
+function copiesOf(wanted: string): readonly string[] {
+  const paths: string[] = [];
   for (let copy = 1; ; copy++) {
     const path = copy === 1 ? wanted : `${wanted}_${copy}`;
-    if (!existsSync(`${path}.txt`) && !existsSync(`${path}.json`)) return path;
+    paths.push(path);
+    if (!existsSync(`${path}.txt`) && !existsSync(`${path}.json`)) return paths;
   }
 }
 

@@ -34,7 +34,7 @@ const cells = [
 export function eventsCommand(): Command {
   const command = new Command("events")
     .description("print events, one per line; with --follow also new ones")
-    .argument("[prefix]", "the sequence; default: all")
+    .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
     .option("--after <message-id>", "events after this one; latest: only new events")
     .option("-f, --follow", "wait for new events")
     .addOption(

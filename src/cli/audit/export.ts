@@ -1,15 +1,22 @@
 import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
 import { Command, Option } from "commander";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { fileStem, isPattern } from "../../sequence/tenants.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { from, period, until } from "../base/dates.js";
 import { asCommandFailure } from "../base/file-errors.js";
+import { addDryRun, forEachSequence, type ManyOptions, PATTERN_HELP, rejectDryRun } from "../base/many-sequences.js";
 import { pageLimit } from "../base/option-values.js";
 import { type Listing, writeListing, writePages } from "../output/output.js";
 
-interface ExportOptions extends ConnectionOptions {
+interface ExportOptions extends ManyOptions {
   readonly from?: string;
   readonly to?: string;
   readonly period?: string;
@@ -21,8 +28,8 @@ interface ExportOptions extends ConnectionOptions {
 export function exportCommand(): Command {
   const command = new Command("export")
     .description("export all records of a sequence, for `folio verify` or as a table")
-    .argument("<prefix>", "the sequence")
-    .argument("[file]", "only created once complete; default: standard output")
+    .argument("<prefix>", PATTERN_HELP)
+    .argument("[file]", "only created once complete; default: standard output. With a pattern: a folder")
     .option("--from <time>", "first day or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
     .option("--to <time>", "last day, or the time before which it happened", until)
     .option("--period <period>", "instead: a year, quarter, month, week or day, such as 2026-11", period)
@@ -38,37 +45,69 @@ export function exportCommand(): Command {
       ).choices(["ndjson", "csv", "xlsx"]),
     )
     .option("--force", "replace an existing file");
-  return addServerOptions(command, [
+  return addServerOptions(addDryRun(command), [
     "folio export INV invoices.ndjson",
     "folio export INV 2026.xlsx --period 2026",
+    "folio export 'acme:*' exports --period 2026",
   ]).action(async (prefix: string, path: string | undefined, options: ExportOptions) => {
-    const {
-      from,
-      to,
-      period,
-      documentPeriod: document_period,
-      format = options.output === "csv" ? "csv" : formatOf(path),
-    } = options;
-    const begin = () =>
-      connect(options).download(`/export/${segment(prefix)}`, { from, to, period, document_period, format });
+    const { format = options.output === "csv" ? "csv" : formatOf(path) } = options;
+    if (isPattern(prefix)) return exportMany(prefix, path, { ...options, format });
+    rejectDryRun(options);
     if (path === undefined || path === "-") {
-      for await (const chunk of (await begin()).chunks) {
+      for await (const chunk of await download(prefix, { ...options, format })) {
         if (!process.stdout.write(chunk)) await once(process.stdout, "drain");
       }
       return;
     }
-    const target = await BackupTarget.open(path, options.force === true);
-    try {
-      for await (const chunk of (await begin()).chunks) await target.file.writeFile(chunk);
-      await target.keep();
-    } catch (error) {
-      await target.discard();
-      throw asCommandFailure(error);
-    }
+    await save(prefix, path, { ...options, format });
     if (format !== "ndjson") {
-      const hint = `\`folio verify\` only checks NDJSON: folio export ${prefix} ${prefix}.ndjson`;
+      const hint = `\`folio verify\` only checks NDJSON: folio export ${prefix} ${fileStem(prefix)}.ndjson`;
       process.stderr.write(`${escapeInvisible(path)} is a table for spreadsheets. ${hint}\n`);
     }
+  });
+}
+
+async function download(prefix: string, options: ExportOptions): Promise<AsyncIterable<Uint8Array>> {
+  const { from, to, period, documentPeriod: document_period, format } = options;
+  return (await connect(options).download(`/export/${segment(prefix)}`, { from, to, period, document_period, format }))
+    .chunks;
+}
+
+async function save(prefix: string, path: string, options: ExportOptions): Promise<void> {
+  const target = await BackupTarget.open(path, options.force === true);
+  try {
+    for await (const chunk of await download(prefix, options)) await target.file.writeFile(chunk);
+    await target.keep();
+  } catch (error) {
+    await target.discard();
+    throw asCommandFailure(error);
+  }
+}
+
+/** Saves one file for each sequence. A file only appears once it is complete, so a rerun skips those that exist. */
+function exportMany(pattern: string, folder: string | undefined, options: ExportOptions): Promise<void> {
+  if (folder === undefined || folder === "-") {
+    throw new CommandFailure(exitCode.usage, "a pattern needs a folder, which gets one file for each sequence");
+  }
+  // The name says what a file covers, so that the export of another period is not taken for this one.
+  const { period, from, to, documentPeriod, format } = options;
+  const range = Object.entries({ "": period, "from-": from, "to-": to, "documents-": documentPeriod })
+    .map(([label, value]) => (value === undefined ? "" : `-${label}${value.replaceAll(":", "")}`))
+    .join("");
+  const pathFor = (prefix: string) => join(folder, `${fileStem(prefix)}${range}.${format}`);
+  return forEachSequence(pattern, options, {
+    writesFiles: true,
+    preview: async ({ prefix }) => {
+      const isDone = !options.force && existsSync(pathFor(prefix));
+      return { detail: isDone ? `${pathFor(prefix)} exists; --force replaces it` : pathFor(prefix), isDone };
+    },
+    run: async ({ prefix }) => {
+      await mkdir(folder, { recursive: true, mode: 0o700 }).catch((error: unknown) =>
+        Promise.reject(asCommandFailure(error)),
+      );
+      await save(prefix, pathFor(prefix), options);
+      return pathFor(prefix);
+    },
   });
 }
 

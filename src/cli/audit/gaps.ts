@@ -107,7 +107,7 @@ const UNCONFIRMED: Listing = {
 export function validateCommand(): Command {
   const command = pages(new Command("validate"), "series")
     .description("check that every number is accounted for and none was issued twice")
-    .argument("[prefix]", "the sequence; default: all")
+    .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
     .option("--issued-twice", "only series that issued a number twice without a release in between");
   return addServerOptions(command, ["folio validate INV", "folio validate --issued-twice"]).action(
     async (prefix: string | undefined, options: PageOptions) => {

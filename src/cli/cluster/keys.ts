@@ -67,7 +67,10 @@ interface Allowed {
 function allows(command: Command): Command {
   return command
     .addOption(new Option("--role <role>", "what it may do").choices(ROLES))
-    .option("--prefixes <list>", "the sequences it may change and read, comma-separated; empty: all")
+    .option(
+      "--prefixes <list>",
+      "the sequences it may change and read, comma-separated, such as INV or 'acme:*'; empty: all",
+    )
     .option("--sites <list>", "the sites it may change numbers for, comma-separated; empty: all")
     .option("--calls-per-minute <count>", "the limit per node; 0: no limit of its own", counter)
     .option("-y, --yes", "don't ask before keys become mandatory");

@@ -34,18 +34,26 @@ export function findCommand(): Command {
   const command = new Command("find")
     .description("show everything about a number, or a document's numbers")
     .argument("<number-or-prefix>", "the full number, or with --document-ref the sequence")
-    .option("--document-ref <text>", "the document");
+    .option("--document-ref <text>", "the document")
+    .option("--in <prefix>", "only search this sequence, or a pattern such as 'acme:*'");
   return addServerOptions(command, [
     "folio find INV2026-0001",
     "folio find INV --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
-  ]).action(async (subject: string, options: ConnectionOptions & { readonly documentRef?: string }) => {
-    const { documentRef, output } = options;
-    const query = documentRef === undefined ? { full_number: subject } : { prefix: subject, document_ref: documentRef };
-    const body = await get<"findNumbers">(connect(options), "/numbers", query);
-    if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
-    else if (output === "csv") writeNumbers(("full_numbers" in body && body.full_numbers) || []);
-    else writeRecord(output, body, ["ranges"]);
-  });
+  ]).action(
+    async (subject: string, options: ConnectionOptions & { readonly documentRef?: string; readonly in?: string }) => {
+      const { documentRef, output } = options;
+      const query =
+        documentRef === undefined
+          ? { full_number: subject, prefix: options.in }
+          : { prefix: subject, document_ref: documentRef };
+      const body = await get<"findNumbers">(connect(options), "/numbers", query);
+      if ("truncated" in body)
+        process.stderr.write("More sequences may have this number. Narrow the search with --in.\n");
+      if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
+      else if (output === "csv") writeNumbers(("full_numbers" in body && body.full_numbers) || []);
+      else writeRecord(output, body, ["ranges"]);
+    },
+  );
 }
 
 const FOUND: Listing = {

@@ -1,10 +1,11 @@
 import { Command, Option } from "commander";
 import { allSequences } from "../../admin/audit-reader.js";
-import { exitCodeHelp } from "../../admin/exit-code.js";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode, exitCodeHelp, exitCodeOf } from "../../admin/exit-code.js";
 import { property } from "../../admin/json.js";
-import type { Definition } from "../../admin/responses.js";
+import type { Body, Definition } from "../../admin/responses.js";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
-import { FolioError } from "../../client/error.js";
+import { FolioError, type FolioErrorCode } from "../../client/error.js";
 import { segment } from "../../client/rest/path-segment.js";
 import {
   DEFINITION_SETTINGS,
@@ -12,12 +13,14 @@ import {
   SETTING_NAMES,
   type SettingName,
 } from "../../sequence/definition/definition.js";
+import { isPattern } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addDryRun, forEachSequence, type ManyOptions, PATTERN_HELP, rejectDryRun } from "../base/many-sequences.js";
 import { counter, version } from "../base/option-values.js";
 import { type Listing, writeLine, writeListing, writePages, writeRecord } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
 
-interface SetOptions extends ConnectionOptions {
+interface SetOptions extends ManyOptions {
   readonly allowOverlap?: true;
   readonly ifVersion?: number;
   readonly clientId?: string;
@@ -73,15 +76,17 @@ function getCommand(): Command {
 function setCommand(): Command {
   const command = new Command("set")
     .description("create or change a definition (administrators); settings you omit stay unchanged")
-    .argument("<prefix>", "the sequence");
+    .argument("<prefix>", PATTERN_HELP);
   for (const option of Object.values(settingOptions).flat()) command.addOption(option);
-  command
+  addDryRun(command)
+    .option("-y, --yes", "with a pattern: don't ask")
     .option("--allow-overlap", "allow numbers that another sequence could produce too")
     .option("--if-version <version>", "only if this is still the current version", version)
     .option("--client-id <text>", "who changes it, for the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio config set INV --template '{PREFIX}{YYYY}-{SEQ:4}' --reset-rule yearly",
     "folio config set SG --no-active --if-version 3",
+    "folio config set '*:INV' --document-required --dry-run",
   ]).action(async (prefix: string, options: SetOptions) => {
     const changes = givenSettings(options);
     if (options.allowOverlap !== true && Object.values(changes).every((value) => value === undefined)) {
@@ -90,16 +95,47 @@ function setCommand(): Command {
         "nothing to change: name at least one setting; see folio config set --help",
       );
     }
-    const body = await connect(options).call({
-      method: "POST",
-      path: `/config/${segment(prefix)}`,
-      body: { ...changes, allow_overlap: options.allowOverlap, client_id: options.clientId },
-      headers: options.ifVersion === undefined ? {} : { "if-match": `"${options.ifVersion}"` },
-      repeatability: "once",
-    });
-    writeRecord(options.output, body);
+    const settings = { ...changes, allow_overlap: options.allowOverlap };
+    if (isPattern(prefix)) return setMany(prefix, settings, options);
+    rejectDryRun(options);
+    writeRecord(options.output, await set(prefix, settings, options));
   });
 }
+
+function set(prefix: string, settings: object, options: SetOptions): Promise<unknown> {
+  return connect(options).call({
+    method: "POST",
+    path: `/config/${segment(prefix)}`,
+    body: { ...settings, client_id: options.clientId },
+    headers: options.ifVersion === undefined ? {} : { "if-match": `"${options.ifVersion}"` },
+    repeatability: "once",
+  });
+}
+
+function setMany(pattern: string, settings: object, options: SetOptions): Promise<void> {
+  if (options.ifVersion !== undefined) throw new CommandFailure(exitCode.usage, "--if-version needs a single sequence");
+  const client = connect(options);
+  return forEachSequence(pattern, options, {
+    question: (count) => `Change ${count} sequences?`,
+    preview: async ({ prefix }) => {
+      const body = { sequences: [{ prefix, ...settings }] };
+      const response = await client.call({ method: "POST", path: "/sequences/plan", body, repeatability: "read" });
+      const [{ outcome, changes, code, detail }] = (response as { sequences: [Planned] }).sequences;
+      if (outcome === "refused") throw new CommandFailure(exitCodeOf(code as FolioErrorCode), detail ?? "");
+      const steps = changes.map(
+        ({ setting, from, to }) => `${setting}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`,
+      );
+      return { detail: steps.join(", ") || "unchanged", isDone: outcome === "unchanged" };
+    },
+    // With the listed version, a sequence that was changed or deleted after the preview fails.
+    run: async ({ prefix, version: ifVersion }) => {
+      const changed = (await set(prefix, settings, { ...options, ifVersion })) as Definition;
+      return `version ${changed.version}`;
+    },
+  });
+}
+
+type Planned = Body<"planSequences">["sequences"][number];
 
 /** Collects the given settings under their REST names. */
 function givenSettings(options: object): Record<string, unknown> {
@@ -113,13 +149,17 @@ function givenSettings(options: object): Record<string, unknown> {
 function listCommand(): Command {
   const command = new Command("list")
     .description("show all sequences, a page at a time")
+    .argument("[pattern]", "only these: 'acme:*', '*:INV', or '*' for all without a tenant")
     .option("--after <prefix>", "continue after this sequence")
     .option("--limit <count>", "how many, up to 1000", counter);
   return addServerOptions(command, ["folio config list"]).action(
-    async (options: ConnectionOptions & { readonly after?: string; readonly limit?: number }) => {
+    async (
+      prefix: string | undefined,
+      options: ConnectionOptions & { readonly after?: string; readonly limit?: number },
+    ) => {
       const client = connect(options);
       await writePages(options, DEFINITIONS, ({ limit, after }) =>
-        client.call({ method: "GET", path: "/sequences", query: { limit, after }, repeatability: "read" }),
+        client.call({ method: "GET", path: "/sequences", query: { prefix, limit, after }, repeatability: "read" }),
       );
     },
   );

@@ -296,6 +296,8 @@ export interface ConfigChange {
   readonly description?: string;
   /** Draws without a document_ref are refused. */
   readonly documentRequired?: boolean;
+  /** Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX. */
+  readonly perTenant?: boolean;
 }
 
 export interface UpdateOptions extends CallOptions {

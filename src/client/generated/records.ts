@@ -105,6 +105,8 @@ export interface SequenceConfig {
   readonly version: number;
   /** Draws without a document_ref are refused. */
   readonly documentRequired: boolean;
+  /** Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX. */
+  readonly perTenant: boolean;
 }
 
 export function sequenceConfigOf(message: wire.ConfigInfo): SequenceConfig {
@@ -137,6 +139,7 @@ export function sequenceConfigOf(message: wire.ConfigInfo): SequenceConfig {
     description: fields.description ?? "",
     version: fields.version ?? 0,
     documentRequired: fields.documentRequired ?? false,
+    perTenant: fields.perTenant ?? false,
   };
 }
 

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Body } from "../../admin/responses.js";
+import { withTenant } from "../../sequence/tenants.js";
 import { Dialog } from "../components/dialog.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { type Column, Table } from "../components/table.js";
@@ -30,12 +31,16 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
   const [search, setSearch] = useState(searched);
   const [isCreating, setCreating] = useState(false);
   const wanted = useDebounced(search.trim());
+  const filtered = query.get("tenant") ?? "";
+  const [tenantText, setTenantText] = useState(filtered);
+  const tenant = useDebounced(tenantText.trim());
+  const hasTenants = useHasTenants();
   // A new search starts at its first page.
-  const after = wanted === searched ? (query.get("after") ?? "") : "";
+  const after = wanted === searched && tenant === filtered ? (query.get("after") ?? "") : "";
   const { value, error, reload } = useLoaded<Found>(
     async (signal) => {
       const find = async (start: string): Promise<Found> => {
-        const page = { after, starts_with: start, limit: PAGE };
+        const page = { after, starts_with: withTenant(tenant, start), limit: PAGE };
         const query = { ...page, with_status: "true" };
         return { ...(await connection.get<SequencePage>("api/v1/sequences", { query, signal })), page };
       };
@@ -44,13 +49,22 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
       const capitals = wanted.toUpperCase();
       return found.sequences.length > 0 || capitals === wanted ? found : find(capitals);
     },
-    `${after} ${wanted}`,
+    `${after} ${tenant} ${wanted}`,
     EVERY_MS,
   );
   return (
     <>
       <div class="title">
         <h1>Sequences</h1>
+        {(hasTenants || tenantText !== "") && (
+          <input
+            type="search"
+            aria-label="Show only this tenant's sequences"
+            placeholder="Tenant"
+            value={tenantText}
+            onInput={(event) => setTenantText(event.currentTarget.value)}
+          />
+        )}
         <input
           type="search"
           aria-label="Find a sequence by how its prefix begins"
@@ -64,17 +78,37 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
       </div>
       <Failure error={error} onRetry={reload} />
       {value !== undefined && (
-        <SequenceTable sequences={value.sequences} page={value.page} isSearched={wanted !== ""} onDrawn={reload} />
+        <SequenceTable
+          sequences={value.sequences}
+          page={value.page}
+          isSearched={wanted + tenant !== ""}
+          onDrawn={reload}
+        />
       )}
       {value !== undefined && (after !== "" || value.next !== null) && (
         <nav class="pager" aria-label="More sequences">
-          {after !== "" && <a href={linkTo(["sequences"], { starts: wanted })}>First page</a>}
-          {value.next !== null && <a href={linkTo(["sequences"], { after: value.next, starts: wanted })}>Next page</a>}
+          {after !== "" && <a href={linkTo(["sequences"], { starts: wanted, tenant })}>First page</a>}
+          {value.next !== null && (
+            <a href={linkTo(["sequences"], { after: value.next, starts: wanted, tenant })}>Next page</a>
+          )}
         </nav>
       )}
       {isCreating && <SequenceForm onClose={() => setCreating(false)} onSaved={reload} />}
     </>
   );
+}
+
+const TENANTS_EVERY_MS = 30_000;
+
+/** Whether the caller can see a tenant's sequence. */
+function useHasTenants(): boolean {
+  const { connection } = useShared();
+  const { value } = useLoaded<SequencePage>(
+    (signal) => connection.get("api/v1/sequences", { query: { prefix: "*:*", limit: 1 }, signal }),
+    "tenants",
+    TENANTS_EVERY_MS,
+  );
+  return value !== undefined && value.sequences.length > 0;
 }
 
 interface TableProps {

@@ -514,7 +514,11 @@ export interface ConfigInfo {
     | string
     | undefined;
   /** Draws without a document_ref are refused. */
-  documentRequired?: boolean | undefined;
+  documentRequired?:
+    | boolean
+    | undefined;
+  /** Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX. */
+  perTenant?: boolean | undefined;
 }
 
 export interface GetConfigRequest {
@@ -5461,6 +5465,7 @@ function createBaseConfigInfo(): ConfigInfo {
     seriesCode: undefined,
     gapPolicy: undefined,
     documentRequired: undefined,
+    perTenant: undefined,
   };
 }
 
@@ -5555,6 +5560,9 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
     }
     if (message.documentRequired !== undefined) {
       writer.uint32(328).bool(message.documentRequired);
+    }
+    if (message.perTenant !== undefined) {
+      writer.uint32(336).bool(message.perTenant);
     }
     return writer;
   },
@@ -5780,6 +5788,14 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
             message.documentRequired = reader.bool();
             continue;
           }
+          case 42: {
+            if (tag !== 336) {
+              break;
+            }
+
+            message.perTenant = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5827,6 +5843,7 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
     message.seriesCode = object.seriesCode ?? undefined;
     message.gapPolicy = object.gapPolicy ?? undefined;
     message.documentRequired = object.documentRequired ?? undefined;
+    message.perTenant = object.perTenant ?? undefined;
     return message;
   },
 };

@@ -74,6 +74,7 @@ const tokenVariables = {
     Type.String({ default: "roles", pattern: "^[\\x21-\\x7e]{1,100}$" }),
     "the name of a claim",
   ),
+  JWT_TENANT_CLAIM: described(Type.String({ default: "", pattern: "^[\\x21-\\x7e]{0,100}$" }), "the name of a claim"),
   TOKEN_SECRET: described(
     Type.String({ default: "", pattern: "^(.{32,1000})?$" }),
     "a secret of at least 32 characters",
@@ -88,7 +89,8 @@ function tokenConfig(variables: Static<typeof together>): TokenSettings | undefi
   const needed = { JWT_ISSUER: issuer, JWT_AUDIENCE: audience, JWT_KEYS_URL: keysUrl };
   const absent = Object.entries(needed).flatMap(([name, value]) => (value === "" ? [name] : []));
   const [first] = absent;
-  if (first === undefined) return { issuer, audience, keysUrl, rolesClaim };
+  const { JWT_TENANT_CLAIM: tenantClaim } = variables;
+  if (first === undefined) return { issuer, audience, keysUrl, rolesClaim, ...(tenantClaim !== "" && { tenantClaim }) };
   if (absent.length === Object.keys(needed).length) return undefined;
   throw new ConfigError(first, `${first} is empty; expected all of ${Object.keys(needed).join(", ")}, or none.`);
 }

@@ -38,9 +38,9 @@ export async function compareZones(
   return differing;
 }
 
-export async function* definitionsOf(backend: Pick<Backend, "query">): AsyncGenerator<Definition> {
+export async function* definitionsOf(backend: Pick<Backend, "query">, pattern?: string): AsyncGenerator<Definition> {
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const { answer } = await backend.query({ kind: "definitions", after, limit: PAGE_LIMIT }, "local");
+    const { answer } = await backend.query({ kind: "definitions", after, limit: PAGE_LIMIT, pattern }, "local");
     if (answer.kind !== "definitions") return;
     yield* answer.definitions;
     after = answer.next;

@@ -12,6 +12,7 @@ import { rangeUse } from "../../sequence/draws/remaining.js";
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
 import type { Drawn } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
 import type { RangeMetrics } from "../telemetry/metrics/ranges.js";
 import { definitionsOf } from "./time-zone-check.js";
 
@@ -126,7 +127,11 @@ export function watchTypos(backend: Pick<Backend, "query">, logger: Logger): (dr
     const pauseMs = nextCheckMs - performance.now();
     if (pauseMs > 0) await wait(pauseMs, undefined, { ref: false });
     const inUse: PrefixInUse[] = [];
-    for await (const definition of definitionsOf(backend)) if (inUse.push(definition) === PREFIXES_COMPARED_MAX) break;
+    for (const tenant of new Set(suspects.map(({ prefix }) => tenantOf(prefix)))) {
+      for await (const definition of definitionsOf(backend, withTenant(tenant, ANY))) {
+        if (inUse.push(definition) >= PREFIXES_COMPARED_MAX) break;
+      }
+    }
     nextCheckMs = performance.now() + (PAUSE_MS * inUse.length) / PREFIXES_COMPARED_MAX;
     isChecking = false;
     for (const typo of typosAmong(suspects.splice(0), inUse)) {
@@ -137,7 +142,7 @@ export function watchTypos(backend: Pick<Backend, "query">, logger: Logger): (dr
     }
   };
   return ({ created, definition }) => {
-    if (!created) return;
+    if (!created || definition.explicit) return;
     if (suspects.length < SUSPECTS_MAX) suspects.push(definition);
     if (isChecking) return;
     isChecking = true;

@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import { ANONYMOUS, type Authorisation, type CallerAccess } from "../../api/auth/api-keys.js";
 import type { DrawBackend } from "../../api/backend.js";
-import { requireAdmitted } from "../../api/grpc/call-context.js";
+import { requireAdmitted, requireInScope } from "../../api/grpc/call-context.js";
 import { type Caller, provenance } from "../../api/schema/caller.js";
 import { keyLimitProblem, type Problem, toProblem } from "../../api/schema/problem.js";
 import { InvariantViolation } from "../../lib/assert.js";
@@ -30,6 +30,8 @@ export class Admission {
     try {
       const authorisation = this.#authorise(credentials);
       const admitted = this.#admit(authorisation instanceof Promise ? await authorisation : authorisation);
+      // Apply checks the restrictions of cluster keys again, but knows nothing of tokens.
+      requireInScope(admitted, command, { access: "drawer" });
       const options = deadlineMs === undefined ? undefined : { deadlineMs };
       const result = await backend.propose(withCaller(command, admitted), options);
       return { id, result, atLeader: backend.isLeader === true };

@@ -15,6 +15,7 @@ import {
 } from "../state/api-keys.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
+import { isPattern, tenantOf } from "../tenants.js";
 import { CLUSTER } from "../text.js";
 
 /** Creates, rotates, revokes or restricts a caller's API keys. */
@@ -54,6 +55,8 @@ const AUDIT_FIELDS = { action: "text", name: "text", change: "settings" } as con
 export const CHANGE_KEY: CommandKind<ChangeKey, KeyChanged, typeof AUDIT_FIELDS> = {
   result: "keyChanged",
   needs: "apiKeys",
+  fieldsNeed: ({ limits }) =>
+    limits?.prefixes?.some((one) => isPattern(one) || tenantOf(one) !== "") ? ["tenants"] : [],
   toMessage: ({ limits, ...command }) => ({ ...command, limits: limits && changesMessage(limits) }),
   fromMessage: (message, provenance) => ({
     kind: "changeKey",

@@ -99,7 +99,7 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
 
 function applyConfigure(state: SequenceState, command: Configure, context: CommandContext): Configured | Refused {
   const { prefix } = command;
-  const problem = prefixProblem(prefix);
+  const problem = prefixProblem(prefix, context.rules);
   if (problem !== undefined) return problem;
   const current = state.sequence(prefix)?.definition;
   if (current !== undefined && command.ifAbsent) return unchanged(current);

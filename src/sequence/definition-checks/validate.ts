@@ -22,10 +22,20 @@ import { emptyLedger, type Sequence } from "../state/ledger.js";
 import { seriesProblem } from "../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
+import { localName, tenantOf } from "../tenants.js";
 import { isPrintable } from "../text.js";
 
-/** This cluster's default definition for a new prefix. */
+/** A tenant's first version of a `perTenant` definition; undefined if the prefix has no tenant, or there is none. */
+export function tenantCopy(state: SequenceState, prefix: string, time: number): Definition | undefined {
+  const shared = tenantOf(prefix) === "" ? undefined : state.sequence(localName(prefix))?.definition;
+  if (shared?.perTenant !== true) return undefined;
+  return { ...shared, prefix, perTenant: false, version: 1, datedYears: 0, createdAt: time, updatedAt: time };
+}
+
+/** The definition that a new prefix starts from: its tenant's copy, or this cluster's default. */
 export function initialDefinition(state: SequenceState, prefix: string, time: number): Definition {
+  const copy = tenantCopy(state, prefix, time);
+  if (copy !== undefined) return copy;
   const initial = defaultDefinition(prefix, time);
   const { timeZone, zoneTransitions } = state.settings() ?? DEFAULT_SETTINGS;
   return timeZone === "" ? initial : { ...initial, timeZone, zoneTransitions, hasChosenZone: true };
@@ -144,6 +154,9 @@ function wholeProblem(next: Definition, change: DefinitionChange): Refused | und
   if (next.start > next.maximum) {
     const field = change.start === undefined ? "maximum" : "start";
     return invalid(field, "startAfterMaximum", { field, start: next.start, maximum: next.maximum });
+  }
+  if (next.perTenant && tenantOf(next.prefix) !== "") {
+    return invalid("perTenant", "tenantNotPerTenant", { name: localName(next.prefix) });
   }
   const validity = validityProblem(next, change);
   if (validity !== undefined) return validity;

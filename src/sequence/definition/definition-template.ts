@@ -1,4 +1,5 @@
 import { invariant } from "../../lib/assert.js";
+import { localName } from "../tenants.js";
 import type { Definition } from "./definition.js";
 import { readingOf } from "./template/ambiguity.js";
 import { mergeLiterals, readNotation } from "./template/parser.js";
@@ -20,7 +21,7 @@ export function readTemplate(look: NumberFormat): Template | TemplateProblem {
  * with tokens treats % as a literal, and the other way round.
  */
 export function numberHead({ prefix, template, separator }: NumberFormat): string {
-  if (template === "") return prefix + separator;
+  if (template === "") return localName(prefix) + separator;
   if (template.includes("{") && template.includes("%")) return "";
   // Every template has a counter.
   const end = template.search(/[{}%]/);
@@ -28,7 +29,7 @@ export function numberHead({ prefix, template, separator }: NumberFormat): strin
   const token = ["{PREFIX}", "%s"].find((one) => rest.startsWith(one));
   if (token === undefined) return before;
   const [behind = ""] = rest.slice(token.length).split(/[{}%]/, 1);
-  return before + prefix + behind;
+  return before + localName(prefix) + behind;
 }
 
 /** The template of a definition that has been validated. */
@@ -41,7 +42,7 @@ export function templateOf(definition: NumberFormat): Template {
 function itemsOf(look: NumberFormat): readonly TemplateItem[] | TemplateProblem {
   if (look.template === "") {
     return mergeLiterals([
-      { kind: "literal", text: look.prefix + look.separator },
+      { kind: "literal", text: localName(look.prefix) + look.separator },
       { kind: "counter", width: look.padding },
     ]);
   }

@@ -193,6 +193,12 @@ export const DEFINITION_SETTINGS = {
     initial: false,
     needs: "documentRequired",
   },
+  perTenant: {
+    purpose: "Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX",
+    kind: "flag",
+    initial: false,
+    needs: "tenants",
+  },
 } as const satisfies Readonly<Record<string, SettingRule>>;
 
 export type SnakeCase<Name extends string> = Name extends `${infer First}${infer Others}`
@@ -249,13 +255,13 @@ export interface ZoneTransition {
 
 /** The settings that all series of a sequence share. Immutable: a change creates a new version. */
 export interface Definition extends DefinitionSettings {
-  /** 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot. */
+  /** 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot; after its tenant, if it has one (../tenants.ts). */
   readonly prefix: string;
   /** The zone's expanded transitions, ascending; empty for UTC. Apply never asks the platform. */
   readonly zoneTransitions: readonly ZoneTransition[];
   /** 1 for the first version. */
   readonly version: number;
-  /** True if it was defined, false if a draw created it. */
+  /** True if it was defined or copied for a tenant, false if a draw created it with the defaults. */
   readonly explicit: boolean;
   /** A time zone was set explicitly, for it or for the whole cluster; false where that was before `chosenZones`. */
   readonly hasChosenZone: boolean;

@@ -1,3 +1,4 @@
+import { tenantOf } from "../tenants.js";
 import { type NumberFormat, numberHead, templateOf } from "./definition-template.js";
 import { type Cell, cellsOf, commonText, mayBegin } from "./template/overlap.js";
 import { PADDING_MAX } from "./template/parser.js";
@@ -75,15 +76,20 @@ export class NumbersInUse {
   }
 
   /**
-   * A number that another sequence could also produce; undefined if there is none or the format is unchanged.
+   * A number that another sequence of its tenant could also produce; undefined if there is none or the format is unchanged.
    * @param pause yields to the event loop, since there may be hundreds of thousands of sequences
+   * @param counts selects the sequences to compare with
    */
-  async sharedBy(definition: NumberFormat, pause: () => Promise<void>): Promise<SharedNumber | undefined> {
+  async sharedBy(
+    definition: NumberFormat,
+    pause: () => Promise<void>,
+    counts = (_other: string) => true,
+  ): Promise<SharedNumber | undefined> {
     const { prefix } = definition;
     const before = this.formatOf(prefix);
     if (before !== undefined && isSameFormat(before, definition)) return undefined;
     const own = formatPattern(definition);
-    const isOther = (other: string) => other !== prefix;
+    const isOther = (other: string) => other !== prefix && tenantOf(other) === tenantOf(prefix) && counts(other);
     const shared = await this.#sharedBy(own, isOther, pause);
     if (shared !== undefined || this.#others === undefined) return shared;
     return this.#others.#sharedBy(own, (other) => isOther(other) && !this.has(other), pause);
@@ -115,9 +121,9 @@ export function isSameFormat(a: Style, b: Style): boolean {
   return a.template === b.template && a.padding === b.padding && a.separator === b.separator;
 }
 
-/** Whether two sequences with these formats could produce the same number. */
+/** Whether two sequences with these formats could produce the same number for one tenant. */
 export function mayOverlap(a: NumberFormat, b: NumberFormat): boolean {
-  return commonText(formatPattern(a), formatPattern(b)) !== undefined;
+  return tenantOf(a.prefix) === tenantOf(b.prefix) && commonText(formatPattern(a), formatPattern(b)) !== undefined;
 }
 
 /** The pattern of the definition's numbers, with counters of their intended width. */

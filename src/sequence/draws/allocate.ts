@@ -3,7 +3,7 @@ import { pendingSkip } from "../commands/restore.js";
 import { closedProblem } from "../definition/closed-periods.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
-import { buildSequence, initialDefinition } from "../definition-checks/validate.js";
+import { buildSequence, initialDefinition, tenantCopy } from "../definition-checks/validate.js";
 import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
 import { lowestFree, pooledDay, putIntoPool, type Reuse, reuseLimits, takeFromPool } from "../slots/pool.js";
@@ -18,6 +18,7 @@ import { appendRange, applyFloor, type NumberRange, nextCounter, roomFrom, type 
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
+import { localName } from "../tenants.js";
 import {
   backdatingProblem,
   type DrawPlace,
@@ -240,10 +241,18 @@ export function createSequence(state: SequenceState, sequence: Sequence, rules: 
   if (rules.typoChecks) state.indexLetterCase(sequence.definition.prefix);
 }
 
-/** A default sequence for an unknown prefix. It is only stored once the draw succeeds. */
+/** The sequence for an unknown prefix. It is only stored once the draw succeeds. */
 function newSequence(state: SequenceState, prefix: string, context: CommandContext): Sequence | Refused {
-  const problem = prefixProblem(prefix);
+  const problem = prefixProblem(prefix, context.rules);
   if (problem !== undefined) return problem;
+  const copy = tenantCopy(state, prefix, context.time);
+  if (copy !== undefined) return buildSequence(state, copy, context);
+  // The default format would be a guess: the caller most likely expects that of the sequence with the same name.
+  const name = localName(prefix);
+  const namesake =
+    name === prefix ? undefined : (state.sequence(name)?.definition.prefix ?? state.sequenceInOtherCase(name));
+  if (namesake === name) return refused("NOT_FOUND", "prefix", "notPerTenant", { prefix, name });
+  if (namesake !== undefined) return refused("NOT_FOUND", "prefix", "otherLetterCase", { prefix, meant: namesake });
   const { autoCreate } = state.settings() ?? DEFAULT_SETTINGS;
   if (!autoCreate) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const meant = context.rules.typoChecks ? state.sequenceInOtherCase(prefix) : undefined;

@@ -1,5 +1,6 @@
 import type { Refused } from "../rejection.js";
 import { invalid, refused } from "../rejection.js";
+import { selects } from "../tenants.js";
 
 /** One of a caller's keys. Only its digest is stored. */
 export interface HeldKey {
@@ -12,7 +13,7 @@ export interface HeldKey {
 }
 
 export interface KeyLimits {
-  /** The sequences that it may change and read; empty: all. */
+  /** The sequences that it may change and read, as prefixes or patterns (../tenants.ts); empty: all. */
   readonly prefixes: readonly string[];
   /** The sites that it may change; empty: all, including draws without a site. */
   readonly sites: readonly string[];
@@ -128,7 +129,7 @@ export function keyProblem(
     const own = [...limits.prefixes, ...limits.sites];
     return refused("FORBIDDEN", "", "keyNotForCluster", { name, own });
   }
-  if (limits.prefixes.length > 0 && !limits.prefixes.includes(prefix)) {
+  if (limits.prefixes.length > 0 && !limits.prefixes.some((pattern) => selects(pattern, prefix))) {
     return refused("FORBIDDEN", "prefix", "keyOtherSequence", { name, prefixes: limits.prefixes, prefix });
   }
   if (limits.sites.length === 0 || limits.sites.includes(about.site())) return undefined;

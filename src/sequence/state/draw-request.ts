@@ -1,7 +1,9 @@
 import { type CivilDate, parseCivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import type { ScopeValues } from "../definition/template/template.js";
+import { NEWEST_RULES } from "../levels.js";
 import { invalid, type Refused } from "../rejection.js";
+import { tenantOf } from "../tenants.js";
 import { isPrefix } from "../text.js";
 import type { NormalForms } from "./normalize.js";
 import type { Provenance } from "./provenance.js";
@@ -71,7 +73,7 @@ export function drawProblem(draw: Pick<Draw, "count" | "documentDate">): Refused
   return undefined;
 }
 
-export function prefixProblem(prefix: string): Refused | undefined {
-  if (isPrefix(prefix)) return undefined;
+export function prefixProblem(prefix: string, rules = NEWEST_RULES): Refused | undefined {
+  if (isPrefix(prefix) && (rules.tenants || tenantOf(prefix) === "")) return undefined;
   return invalid("prefix", "invalidPrefix");
 }

@@ -1,3 +1,4 @@
+import { tenantProblem } from "../../api/endpoint/restricted-keys.js";
 import { addDialectRoutes } from "../../api/rest/route.js";
 import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
 import { Problem } from "../../api/schema/problem.js";
@@ -38,6 +39,7 @@ function register(app: RestApp, options: ShopDependencies & Reporting): void {
   startUserChecks(app, options);
   // Every node that takes orders has this port.
   releaseHeld(app, options);
+  app.addHook("preValidation", (request, _reply, done) => done(tenantProblem(request)));
   app.addHook("preHandler", async ({ isRestricted, method, routeOptions, principal, body }) => {
     const { hold_seconds: holdSeconds } = Object(body);
     // Apply checks whether a restricted key may draw the invoice number, but a held order draws none yet.

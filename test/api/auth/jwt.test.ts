@@ -190,3 +190,24 @@ t.test("REST and gRPC accept tokens, and say what is missing", async (t) => {
   const request = GetNextRequest.fromPartial({ prefix: "SG" });
   t.match(await responseOf((done) => grpc.client.getNext(request, metadata, done)), { fullNumber: "SG000001" });
 });
+
+t.test("the tenant claim restricts a token, and only administrators may omit it", async (t) => {
+  const { settings } = await provider(t);
+  const tokens = new Tokens({ ...settings, tenantClaim: "org_id" });
+  const access = new ApiKeys({ clients: [], admins: [] }, undefined, tokens);
+  const authorise = async (claims: JWTPayload, role: "drawer" | "administrator" = "drawer") =>
+    access.authorise(undefined, role, await tokens.bearer(await token({ claims })));
+  t.match(await authorise({ org_id: "acme" }), { isRestricted: true, readablePrefixes: ["acme:*"] });
+  t.match(await authorise({ org_id: [42, "b"] }), { readablePrefixes: ["42:*", "b:*"] });
+  for (const tenant of [undefined, null, "", "*", [], "a:b", { id: "a" }, 1.5]) {
+    t.match(await authorise({ org_id: tenant }), { ok: false, refusal: { detail: /org_id must name a tenant/ } });
+  }
+  t.match(await authorise({ roles: "administrator" }, "administrator"), { ok: true, readablePrefixes: undefined });
+  t.match(await authorise({ roles: "administrator", org_id: "acme" }, "administrator"), { ok: false });
+
+  const { app } = await startTestServer(t, { access });
+  const headers = { authorization: `Bearer ${await token({ claims: { org_id: "acme" } })}` };
+  t.match(await call(app, { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "rival:INV" } }), {
+    status: 403,
+  });
+});

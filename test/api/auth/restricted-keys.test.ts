@@ -1,5 +1,6 @@
 import type { InjectOptions } from "fastify";
 import t, { type Test } from "tap";
+import { localName } from "../../../src/sequence/tenants.js";
 import { shopRoutes } from "../../../src/shop/api/rest-scope.js";
 import { stockOf } from "../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../shop/api/orders/services.js";
@@ -26,7 +27,7 @@ function callsAbout(prefix: string, document: Answer["body"]): readonly InjectOp
       const url = path.replace("{prefix}", prefix).replace(/\{\w+\}/, id);
       const [content] = Object.values(requestBody?.content ?? {});
       const own = (name: string, value: unknown) =>
-        name === "prefix" ? prefix : name === "full_number" ? `${prefix}-4242` : value;
+        name === "prefix" ? prefix : name === "full_number" ? `${localName(prefix)}-4242` : value;
       return {
         method: method.toUpperCase() as "GET",
         url: isAsked ? `${url}?prefix=${prefix}` : url,
@@ -39,15 +40,15 @@ function callsAbout(prefix: string, document: Answer["body"]): readonly InjectOp
 }
 
 /** ZETA has numbers that show wherever they are told, and so does the one that the key is restricted to. */
-async function restrictedServer(t: Test, prefixes = ["INV"]) {
+async function restrictedServer(t: Test, prefixes = ["INV"], sequences = ["INV", "ZETA"]) {
   const { backend: orders, replica } = await startServices(t);
   const server = await startServerWithKeys(t, {
     plugins: [shopRoutes({ orders, stock: stockOf(replica) })],
     demo: { kill: () => undefined },
     keyTokens: { issue: async () => ({ token: "", seconds: 0 }) },
   });
-  for (const prefix of ["INV", "ZETA"]) {
-    await server.asked("POST", `/config/${prefix}`, { format_template: `${prefix}-{SEQ:4}` });
+  for (const prefix of sequences) {
+    await server.asked("POST", `/config/${prefix}`, { format_template: "{PREFIX}-{SEQ:4}" });
     await server.asked("POST", `/reset/${prefix}`, { new_value: 4241, reason: "to be seen" });
     await server.asked("POST", "/next", { prefix });
   }
@@ -67,7 +68,7 @@ t.test("a key that is restricted to sequences learns nothing of another one from
   }
 });
 
-t.test("nor is it refused what it may do by any of them", async (t) => {
+t.test("a restricted key can make every call about its own sequences", async (t) => {
   // Calls of the older service for sites mean INVOICE where they name none.
   const { document, asShop } = await restrictedServer(t, ["INV", "INVOICE"]);
   for (const one of callsAbout("INV", document)) {
@@ -76,10 +77,41 @@ t.test("nor is it refused what it may do by any of them", async (t) => {
   }
 });
 
-t.test("nor whose numbers its own would be like", async (t) => {
+t.test("overlap errors don't name sequences that the key can't read", async (t) => {
   const { asShop } = await restrictedServer(t);
   const definition = { format_template: "ZETA-{SEQ:4}" };
   const { statusCode, body } = await asShop({ method: "POST", url: "/api/v1/config/INV", payload: definition });
   t.equal(statusCode, 409);
   t.match(body, /INV and another sequence could both write numbers/);
+});
+
+t.test("a tenant's key finds no trace of another tenant in any call", async (t) => {
+  const { document, asShop, asked } = await restrictedServer(t, ["acme:*"], ["acme:INV", "rival:ZETA"]);
+  await asked("POST", "/next", { prefix: "rival:INV", document_ref: "rival-1" });
+  const responses = async (prefix: string) => {
+    const texts: string[] = [];
+    for (const one of callsAbout(prefix, document)) {
+      const { statusCode, body } = await asShop(one);
+      const text = body
+        .replace(/"(request_id|timestamp|ticket)":"[^"]*"/g, "")
+        .replaceAll(prefix, "PREFIX")
+        .replaceAll(encodeURIComponent(prefix), "PREFIX");
+      t.notMatch(text, /rival|ZETA/, `${one.method} ${String(one.url)}`);
+      if (statusCode >= 400) texts.push(`${statusCode} ${text}`);
+    }
+    return texts;
+  };
+  t.same(await responses("rival:INV"), await responses("nobody:INV"), "errors don't tell whether a tenant exists");
+  for (const prefix of ["rival:ZETA", "rival:*", "*:INV", "*:*", "acme:*", "acme:INV"]) await responses(prefix);
+  for (const url of [
+    "numbers?full_number=ZETA-4242",
+    "numbers?counter=4242",
+    "audit?document_ref=rival-1",
+    "validate?",
+  ]) {
+    t.match(await asShop({ url: `/api/v1/${url}` }), { statusCode: 403 }, url);
+    t.notMatch((await asShop({ url: `/api/v1/${url}&prefix=acme:*` })).body, /rival/, url);
+  }
+  t.match(await asShop({ url: "/api/v1/orders" }), { statusCode: 403 }, "the shop has no tenants");
+  t.match((await asked("GET", "/status/rival:INV")).body, { total_generated: 1 }, "nothing was changed");
 });

@@ -2,6 +2,7 @@ import { Metadata, type MethodDefinition, type ServiceError } from "@grpc/grpc-j
 import t, { type Test } from "tap";
 import { EventFeed } from "../../../src/api/events/feed.js";
 import { services } from "../../../src/api/grpc-server.js";
+import { localName } from "../../../src/sequence/tenants.js";
 import { stockService } from "../../../src/shop/api/grpc/stock-rpcs.js";
 import { LoneReplica, stockOf } from "../../shop/api/inventory/stock-edge.js";
 import { startTestServer } from "../harness/grpc.js";
@@ -16,7 +17,7 @@ function about(prefix: string, { requestDeserialize }: MethodDefinition<unknown,
   const named: Fields = {
     prefix,
     numberSequence: prefix,
-    fullNumber: `${prefix}-4242`,
+    fullNumber: `${localName(prefix)}-4242`,
     reason: "to see it",
     ttlSeconds: 60n,
     numbers: [{ fullNumber: `${prefix}-4243` }],
@@ -29,10 +30,10 @@ function about(prefix: string, { requestDeserialize }: MethodDefinition<unknown,
   return { ...empty, ...counted, ...Object.fromEntries(Object.entries(named).filter(([name]) => name in empty)) };
 }
 
-async function heldCaller(t: Test) {
+async function heldCaller(t: Test, prefixes = ["INV"], sequences = ["INV", "ZETA"]) {
   const { backend, access, asked, make } = await startServerWithKeys(t);
-  for (const prefix of ["INV", "ZETA"]) {
-    await asked("POST", `/config/${prefix}`, { format_template: `${prefix}-{SEQ:4}` });
+  for (const prefix of sequences) {
+    await asked("POST", `/config/${prefix}`, { format_template: "{PREFIX}-{SEQ:4}" });
     await asked("POST", `/reset/${prefix}`, { new_value: 4241, reason: "to be seen" });
     await asked("POST", "/next", { prefix });
   }
@@ -43,7 +44,7 @@ async function heldCaller(t: Test) {
   const plugins = [stockService(stock)];
   const { raw } = await startTestServer(t, { backend, access, plugins });
   const metadata = new Metadata();
-  metadata.set("x-api-key", await make("shop", "operator", { prefixes: ["INV"] }));
+  metadata.set("x-api-key", await make("shop", "operator", { prefixes }));
   const { signal } = new AbortController();
   const parts = { backend, feed: new EventFeed(backend), plugins, signer: ownSigner() };
   const methods = services({ ...parts, version: "1", leaving: signal }, signal).flatMap(([definition]) =>
@@ -86,7 +87,22 @@ t.test("a key that is restricted to sequences learns nothing of another one from
   }
 });
 
-t.test("nor is it refused what it may do by any of them", async (t) => {
+t.test("a restricted key can call every RPC about its own sequences", async (t) => {
   const { methods, answerTo } = await heldCaller(t);
   for (const method of methods) t.notMatch(await answerTo(method, "INV"), /restricted to INV/, method.path);
+});
+
+t.test("a tenant's key finds no trace of another tenant in any RPC", async (t) => {
+  const { methods, answerTo } = await heldCaller(t, ["acme:*"], ["acme:INV", "rival:ZETA"]);
+  for (const prefix of ["rival:ZETA", "rival:*", "*:*", "acme:*", "acme:INV", ""]) {
+    for (const method of methods) {
+      const answer = await answerTo(method, prefix);
+      // A rejection repeats the prefix that the caller sent.
+      const told =
+        prefix === ""
+          ? answer
+          : answer.replaceAll(`may not read ${prefix}`, "").replaceAll(`may not change ${prefix}`, "");
+      t.notMatch(told, /rival|ZETA|MUG/, `${method.path} about ${prefix}`);
+    }
+  }
 });

@@ -14,7 +14,8 @@ import { holds } from "../../sequence/holds.js";
 const KEYS = { clients: [{ name: "erp", key: "key-1" }], admins: [{ name: "ops", key: "key-2" }] };
 const TOKENS = {
   areNeeded: true,
-  bearer: async (token: string) => ({ principal: `token:${token}`, role: "drawer" }) as const,
+  bearer: async (token: string) =>
+    ({ principal: `token:${token}`, role: "drawer", ...(token === "acme" && { tenants: [token] }) }) as const,
 };
 
 /** Connects a forwarder to a recording backend. Messages are copied, as between processes. */
@@ -102,4 +103,11 @@ t.test("what a caller sent is sealed where its name would stand", (t) => {
     }),
   );
   t.end();
+});
+
+t.test("a forwarded draw is rejected outside its token's tenant", async (t) => {
+  const { credentials, proposed, propose } = joined();
+  const sealed = credentials.authorise(undefined, "drawer", await credentials.tokens?.bearer("acme"));
+  await t.rejects(propose(sealed.ok ? sealed.principal : ""), { code: "FORBIDDEN" });
+  t.same(proposed, []);
 });

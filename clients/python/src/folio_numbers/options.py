@@ -311,6 +311,8 @@ class ConfigChange(TypedDict, total=False):
     description: Optional[str]
     #: Draws without a document_ref are refused.
     document_required: Optional[bool]
+    #: Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX.
+    per_tenant: Optional[bool]
 
 
 class UpdateOptions(CallOptions, total=False):

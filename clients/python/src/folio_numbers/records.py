@@ -138,6 +138,8 @@ class SequenceConfig:
     version: int
     #: Draws without a document_ref are refused.
     document_required: bool = False
+    #: Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX.
+    per_tenant: bool = False
 
 
 def sequence_config_of(message: wire.ConfigInfo) -> SequenceConfig:
@@ -168,6 +170,7 @@ def sequence_config_of(message: wire.ConfigInfo) -> SequenceConfig:
         description=message.description,
         version=message.version,
         document_required=message.document_required,
+        per_tenant=message.per_tenant,
     )
 
 

@@ -1,5 +1,6 @@
 import { type ApiKeys, type Authorisation, tokenIn } from "../../auth/api-keys.js";
 import type { Role } from "../../auth/roles.js";
+import { tenantProblem } from "../../endpoint/restricted-keys.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
 
 interface Credentials {
@@ -32,6 +33,8 @@ export class ClusterCallers {
     if (bearer === undefined && !access.isHeldByCluster(key)) return undefined;
     const found = access.authorise(key, needed, bearer);
     if (!found.ok) throw authProblem(found);
+    const ofTenant = tenantProblem(found);
+    if (ofTenant !== undefined) throw ofTenant;
     if (found.isRestricted === true && needed !== "reader") {
       const why = `the key of ${found.principal} is restricted to some sequences or sites, and can't make changes at this port`;
       throw new Problem("FORBIDDEN", why, { principal: found.principal });

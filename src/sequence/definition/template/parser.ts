@@ -3,6 +3,7 @@ import { NEWEST_RULES, supports } from "../../levels.js";
 import type { MessageId } from "../../messages.js";
 import type { Said } from "../../rejection.js";
 import { phrase } from "../../rejection.js";
+import { localName } from "../../tenants.js";
 import { isPrintable } from "../../text.js";
 import type { CheckAlgorithm } from "./check-digits.js";
 import type { DateToken, ScopeField, TemplateItem, TemplateProblem } from "./template.js";
@@ -76,8 +77,9 @@ export function readNotation(template: string, prefix: string, rules = NEWEST_RU
   if (!isPrintable(template)) return problem("templateUnprintable");
   const hasTokens = TOKEN.test(template);
   if (hasTokens && DIRECTIVE.test(template)) return problem("templateMixed");
+  const name = localName(prefix);
   const pieces =
-    hasTokens || !template.includes("%") ? tokenPieces(template, prefix, rules) : printfPieces(template, prefix);
+    hasTokens || !template.includes("%") ? tokenPieces(template, name, rules) : printfPieces(template, name);
   if ("problem" in pieces) return pieces;
   const counters = pieces.filter(isCounter).length;
   if (counters === 0) return problem("noCounter");

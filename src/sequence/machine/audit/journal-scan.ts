@@ -2,6 +2,7 @@ import { readJournal } from "../../../raft/state-machine/journal.js";
 import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { AuditFilter } from "../../query.js";
+import { isPattern } from "../../tenants.js";
 import { auditIndexOf, auditRange } from "../codec/row-keys.js";
 
 /** A range of entries, both ends included; empty if `last` is before `first`. */
@@ -67,7 +68,7 @@ async function entriesWithin(
     const within = among.filter((index) => index >= first && index <= last);
     return newestFirst ? within.reverse() : within;
   }
-  if (prefix === undefined || last - first < NEAR) {
+  if (prefix === undefined || isPattern(prefix) || last - first < NEAR) {
     const length = Math.min(last - first + 1, ENTRIES_PER_STEP);
     return Array.from({ length }, (_, place) => (newestFirst ? last - place : first + place));
   }

@@ -14,6 +14,7 @@ import {
 import { messageIdOf } from "../../state/idempotency-record.js";
 import { normalForms, normalizedDocument } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
+import { selects } from "../../tenants.js";
 import { CLUSTER } from "../../text.js";
 import { decodeProvenance, NO_PROVENANCE, prefixOfCommand } from "../codec/commands.js";
 import type { SequenceMachine } from "../sequence-machine.js";
@@ -178,7 +179,7 @@ export class AuditReader {
 
   #isAbout(command: JournaledCommand, prefix: string | undefined): boolean {
     if (command.machine !== this.#machine.id || command.record.length === 0) return false;
-    return prefix === undefined || (prefixOfCommand(command.payload) ?? CLUSTER) === prefix;
+    return prefix === undefined || selects(prefix, prefixOfCommand(command.payload) ?? CLUSTER);
   }
 }
 

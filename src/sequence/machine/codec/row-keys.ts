@@ -3,10 +3,11 @@ import { indexKey } from "../../../raft/state-machine/journal.js";
 import type { RowRange } from "../../../raft/state-machine/state-machine.js";
 import type { KeyScope } from "../../state/idempotency-record.js";
 import type { Series } from "../../state/series.js";
+import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js";
 
 /**
  * The keys of the domain's rows, in printable ASCII. "/" separates the parts, and no escaped part contains it. Numbers
- * have a fixed width where their order matters.
+ * have a fixed width where their order matters. In m1/d, m1/v and m1/x, a prefix with a tenant starts with "~".
  *
  * | key | row |
  * |---|---|
@@ -54,22 +55,37 @@ const WIDTH = 16;
 export type SeriesPlace = Pick<Series, "prefix" | "period" | "scopeKey">;
 
 export function definitionKey(prefix: string): string {
-  return `m1/d/${prefix}`;
+  return `m1/d/${sortKey(prefix)}`;
 }
 
-/** Definitions by prefix, ascending, after the given one, of those whose prefix begins with `start`. */
-export function definitionRange(after: string, start = ""): RowRange {
+/**
+ * Definitions in the order of `sortKey`, after the given one, of those whose prefix begins with `start`.
+ * @param pattern narrows the range to its tenant, but not to its name
+ */
+export function definitionRange(after: string, start = "", pattern?: string): RowRange {
+  const { gte, lt } = tenantRange("m1/d", pattern);
   // "!" sorts before everything that a prefix may go on with, "~" after it.
-  return { gte: after < start ? `m1/d/${start}` : after === "" ? "m1/d/" : `m1/d/${after}!`, lt: `m1/d/${start}~` };
+  const first = [gte, definitionKey(start), after === "" ? gte : `${definitionKey(after)}!`].sort().at(-1) ?? gte;
+  const end = start === "" ? lt : ([lt, `${definitionKey(start)}~`].sort()[0] ?? lt);
+  return { gte: first, lt: [first, end].sort()[1] ?? end };
+}
+
+/** The rows of the pattern's tenant, or of all sequences, in a table that is ordered by `sortKey`. */
+function tenantRange(table: string, pattern: string | undefined): RowRange {
+  if (pattern === undefined) return { gte: `${table}/`, lt: `${table}0` };
+  const tenant = tenantOf(pattern);
+  if (tenant === "") return { gte: `${table}/`, lt: `${table}/~` };
+  if (tenant === ANY) return { gte: `${table}/~`, lt: `${table}0` };
+  return { gte: `${table}/~${tenant}:`, lt: `${table}/~${tenant};` };
 }
 
 export function versionKey(prefix: string, version: number): string {
-  return `m1/v/${prefix}/${fixed(version)}`;
+  return `m1/v/${sortKey(prefix)}/${fixed(version)}`;
 }
 
-/** Earlier versions of all definitions. */
-export function versionRange(): RowRange {
-  return { gte: "m1/v/", lt: "m1/v0" };
+/** Earlier versions of the definitions of the pattern's tenant. */
+export function versionRange(pattern: string): RowRange {
+  return tenantRange("m1/v", pattern);
 }
 
 export function ledgerKey(prefix: string): string {
@@ -82,21 +98,21 @@ export function closingsKey(prefix: string): string {
 
 export function letterCaseKey(prefix: string): string {
   // Prefixes are ASCII, so this doesn't depend on the platform's Unicode tables.
-  return `m1/c/${prefix.toLowerCase()}`;
+  return `m1/c/${withTenant(tenantOf(prefix), localName(prefix).toLowerCase())}`;
 }
 
 export function formerKey(prefix: string): string {
-  return `m1/x/${prefix}`;
+  return `m1/x/${sortKey(prefix)}`;
 }
 
-/** Deleted sequences by prefix, ascending, after the given one, including those that were created again. */
-export function formerRange(after: string): RowRange {
-  return { gte: after === "" ? "m1/x/" : `m1/x/${after}!`, lt: "m1/x0" };
+/** The deleted sequences of the pattern's tenant, or all, including those that were created again. */
+export function formerRange(pattern: string | undefined): RowRange {
+  return tenantRange("m1/x", pattern);
 }
 
-/** The prefix in the key of a definition or of a deleted sequence. */
+/** The prefix in the key of a definition, a deleted sequence or a chain head. */
 export function prefixOfKey(key: string): string {
-  return key.slice("m1/d/".length);
+  return key.slice("m1/d/".length).replace("~", "");
 }
 
 export function seriesKey(series: SeriesPlace): string {

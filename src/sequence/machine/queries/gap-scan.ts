@@ -16,6 +16,7 @@ import { marksOfShortRun, runFrom, type SlotMark, stateOf } from "../../slots/sl
 import type { NumberRange, Segment, Series } from "../../state/series.js";
 import { indexFrom, type SlotRange, sizeOf, within } from "../../state/slot-ranges.js";
 import type { SlotState } from "../../state/slot-states.js";
+import { sortKey } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
 import { marksKey, marksRangeFrom, marksRangeUpTo, seriesKey, seriesRange } from "../codec/row-keys.js";
 import { decodeMarks, seriesOfRow } from "../codec/rows.js";
@@ -166,10 +167,8 @@ export class GapScan {
   }
 
   async *#seriesBehind({ prefix, after }: Pick<ValidationQuery, "prefix" | "after">): AsyncGenerator<Series> {
-    const prefixes =
-      prefix === undefined ? eachPrefix(this.#state, this.#machine.tables, this.#pause) : [prefix].values();
-    for await (const one of prefixes) {
-      if (after !== undefined && one < after.prefix) continue;
+    for await (const one of eachPrefix(this.#state, this.#machine.tables, prefix, this.#pause)) {
+      if (after !== undefined && sortKey(one) < sortKey(after.prefix)) continue;
       const from = one === after?.prefix ? after : undefined;
       for await (const series of this.seriesOf(one, from)) {
         if (from?.period !== series.period || from.scopeKey !== series.scopeKey) yield series;

@@ -1,7 +1,9 @@
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { type NumberSlot, readNumber, slotsOfNumber } from "../../format/parse.js";
 import type { AuditRecord, CounterQuery, FoundNumber, NumberQuery } from "../../query.js";
+import { FOUND_MAX } from "../../query.js";
 import type { SlotState } from "../../state/slot-states.js";
+import { ANY, isOneSequence, selects, tenantOf } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { documentDate, SlotHistory, type SlotLife } from "./slot-history.js";
@@ -40,7 +42,7 @@ export class NumberSearch {
 
   /** @throws StorageFailure when the state cannot be read */
   find(query: NumberQuery, steadyTime: number, pause: Pause): Promise<readonly FoundNumber[]> {
-    if (query.prefix !== undefined)
+    if (isOneSequence(query.prefix))
       return this.#look(pause, (lives) => this.#find(query, steadyTime, { lives, pause }));
     // Skip the search if the caller has left by its turn.
     const found = this.#turn
@@ -80,13 +82,20 @@ export class NumberSearch {
     const numbers: FoundNumber[] = [];
     // Numbers are stored in NFC, except those from before texts were normalized.
     for (const text of new Set([fullNumber, fullNumber.normalize("NFC")])) {
-      const prefixes = prefix === undefined ? await this.#machine.knownNumbers.writersOf(text, pause) : [prefix];
-      for (const one of prefixes) {
+      for (const one of await this.#writers(text, prefix, pause)) {
+        if (numbers.length >= FOUND_MAX) return numbers;
         numbers.push(...(await this.#findIn(lives, { prefix: one, fullNumber: text, drawsMost }, steadyTime)));
         await pause();
       }
     }
     return numbers;
+  }
+
+  /** The sequences among the selected ones that may have written the text. */
+  async #writers(text: string, pattern: string | undefined, pause: Pause): Promise<readonly string[]> {
+    const among = (tenant: string) => this.#machine.knownNumbers.of(tenant).writersOf(text, pause);
+    if (pattern === undefined) return [...(await among("")), ...(await among(ANY))];
+    return isOneSequence(pattern) ? [pattern] : (await among(tenantOf(pattern))).filter((one) => selects(pattern, one));
   }
 
   async #findIn(

@@ -4,9 +4,12 @@ import { formatPattern, isSameFormat, NumbersInUse } from "../../definition/over
 import type { Cell } from "../../definition/template/overlap.js";
 import { commonText, mayBegin } from "../../definition/template/overlap.js";
 import { issuedPatterns } from "../../definition-checks/uniqueness.js";
+import { tenantCopy } from "../../definition-checks/validate.js";
 import type { Overlap, OverlapsAnswer, OverlapsQuery, SharedNumbersAnswer, SharedNumbersQuery } from "../../query.js";
+import { ANY, localName, selects, tenantOf, withTenant } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
 import type { SequenceMachine } from "../sequence-machine.js";
+import type { KnownNumbers } from "../tables/overlap-cache.js";
 
 /** Work between two pauses, a few milliseconds' worth: this many heads, or fewer patterns. */
 const HEADS_PER_SLICE = 20_000;
@@ -30,13 +33,19 @@ export class OverlapSearch {
     const { knownNumbers, tables } = this.#machine;
     // Read first: apply compares the definition with every format after this count.
     const formatChanges = tables.formatChanges();
-    const numbers = new NumbersInUse(await knownNumbers.read(this.#pause));
+    const byTenant = new Map<string, { readonly known: KnownNumbers; readonly numbers: NumbersInUse }>();
     const shared: (SharedNumber | undefined)[] = [];
     for (const definition of definitions) {
+      const tenant = tenantOf(definition.prefix);
+      const known = byTenant.get(tenant)?.known ?? knownNumbers.of(tenant);
+      const numbers = byTenant.get(tenant)?.numbers ?? new NumbersInUse(await known.read(this.#pause));
+      byTenant.set(tenant, { known, numbers });
       const before = numbers.formatOf(definition.prefix);
       const isNew = before === undefined || !isSameFormat(before, definition);
-      const found = await numbers.sharedBy(definition, this.#pause);
-      shared.push(found ?? (isNew ? await this.#issuedElsewhere(definition, numbers.prefixes()) : undefined));
+      let found = await numbers.sharedBy(definition, this.#pause);
+      if (isNew) found ??= await this.#issuedElsewhere(definition, known, numbers.prefixes());
+      if (isNew && tenant !== "") found ??= await this.#sharedWithFutureCopy(definition, numbers);
+      shared.push(found);
       numbers.add(definition);
       // Comparing each definition with all others takes a while, so yield in between.
       if (definitions.length > 1) await this.#pause();
@@ -44,11 +53,26 @@ export class OverlapSearch {
     return { kind: "sharedNumbers", shared, formatChanges };
   }
 
+  /** A tenant's first draw copies a `perTenant` definition without any check, so its format is taken already. */
+  async #sharedWithFutureCopy(format: NumberFormat, existing: NumbersInUse): Promise<SharedNumber | undefined> {
+    const { knownNumbers, tables } = this.#machine;
+    const copyOf = (name: string) => withTenant(tenantOf(format.prefix), name);
+    const isAhead = (name: string) =>
+      existing.formatOf(copyOf(name)) === undefined && tables.sequence(name)?.definition.perTenant === true;
+    const shared = await knownNumbers.read(this.#pause);
+    const found = await shared.sharedBy({ ...format, prefix: localName(format.prefix) }, this.#pause, isAhead);
+    return found && { ...found, prefix: copyOf(found.prefix) };
+  }
+
   /** @param redefined sequences whose format in force is about to become an earlier one */
-  async #issuedElsewhere(format: NumberFormat, redefined: Iterable<string>): Promise<SharedNumber | undefined> {
+  async #issuedElsewhere(
+    format: NumberFormat,
+    known: KnownNumbers,
+    redefined: Iterable<string>,
+  ): Promise<SharedNumber | undefined> {
     const own = formatPattern(format);
     const candidates = new Set(redefined);
-    for (const [prefix, heads] of this.#machine.knownNumbers.formerHeads) {
+    for (const [prefix, heads] of known.formerHeads) {
       if (heads.some((head) => mayBegin(own, head))) candidates.add(prefix);
       if (this.#isSliceOver(heads.length)) await this.#pause();
     }
@@ -62,16 +86,26 @@ export class OverlapSearch {
   }
 
   /** Lists the overlaps that no caller has allowed. */
-  async unallowed({ limit }: OverlapsQuery): Promise<OverlapsAnswer> {
-    const numbers = await this.#machine.knownNumbers.read(this.#pause);
+  async unallowed({ limit, pattern }: OverlapsQuery): Promise<OverlapsAnswer> {
+    const { knownNumbers } = this.#machine;
+    if (pattern !== undefined) return this.#unallowed(knownNumbers.of(tenantOf(pattern)), limit, pattern);
+    const first = await this.#unallowed(knownNumbers, limit);
+    if (!first.isComplete) return first;
+    const rest = await this.#unallowed(knownNumbers.of(ANY), limit - first.overlaps.length);
+    return { ...rest, overlaps: [...first.overlaps, ...rest.overlaps] };
+  }
+
+  async #unallowed(known: KnownNumbers, limit: number, pattern?: string): Promise<OverlapsAnswer> {
+    const numbers = await known.read(this.#pause);
     const overlaps = new Map<string, Overlap>();
     let pairs = 0;
-    for await (const [prefix, others] of this.#startingAlike(numbers)) {
-      const own = this.#patterns(numbers, prefix);
+    for await (const [prefix, others] of this.#startingAlike(known, numbers)) {
+      const own = this.#patterns(known, numbers, prefix);
       for (const other of others) {
         if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#pause();
+        if (pattern !== undefined && !selects(pattern, prefix) && !selects(pattern, other)) continue;
         const prefixes = [prefix, other].sort() as [string, string];
-        const fullNumber = firstCommonText(own, this.#patterns(numbers, other));
+        const fullNumber = firstCommonText(own, this.#patterns(known, numbers, other));
         if (fullNumber !== undefined && !this.#isAllowed(prefixes))
           overlaps.set(prefixes.join(), { prefixes, fullNumber });
         if (overlaps.size > limit || ++pairs > PAIRS_MAX) {
@@ -83,11 +117,13 @@ export class OverlapSearch {
   }
 
   /** Two formats can only overlap if the head of one starts with that of the other. Yields each sequence with those others. */
-  async *#startingAlike(numbers: NumbersInUse): AsyncGenerator<[string, readonly string[]]> {
+  async *#startingAlike(known: KnownNumbers, numbers: NumbersInUse): AsyncGenerator<[string, readonly string[]]> {
     const byHead = new Map<string, string[]>();
     for (const prefix of numbers.prefixes()) {
-      const former = this.#machine.knownNumbers.formerHeads.get(prefix) ?? [];
-      for (const head of new Set([numbers.headOf(prefix) ?? "", ...former])) {
+      const former = known.formerHeads.get(prefix) ?? [];
+      for (const text of new Set([numbers.headOf(prefix) ?? "", ...former])) {
+        // With its tenant in front, a head only starts like others of that tenant.
+        const head = `${tenantOf(prefix)}:${text}`;
         if (byHead.get(head)?.push(prefix) === undefined) byHead.set(head, [prefix]);
       }
       if (this.#isSliceOver(10)) await this.#pause();
@@ -107,12 +143,22 @@ export class OverlapSearch {
     const [a, b] = prefixes.map((prefix) => this.#machine.tables.sequence(prefix)?.ledger);
     // One of them was deleted during the search.
     if (a === undefined || b === undefined) return true;
+    if (this.#areCopies(prefixes) && this.#isAllowed(prefixes.map(localName))) return true;
     return a.overlapAllowedIndex >= Math.max(1, b.createdIndex) || b.overlapAllowedIndex >= Math.max(1, a.createdIndex);
   }
 
-  #patterns(numbers: NumbersInUse, prefix: string): Patterns {
+  /** Whether a tenant's sequences have the formats of `perTenant` definitions, whose allowance then covers them. */
+  #areCopies(prefixes: readonly string[]): boolean {
+    return prefixes.every((prefix) => {
+      const copy = tenantCopy(this.#machine.tables, prefix, 0);
+      const own = this.#machine.tables.sequence(prefix)?.definition;
+      return copy !== undefined && own !== undefined && isSameFormat(copy, own);
+    });
+  }
+
+  #patterns(known: KnownNumbers, numbers: NumbersInUse, prefix: string): Patterns {
     const format = numbers.formatOf(prefix);
-    const issued = this.#machine.knownNumbers.formerHeads.has(prefix) ? this.#issuedPatterns(prefix) : [];
+    const issued = known.formerHeads.has(prefix) ? this.#issuedPatterns(prefix) : [];
     return format === undefined ? [] : [formatPattern(format), ...issued];
   }
 

@@ -1,13 +1,14 @@
 import { NEWEST_LEVEL } from "../../../raft/state-machine/feature-levels.js";
 import { journalKey, linksOfBlock } from "../../../raft/state-machine/journal.js";
-import { scanRows } from "../../../raft/state-machine/row-scan.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
+import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
 import { pendingSkip } from "../../commands/restore.js";
 import { type CivilDate, daysFromCivil } from "../../definition/civil-date.js";
 import { isClosedForGood } from "../../definition/closed-periods.js";
 import { periodOf } from "../../definition/period.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
+import { tenantCopy } from "../../definition-checks/validate.js";
 import { dateProblem, scopeProblem, seriesFloor, validityProblem } from "../../draws/select-series.js";
 import type { NumberRenderers } from "../../format/render.js";
 import type { Rules } from "../../levels.js";
@@ -36,12 +37,13 @@ import { currentCounter, nextCounter, roomFrom, type Series } from "../../state/
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../../state/settings.js";
 import { sizeOf } from "../../state/slot-ranges.js";
+import { isOneSequence, isPattern, selects } from "../../tenants.js";
 import { chainHead } from "../audit/chain.js";
 import { EventCursors } from "../audit/event-cursors.js";
 import { EventNumbers } from "../audit/event-numbers.js";
 import { AuditExport } from "../audit/export.js";
 import { AuditReader, type Pause, type ReadingNode } from "../audit/reader.js";
-import { definitionRange } from "../codec/row-keys.js";
+import { definitionRange, prefixOfKey } from "../codec/row-keys.js";
 import { decodeDefinition } from "../codec/rows.js";
 import type { Moment } from "../dry-run.js";
 import { dryRun, dryRunCorrection, dryRunImport } from "../dry-run.js";
@@ -126,7 +128,7 @@ export class SequenceQueries {
     pause: Pause = this.#node.pause,
   ): Promise<QueryAnswer> {
     const rules = rulesAt(level);
-    if (query.kind === "definitions") return this.#definitions(query);
+    if (query.kind === "definitions") return this.#definitions(query, pause);
     if (query.kind === "dryRun") return this.#dryRun(query, now);
     if (query.kind === "sharedNumbers") return new OverlapSearch(this.#machine, this.#node.pause).check(query);
     if (query.kind === "overlaps") {
@@ -154,11 +156,11 @@ export class SequenceQueries {
   async #ofSequence(query: SequenceQuery, now: number, rules: Rules, pause: Pause): Promise<QueryAnswer> {
     const { prefix } = query;
     const sequence = prefix === undefined ? undefined : this.#tables.sequence(prefix);
-    if (query.kind === "validation" && (prefix === undefined || sequence !== undefined)) {
+    if (query.kind === "validation" && (!isOneSequence(prefix) || sequence !== undefined)) {
       return this.#survey(pause).validate(query, this.#steadyTime(now));
     }
     if (sequence === undefined || query.kind === "validation") {
-      return this.#absent(prefix ?? "");
+      return this.#absent(prefix ?? "", now);
     }
     switch (query.kind) {
       case "status":
@@ -174,7 +176,7 @@ export class SequenceQueries {
       case "document":
         return { kind: "document", drawn: numbersOfDocument(this.#tables, query, rules) };
       case "definition":
-        return { kind: "definition", definition: sequence.definition };
+        return this.#definition(sequence, query.version);
       case "closings":
         return { kind: "closings", closings: sequence.closings };
       case "period":
@@ -190,13 +192,20 @@ export class SequenceQueries {
     }
   }
 
-  #absent(prefix: string): QueryAnswer {
+  #definition({ definition }: Sequence, version = definition.version): QueryAnswer {
+    if (version > definition.version) return { kind: "absent" };
+    return { kind: "definition", definition: this.#tables.definitionVersion(definition.prefix, version) };
+  }
+
+  #absent(prefix: string, now: number): QueryAnswer {
+    const copy = tenantCopy(this.#tables, prefix, now);
     const wasDeleted = this.#tables.formerSequence(prefix) !== undefined;
     const { autoCreate } = this.#tables.settings() ?? DEFAULT_SETTINGS;
     return {
       kind: "absent",
       ...(wasDeleted ? { wasDeleted } : {}),
-      ...(autoCreate ? {} : { needsDefinition: true }),
+      ...(autoCreate || copy !== undefined ? {} : { needsDefinition: true }),
+      ...(copy && { copy }),
     };
   }
 
@@ -248,7 +257,7 @@ export class SequenceQueries {
   /** Reads a page of the audit trail, even for a deleted sequence. */
   async #auditTrail(query: AuditQuery, pause: Pause): Promise<QueryAnswer> {
     const { prefix } = query;
-    if (prefix !== undefined && !this.#wasUsed(prefix)) return { kind: "absent" };
+    if (prefix !== undefined && !isPattern(prefix) && !this.#wasUsed(prefix)) return { kind: "absent" };
     const { records, next } = await this.#audit.page(query, pause);
     return { kind: "audit", records, next };
   }
@@ -378,8 +387,12 @@ export class SequenceQueries {
     return [...released, ...fresh].map(this.#renderers.renderer(definition, date, scope));
   }
 
-  async #definitions({ after, limit, start }: DefinitionsQuery): Promise<QueryAnswer> {
-    const rows = await scanRows(this.#state, { ...definitionRange(after, start), limit: limit + 1 });
+  async #definitions({ after, limit, start, pattern }: DefinitionsQuery, pause: Pause): Promise<QueryAnswer> {
+    const rows: StateRow[] = [];
+    const range = { ...definitionRange(after, start, pattern), limit: limit + 1 };
+    for await (const row of eachRow(this.#state, range, pause)) {
+      if ((pattern === undefined || selects(pattern, prefixOfKey(row.key))) && rows.push(row) > limit) break;
+    }
     const definitions = rows.slice(0, limit).map(({ value }) => decodeDefinition(value));
     const next = rows.length > limit ? definitions.at(-1)?.prefix : undefined;
     return { kind: "definitions", definitions, next };

@@ -6,6 +6,7 @@ import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { NEWEST_RULES } from "../../levels.js";
 import type { AuditFilter } from "../../query.js";
 import { normalForms, normalizedDocument } from "../../state/normalize.js";
+import { isOneSequence, selects } from "../../tenants.js";
 import {
   auditIndexOf,
   definitionRange,
@@ -51,14 +52,14 @@ export class DocumentEntries {
     const equal = normalizedDocument({ documentRef, ...forms }, NEWEST_RULES);
     const spellings = [equal, ...otherSpellings(equal, documentRef, forms.decomposed?.documentRef)];
     const entries = new Set<number>();
-    for await (const one of prefix === undefined ? eachPrefix(this.#state, this.#tables, pause) : [prefix]) {
+    for await (const one of eachPrefix(this.#state, this.#tables, prefix, pause)) {
       const found = spellings.flatMap((text) => this.#tables.documentDraw(one, text) ?? []);
       if (found.length > 0 && (await this.#hasBegunAnew(one, pause))) return undefined;
       // Reserved numbers became the document's when they were confirmed.
       for (const { place, confirmedIndex = place.index } of found) entries.add(confirmedIndex);
     }
     // Explanations are rare, so all are returned and the reader filters them by document.
-    const explanations = { ...explanationRange(prefix), limit: ROWS_PER_SCAN };
+    const explanations = { ...explanationRange(isOneSequence(prefix) ? prefix : undefined), limit: ROWS_PER_SCAN };
     for await (const { key } of eachRow(this.#state, explanations, pause)) entries.add(auditIndexOf(key));
     return [...entries].sort((a, b) => a - b);
   }
@@ -80,16 +81,20 @@ export class DocumentEntries {
 
 const PREFIXES_PER_SLICE = 100;
 
-/** The prefixes of all existing and deleted sequences, each once. */
+/** The existing and deleted sequences that a prefix or pattern selects, each once; undefined selects all. */
 export async function* eachPrefix(
   state: StateStore,
   tables: SequenceTables,
+  pattern: string | undefined,
   pause: () => Promise<void>,
 ): AsyncGenerator<string> {
-  for (const range of [definitionRange, formerRange]) {
-    for await (const { key } of eachRow(state, { ...range(""), limit: PREFIXES_PER_SLICE }, pause)) {
+  if (pattern !== undefined && isOneSequence(pattern)) return yield pattern;
+  const existing = definitionRange("", "", pattern);
+  for (const range of [existing, formerRange(pattern)]) {
+    for await (const { key } of eachRow(state, { ...range, limit: PREFIXES_PER_SLICE }, pause)) {
       const prefix = prefixOfKey(key);
-      if (range === definitionRange || tables.sequence(prefix) === undefined) yield prefix;
+      if (pattern !== undefined && !selects(pattern, prefix)) continue;
+      if (range === existing || tables.sequence(prefix) === undefined) yield prefix;
     }
   }
 }

@@ -3,6 +3,7 @@ import type { StateStore } from "../../../raft/storage/state-store.js";
 import { type NumberFormat, numberHead } from "../../definition/definition-template.js";
 import { isSameFormat, NumbersInUse } from "../../definition/overlap-index.js";
 import type { DefinitionListener } from "../../state/state.js";
+import { ANY, tenantOf, withTenant } from "../../tenants.js";
 import { definitionKey, definitionRange, versionRange } from "../codec/row-keys.js";
 import { decodeFormat } from "../codec/rows.js";
 
@@ -10,7 +11,7 @@ const ROWS_PER_SLICE = 250;
 /** Prefixes compared between two pauses, a few milliseconds' worth. */
 const PREFIXES_PER_SLICE = 50_000;
 
-/** The formats of all sequences, in memory. Loaded on first use, then kept current by apply. */
+/** The formats of all sequences without a tenant, in memory. Loaded on first use, then kept current by apply. */
 export class KnownNumbers implements DefinitionListener {
   readonly #state: StateStore;
   #numbers = new NumbersInUse();
@@ -20,11 +21,27 @@ export class KnownNumbers implements DefinitionListener {
   #ended: Set<string> | undefined;
   #reading: Promise<NumbersInUse> | undefined;
 
-  constructor(state: StateStore) {
+  readonly #tenant: string;
+  /** The same for all tenants together. Only searches across tenants load it. */
+  readonly #ofTenants: KnownNumbers | undefined;
+
+  constructor(state: StateStore, tenant = "") {
     this.#state = state;
+    this.#tenant = tenant;
+    this.#ofTenants = tenant === "" ? new KnownNumbers(state, ANY) : undefined;
+  }
+
+  /** The formats of a tenant, or of ANY. One tenant's few rows are read for each use, so tenants cost no memory. */
+  of(tenant: string): KnownNumbers {
+    if (tenant === "") return this;
+    return (tenant === ANY ? this.#ofTenants : undefined) ?? new KnownNumbers(this.#state, tenant);
   }
 
   defined(definition: NumberFormat): void {
+    if (this.#ofTenants !== undefined && tenantOf(definition.prefix) !== "") {
+      this.#ofTenants.defined(definition);
+      return;
+    }
     if (this.#reading === undefined) return;
     const before = this.#numbers.formatOf(definition.prefix);
     this.#numbers.add(definition);
@@ -32,6 +49,10 @@ export class KnownNumbers implements DefinitionListener {
   }
 
   ended(prefix: string): void {
+    if (this.#ofTenants !== undefined && tenantOf(prefix) !== "") {
+      this.#ofTenants.ended(prefix);
+      return;
+    }
     if (this.#reading === undefined) return;
     const before = this.#numbers.formatOf(prefix);
     this.#numbers.remove(prefix);
@@ -46,6 +67,7 @@ export class KnownNumbers implements DefinitionListener {
 
   /** Drops the cache after the store's content was replaced. */
   reload(): void {
+    this.#ofTenants?.reload();
     this.#numbers = new NumbersInUse();
     this.#formerHeads = new Map();
     this.#ended = undefined;
@@ -85,7 +107,8 @@ export class KnownNumbers implements DefinitionListener {
   async #readAll(numbers: NumbersInUse, pause: () => Promise<void>): Promise<NumbersInUse> {
     const ended = new Set<string>();
     this.#ended = ended;
-    for (const range of [definitionRange(""), versionRange()]) {
+    const pattern = withTenant(this.#tenant, ANY);
+    for (const range of [definitionRange("", "", pattern), versionRange(pattern)]) {
       for await (const { key, value } of eachRow(this.#state, { ...range, limit: ROWS_PER_SLICE }, pause)) {
         // Its rows were replaced meanwhile: the caller reads the new ones.
         if (numbers !== this.#numbers) return numbers;

@@ -38,6 +38,7 @@ import { newSeries, type Segment, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
 import type { CorrectedDate, SkippedDay, SlotDates } from "../../state/slot-mark.js";
 import type { DefinitionListener, Fills, LastBackup, Restore, SequenceState } from "../../state/state.js";
+import { tenantOf } from "../../tenants.js";
 import {
   auditKey,
   BACKUP_KEY,
@@ -225,7 +226,8 @@ export class SequenceTables implements SequenceState {
     const indexed = this.#state.get(letterCaseKey(prefix));
     const lower = prefix.toLowerCase();
     // Sequences from before the index existed usually have one of these spellings.
-    const others = [prefix.toUpperCase(), lower, lower.slice(0, 1).toUpperCase() + lower.slice(1)];
+    const others =
+      tenantOf(prefix) === "" ? [prefix.toUpperCase(), lower, lower.slice(0, 1).toUpperCase() + lower.slice(1)] : [];
     if (indexed !== undefined) others.unshift(StoredPrefix.decode(indexed).prefix);
     return others.find((other) => other !== prefix && this.#sequences.get(other) !== undefined);
   }

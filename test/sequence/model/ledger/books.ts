@@ -27,6 +27,7 @@ const DEFAULTS: Settings = {
   validFrom: "",
   validUntil: "",
   documentRequired: false,
+  perTenant: false,
   suppressedSeconds: 1800,
   profile: "",
   seriesCode: "",

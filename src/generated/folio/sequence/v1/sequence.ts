@@ -143,7 +143,8 @@ export interface Configure {
   validUntil?: string | undefined;
   suppressedSeconds?: number | undefined;
   seriesCode?: string | undefined;
-  documentRequired?:
+  documentRequired?: boolean | undefined;
+  perTenant?:
     | boolean
     | undefined;
   /** The caller accepts that existing sequences may produce the same numbers. Ignored below level 9. */
@@ -636,6 +637,7 @@ export interface StoredDefinition {
   seriesCode: string;
   datedYears: number;
   documentRequired: boolean;
+  perTenant: boolean;
 }
 
 /** What all series of one sequence have used together. */
@@ -1929,6 +1931,7 @@ function createBaseConfigure(): Configure {
     suppressedSeconds: undefined,
     seriesCode: undefined,
     documentRequired: undefined,
+    perTenant: undefined,
     allowsOverlap: undefined,
     formatChanges: undefined,
   };
@@ -2019,6 +2022,9 @@ export const Configure: MessageFns<Configure> = {
     }
     if (message.documentRequired !== undefined) {
       writer.uint32(304).bool(message.documentRequired);
+    }
+    if (message.perTenant !== undefined) {
+      writer.uint32(504).bool(message.perTenant);
     }
     if (message.allowsOverlap !== undefined) {
       writer.uint32(400).bool(message.allowsOverlap);
@@ -2264,6 +2270,14 @@ export const Configure: MessageFns<Configure> = {
             }
 
             message.documentRequired = reader.bool();
+            continue;
+          }
+          case 63: {
+            if (tag !== 504) {
+              break;
+            }
+
+            message.perTenant = reader.bool();
             continue;
           }
           case 50: {
@@ -6260,6 +6274,7 @@ function createBaseStoredDefinition(): StoredDefinition {
     seriesCode: "",
     datedYears: 0,
     documentRequired: false,
+    perTenant: false,
   };
 }
 
@@ -6360,6 +6375,9 @@ export const StoredDefinition: MessageFns<StoredDefinition> = {
     }
     if (message.documentRequired !== false) {
       writer.uint32(320).bool(message.documentRequired);
+    }
+    if (message.perTenant !== false) {
+      writer.uint32(504).bool(message.perTenant);
     }
     return writer;
   },
@@ -6631,6 +6649,14 @@ export const StoredDefinition: MessageFns<StoredDefinition> = {
             }
 
             message.documentRequired = reader.bool();
+            continue;
+          }
+          case 63: {
+            if (tag !== 504) {
+              break;
+            }
+
+            message.perTenant = reader.bool();
             continue;
           }
         }
