@@ -88,12 +88,12 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   {
     bug: "overflow",
     name: "a batch may reach one number past the maximum",
-    patches: [{ file: "src/sequence/draws/allocate.js", find: "room < left", replace: "room < left - 1" }],
+    patches: [{ file: "src/sequence/draws/allocate.js", find: "room >= left", replace: "room >= left - 1" }],
   },
   {
     bug: "last number",
     name: "a sequence keeps its last number to itself",
-    patches: [{ file: "src/sequence/draws/allocate.js", find: "room < left", replace: "room <= left" }],
+    patches: [{ file: "src/sequence/draws/allocate.js", find: "room >= left", replace: "room > left" }],
   },
   {
     bug: "swap",
