@@ -1,4 +1,3 @@
-import { tenants } from "./tenants.js";
 import { cpus, loadavg } from "node:os";
 import Table from "cli-table3";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
@@ -22,6 +21,7 @@ import { portsFrom, runScenario } from "./run-scenario.js";
 import { scale } from "./scale.js";
 import type { Findings, Scenario } from "./scenario.js";
 import { stores } from "./stores.js";
+import { tenants } from "./tenants.js";
 import { transfer } from "./transfer.js";
 import { twoFailures } from "./two-failures.js";
 

@@ -8,7 +8,7 @@ export type Surface = ReadonlyMap<string, readonly Trait[]>;
  * - `takes`, `gives`: types on the way in and out, as alternatives. More may be taken, fewer given.
  * - `min…`, `max…`, `oneOf`: limits of what is sent. They may be loosened.
  * - `required`: callers must give it. `always`: callers find it in every answer.
- * - all others, such as `at` (the place among others), never change; `pattern` may go away.
+ * - all others, such as `at` (the place among others), never change; `pattern` may go away, or get further alternatives.
  */
 export type Trait = `${string}=${string}` | "required" | "always";
 
@@ -52,7 +52,8 @@ function changesOf(released: readonly Trait[], now: readonly Trait[]): readonly 
 }
 
 function isHarmless(key: string, old: string | undefined, now: string | undefined): boolean {
-  if (key === "required" || key === "pattern") return now === undefined;
+  if (key === "required") return now === undefined;
+  if (key === "pattern") return now === undefined || (old !== undefined && now.startsWith(`${old}|`));
   if (key === "always") return old === undefined;
   if (key.startsWith("min")) return now === undefined || Number(now) <= Number(old);
   if (key.startsWith("max")) return now === undefined || Number(now) >= Number(old);

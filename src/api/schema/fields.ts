@@ -4,7 +4,7 @@ import { CLOSING_MODES } from "../../sequence/definition/closed-periods.js";
 import { DEFINITION_SETTINGS, SETTING_NAMES, type SettingName } from "../../sequence/definition/definition.js";
 import { TEMPLATE_LENGTH_MAX } from "../../sequence/definition/template/parser.js";
 import { RESERVED_MAX, RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
-import { NAME_SYNTAX, PREFIX_SYNTAX, TENANT_SYNTAX } from "../../sequence/text.js";
+import { NAME_SYNTAX, TENANT_SYNTAX } from "../../sequence/text.js";
 
 /**
  * The schemas of request fields, for REST and gRPC. A field's `description` completes the sentence "… must be", and
@@ -53,24 +53,25 @@ export function word(values: readonly string[]) {
   return Type.Unsafe<string>({ type: "string", enum: [...values], description: `one of ${values.join(", ")}` });
 }
 
+const MESSAGE_ID_SYNTAX = "[0-9]{1,16}-[0-9]{1,9}";
 const PREFIX_EXPECTED = "1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot, optionally after a tenant and a colon";
 
 export const prefixField = Type.String({
-  pattern: `^${PREFIX_SYNTAX}$`,
+  pattern: `^${NAME_SYNTAX}$|^${TENANT_SYNTAX}:${NAME_SYNTAX}$`,
   description: PREFIX_EXPECTED,
   examples: ["SG"],
 });
 
 /** Selects sequences, for lists and for the restrictions of keys. */
 export const patternField = Type.String({
-  pattern: `^(?:(?:${TENANT_SYNTAX}|\\*):)?(?:${NAME_SYNTAX}|\\*)$`,
+  pattern: `^${NAME_SYNTAX}$|^\\*$|^(?:${TENANT_SYNTAX}|\\*):(?:${NAME_SYNTAX}|\\*)$`,
   description: `${PREFIX_EXPECTED}; or TENANT:*, *:NAME, *:*, or * for all without a tenant`,
   examples: ["SG"],
 });
 
 /** The first characters of a prefix. */
 export const prefixStartField = Type.String({
-  pattern: `^(?:${PREFIX_SYNTAX}|${TENANT_SYNTAX}:)$`,
+  pattern: `^${NAME_SYNTAX}$|^${TENANT_SYNTAX}:(?:${NAME_SYNTAX})?$`,
   description: "the first characters of a prefix, with its tenant if it has one",
 });
 
@@ -95,7 +96,7 @@ export const ttlField = integer(1, RESERVED_SECONDS_MAX, " (seconds)");
 export const bindingField = Type.Unsafe<"early" | "late">({ ...word(["early", "late"]) });
 /** The prefix and the reserving command's message id, so that the id alone names the sequence. */
 export const reservationIdField = Type.String({
-  pattern: `^${PREFIX_SYNTAX}~[0-9]{1,16}-[0-9]{1,9}$`,
+  pattern: `^${NAME_SYNTAX}~${MESSAGE_ID_SYNTAX}$|^${TENANT_SYNTAX}:${NAME_SYNTAX}~${MESSAGE_ID_SYNTAX}$`,
   description: "a reservation_id, as POST /reservations returns it",
   examples: ["INV~31-0"],
 });
@@ -154,7 +155,7 @@ export const laterPageField = Type.String({ maxLength: 500, description: LATER_P
 export const auditKindField = Type.Unsafe<AuditChoice>({ ...word(AUDIT_CHOICES) });
 
 export const messageIdField = Type.String({
-  pattern: "^[0-9]{1,16}-[0-9]{1,9}$",
+  pattern: `^${MESSAGE_ID_SYNTAX}$`,
   description: "the message_id of a record",
 });
 
