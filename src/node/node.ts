@@ -39,7 +39,7 @@ import { buildServers, type Servers } from "./servers.js";
 import { startKeySweep } from "./tasks/idempotency-sweep.js";
 import { startScrub } from "./tasks/scrub.js";
 import { compareZones } from "./tasks/time-zone-check.js";
-import { watchDraws, watchYearEnd } from "./tasks/warnings.js";
+import { loadRanges, watchDraws, watchYearEnd } from "./tasks/warnings.js";
 import { registerClusterGauges } from "./telemetry/metrics/cluster.js";
 import { fullDiskCheck, registerDiskGauges } from "./telemetry/metrics/disk.js";
 import { createMetrics, type NodeMetrics } from "./telemetry/metrics/registry.js";
@@ -169,7 +169,7 @@ async function startOn(
   const upkeep = startKeySweep(sequence, replica, logger);
   const scrub = startNodeScrub(options, stores, metrics);
   const stopping = new AbortController();
-  const zones = watchZones(inner, logger, stopping.signal);
+  const zones = watchSequences(inner, metrics, logger, stopping.signal);
   return {
     backend,
     replaceKeys: (changed) => servers.access.replace(changed),
@@ -245,13 +245,21 @@ function registerViews(
   if (logLines !== undefined) registerLogMetrics(registry, logLines);
 }
 
-/** Logs warnings about the sequences' time zones until the node stops. */
-async function watchZones(backend: NodeBackend, logger: Logger, signal: AbortSignal): Promise<void> {
+/** Loads the sequences' ranges, and logs warnings about their time zones until the node stops. */
+async function watchSequences(
+  backend: NodeBackend,
+  metrics: NodeMetrics,
+  logger: Logger,
+  signal: AbortSignal,
+): Promise<void> {
   try {
     await compareZones(backend, { logger, pause: systemPause, signal });
-    await watchYearEnd(backend, { logger, now: systemClock.wall, signal });
+    await Promise.all([
+      loadRanges(backend, metrics.ranges, signal),
+      watchYearEnd(backend, { logger, now: systemClock.wall, signal }),
+    ]);
   } catch (error) {
-    logger.warn({ err: error }, "the sequences' time zones could not be compared with this node's");
+    logger.warn({ err: error }, "the sequences' ranges and time zones could not be checked");
   }
 }
 

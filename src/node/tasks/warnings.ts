@@ -53,12 +53,20 @@ export function watchRanges(metrics: Pick<RangeMetrics, "record">, logger: Logge
   };
 }
 
+const READY_POLL_MS = 200;
+
 /** Fills the metric from the state, since an exhausted sequence has no further draw that would. */
 export async function loadRanges(
-  backend: Pick<Backend, "query">,
+  backend: Pick<Backend, "query" | "cluster">,
   metrics: Pick<RangeMetrics, "record">,
+  signal: AbortSignal,
 ): Promise<void> {
+  // Until the node has caught up, its state may lack the last draws.
+  while (!signal.aborted && !backend.cluster().ready)
+    await wait(READY_POLL_MS, undefined, { ref: false, signal }).catch(() => undefined);
+  if (signal.aborted) return;
   for await (const definition of definitionsOf(backend)) {
+    if (signal.aborted) return;
     if (!definition.explicit || rangeUse(definition, 0) === undefined) continue;
     const { prefix, scope } = definition;
     const { answer: status } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");

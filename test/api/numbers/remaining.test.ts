@@ -72,6 +72,10 @@ t.test("after a restart, the metric still shows an exhausted sequence", async (t
   world.number("SITES", { scope: { site: "A", partition: "", documentType: "" } });
   await world.restart();
   const ratios: Record<string, number> = {};
-  await loadRanges(backend, { record: (prefix, ratio) => Object.assign(ratios, { [prefix]: ratio }) });
+  await loadRanges(
+    backend,
+    { record: (prefix, ratio) => Object.assign(ratios, { [prefix]: ratio }) },
+    new AbortController().signal,
+  );
   t.same(ratios, { ONE: 1, SITES: 0.5 });
 });
