@@ -187,6 +187,7 @@ async function restoreOnNewMachine(cluster: Cluster): Promise<void> {
   const { t, folder, terminal } = cluster;
   await cluster.type(/down --volumes/);
   t.equal(await terminal.read("docker volume ls --quiet --filter name=^folio_"), "folio_backups");
+  t.match(await cluster.type(/--dry-run/), "/backups/folio-", "without an archive, the newest file is the default");
   await terminal.type("docker volume rm folio_backups");
   const [file] = readdirSync(join(folder, "backups"));
   const restore = `cluster/compose.sh restore backups/${file} --safety-distance 10000 --yes`;
@@ -198,9 +199,14 @@ async function restoreOnNewMachine(cluster: Cluster): Promise<void> {
 }
 
 async function startAfresh(cluster: Cluster): Promise<void> {
-  await cluster.type(/down --volumes/);
+  const { t, terminal } = cluster;
+  await terminal.type("docker compose down --volumes --timeout 1");
   await cluster.type(/^docker compose up -d --wait$/);
-  cluster.t.equal(await draw(1), 1);
+  t.equal(await draw(1), 1);
+  const copy =
+    "-v folio_backups:/to -v $PWD/backups:/from --entrypoint sh folio:local -c 'install -o 1000 /from/* /to'";
+  await terminal.read(`docker run --rm --user 0 ${copy}`);
+  t.match(await cluster.type(/--dry-run/), /another cluster.*\/backups\/folio-/s, "the new archive hides no backup");
 }
 
 async function continueWithSurvivor(cluster: Cluster): Promise<void> {
