@@ -211,7 +211,9 @@ async function startS3({ terminal }: Release): Promise<void> {
     { name: "AWS_ACCESS_KEY_ID", value: S3_KEY },
     { name: "AWS_SECRET_ACCESS_KEY", value: S3_SECRET },
   ];
-  const spec = { terminationGracePeriodSeconds: 1, containers: [{ name: "s3", image: IMAGE, command, env }] };
+  const containers = [{ name: "s3", image: IMAGE, command, env }];
+  // SeaweedFS would take the service's variable S3_PORT for its own option.
+  const spec = { enableServiceLinks: false, terminationGracePeriodSeconds: 1, containers };
   const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "s3", labels: { app: "s3" } }, spec };
   await terminal.read("kubectl create -f - && kubectl expose pod s3 --port 8333", JSON.stringify(pod));
   await terminal.read("kubectl wait --for condition=Ready pod/s3 --timeout 300s");
