@@ -1,5 +1,4 @@
 import { hash, timingSafeEqual } from "node:crypto";
-import { normalizeIP } from "@fastify/rate-limit";
 import type { NamedKey } from "./caller-name.js";
 import type { Bearer, KnownTokens } from "./jwt.js";
 import { RateLimiter } from "./rate-limit.js";
@@ -286,16 +285,4 @@ function unknownKey(): Authorisation {
 
 function refused(code: "UNAUTHENTICATED" | "FORBIDDEN", detail: string, principal?: string): Authorisation {
   return { ok: false, refusal: { code, detail, ...(principal !== undefined && { principal }) } };
-}
-
-const IPV6_SUBNET_BITS = 64;
-
-/**
- * The budget that a call counts against: its key's if that is valid, otherwise its address's, so that guessing keys is
- * limited.
- * @param address without the port. IPv6 addresses are grouped by /64.
- */
-export function budgetKey(authorisation: Authorisation, address: string): string {
-  if (authorisation.ok && authorisation.principal !== ANONYMOUS) return authorisation.principal;
-  return `address:${normalizeIP(address, IPV6_SUBNET_BITS)}`;
 }

@@ -1,7 +1,8 @@
 import type { Metadata, ServerUnaryCall } from "@grpc/grpc-js";
-import { type Authorisation, budgetKey, type CallerAccess, tokenIn } from "../auth/api-keys.js";
+import { type Authorisation, type CallerAccess, tokenIn } from "../auth/api-keys.js";
 import type { Bearer } from "../auth/jwt.js";
 import type { RateLimiter } from "../auth/rate-limit.js";
+import { budgetKey } from "../auth/rate-limit-key.js";
 import type { Role } from "../auth/roles.js";
 import type { TrustedProxies } from "../auth/trusted-proxies.js";
 import type { ProposeOptions } from "../backend.js";

@@ -1,6 +1,6 @@
 import t from "tap";
-import { budgetKey } from "../../../src/api/auth/api-keys.js";
 import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
+import { budgetKey } from "../../../src/api/auth/rate-limit-key.js";
 
 t.test("a window lets `limit` calls pass per caller and then starts anew for all", async (t) => {
   let time = 10_500;

@@ -29,7 +29,7 @@ const prefixes: readonly (readonly [string, string])[] = [
   ["with a control character", "SG\u0007"],
   ["with a newline at its end", "SG\n"],
   ["of 51 characters", "A".repeat(51)],
-  ["starting with a dot", ".SG"],
+  ["starting with a dot, optionally after a tenant and a colon", ".SG"],
   ["with a letter beyond ASCII", "SÉG"],
 ];
 
@@ -204,12 +204,16 @@ t.test("every bad input is refused by naming the field, and the backend sees not
 t.test("an error says what would have been right", async (t) => {
   const { app } = await startTestServer(t);
   const { body } = await call(app, post(NEXT, { prefix: "S G" }));
-  t.equal(body["detail"], "prefix must be 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot");
+  t.equal(
+    body["detail"],
+    "prefix must be 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot, optionally after a tenant and a colon",
+  );
   t.same(body.errors, [
     {
       field: "prefix",
-      expected: "1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot",
-      message: "prefix must be 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot",
+      expected: "1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot, optionally after a tenant and a colon",
+      message:
+        "prefix must be 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot, optionally after a tenant and a colon",
     },
   ]);
 });

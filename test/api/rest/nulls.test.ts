@@ -31,6 +31,8 @@ const LEAST: Readonly<Record<string, object>> = {
   "/api/v1/dates/{prefix}": { full_number: "SG000001", document_date: "2026-11-30", reason: "misdated" },
 };
 
+const REFUSED = { kind: "refused", code: "CONFLICT", field: "", detail: "enough was seen" } as const;
+
 const FOUND: FoundNumber = {
   fullNumber: "SG000001",
   counter: 1,
@@ -45,9 +47,12 @@ const FOUND: FoundNumber = {
 
 t.test("null means absent, for every field that a body may leave out", async (t) => {
   const { app, backend, administration } = await startTestServer(t);
-  backend.result = async () => ({ kind: "refused", code: "CONFLICT", field: "", detail: "enough was seen" });
+  backend.result = async () => REFUSED;
   backend.answer = async ({ kind }) => {
     if (kind === "definition") return { kind, definition: defaultDefinition("SG", 0) };
+    if (kind === "sharedNumbers") return { kind, shared: [], formatChanges: 0 };
+    if (kind === "otherText") return { kind, found: undefined };
+    if (kind === "correction") return { kind, result: REFUSED, textOnDate: undefined, passed: [] };
     return kind === "counter" || kind === "number" ? { kind: "number", numbers: [FOUND] } : { kind: "absent" };
   };
   const { body } = await call(app, { url: "/openapi.json" });
@@ -93,7 +98,11 @@ t.test("a value of another type is told which type belongs there", async (t) => 
   const { app } = await startTestServer(t);
   const wrong: readonly (readonly [string, string, string])[] = [
     ["next", '{"prefix":"SG","document_ref":4711}', "document_ref must be text: at most 200 printable characters"],
-    ["next", '{"prefix":5}', "prefix must be text: 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot"],
+    [
+      "next",
+      '{"prefix":5}',
+      "prefix must be text: 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot, optionally after a tenant and a colon",
+    ],
     ["next", '{"prefix":"SG","site":true}', "site must be text: at most 200 printable characters"],
     ["next", '{"prefix":"SG","site":["a"]}', "site must be text: at most 200 printable characters"],
     [

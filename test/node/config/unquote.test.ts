@@ -49,7 +49,7 @@ t.test("quotes, blanks and carriage returns around a value are no part of it, wh
     ...{ AUDIT_LOGS_PORT: "8087", AUDIT_LOG_SERVICE_RATE_LIMIT: "100" },
     ...{ AUTH_SERVICE_SUBJECT: "s", AUTH_SERVICE_ROLES: "service" },
     ...{ JWT_ISSUER: "https://login.example", JWT_AUDIENCE: "folio", JWT_KEYS_URL: "https://login.example/keys" },
-    ...{ JWT_ROLES_CLAIM: "roles", TOKEN_SECRET: "0123456789abcdef0123456789abcdef" },
+    ...{ JWT_ROLES_CLAIM: "roles", JWT_TENANT_CLAIM: "org", TOKEN_SECRET: "0123456789abcdef0123456789abcdef" },
     ...{ PEER_TLS_DIR: "/tls", TLS_DIR: "/tls", TLS_OPTIONAL: "false" },
     ...{ MAX_CLOCK_SKEW_MS: "500", LOG_ENTRIES_MAX: "5000", LOG_BYTES_MAX: "2000000", LOG_TAIL_ENTRIES: "100" },
     ...{

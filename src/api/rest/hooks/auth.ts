@@ -1,7 +1,8 @@
 import rateLimit, { type FastifyRateLimitStoreCtor } from "@fastify/rate-limit";
 import type { FastifyContextConfig, FastifyRequest, onRequestHookHandler } from "fastify";
-import { ANONYMOUS, type Authorisation, budgetKey, type CallerAccess, tokenIn } from "../../auth/api-keys.js";
+import { ANONYMOUS, type Authorisation, type CallerAccess, tokenIn } from "../../auth/api-keys.js";
 import type { RateLimiter } from "../../auth/rate-limit.js";
+import { budgetKey } from "../../auth/rate-limit-key.js";
 import type { Role } from "../../auth/roles.js";
 import { checkRestrictions } from "../../endpoint/restricted-keys.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
