@@ -48,9 +48,7 @@ export async function resolveNumber(
     const why = `can no longer be changed: ${given.prefix} was reset by force or deleted after it was issued`;
     throw others(found, "full_number", "a number of the current counter", why);
   }
-  if (counter !== undefined && counter !== found.counter) {
-    throw invalidField("counter", `${found.counter}, the counter of ${found.fullNumber}, or left out`);
-  }
+  if (counter !== undefined && counter !== found.counter) throw otherCounter(found.counter, found.fullNumber);
   const { messageId: owner } = found.draw;
   if (messageId !== "" && messageId !== owner) {
     throw others(found, "message_id", owner, `belongs to the draw ${owner}, and not to ${messageId}`);
@@ -88,6 +86,11 @@ async function livesOf(given: NumberFields, backend: Backend): Promise<readonly 
     return all.filter(({ draw }) => meant && draw.epoch === meant.draw.epoch);
   const message = `number ${counter} of ${prefix} could be ${valid.map((one) => one.fullNumber).join(" or ")}: send full_number`;
   throw new Problem("CONFLICT", message, { errors: [{ field: "counter", expected: "full_number instead", message }] });
+}
+
+/** The error for a request whose `counter` is not that of its `full_number`. */
+export function otherCounter(counter: number, fullNumber: string): Problem {
+  return invalidField("counter", `${counter}, the counter of ${fullNumber}, or left out`);
 }
 
 function neverDrawn({ prefix, counter, full_number: fullNumber }: NumberFields): Problem {

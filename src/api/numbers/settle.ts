@@ -30,7 +30,7 @@ import { Problem, snakeCase } from "../schema/problem.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { nullableInteger, nullableText } from "../schema/responses.js";
 import { fieldsValidator } from "../schema/validator.js";
-import { type NumberFields, resolveNumber } from "./resolve-number.js";
+import { type NumberFields, otherCounter, resolveNumber } from "./resolve-number.js";
 
 /**
  * Where unused numbers have to be declared, a gap of an imported list can be released or voided like a drawn number. That takes
@@ -53,6 +53,7 @@ async function importUnused(
   const read = placeReader(definition)(request.full_number ?? "");
   const counter = read?.counter ?? request.counter;
   if (counter === undefined) return false;
+  if (counter !== (request.counter ?? counter)) throw otherCounter(counter, request.full_number ?? "");
   const scopeKey = read?.place.scopeKey ?? scopeKeyOf(definition.scope, requestScope(request));
   const gapAt = async (epoch: number) => {
     const after = { period, scopeKey, epoch, counter: counter - 1 };

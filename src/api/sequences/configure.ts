@@ -1,9 +1,11 @@
 import type { FastifyReply } from "fastify";
 import { type TProperties, Type } from "typebox";
 import type { Configure } from "../../sequence/command.js";
+import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
 import { type Definition, SETTING_NAMES, type SettingChange } from "../../sequence/definition/definition.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { definitionWarning } from "../../sequence/definition/warnings.js";
+import { rulesAt } from "../../sequence/levels.js";
 import type { Configured } from "../../sequence/result.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
@@ -163,8 +165,9 @@ async function configure(
   context: EndpointContext,
   { allowsOverlap, fieldName }: { readonly allowsOverlap: boolean; readonly fieldName: (field: string) => string },
 ) {
+  const change = changeForOlderMembers(command.change, rulesAt(context.backend.cluster().level));
   const configured = await proposeUnlessOverlap(
-    { ...command, ...(allowsOverlap && { allowsOverlap }) },
+    { ...command, change, ...(allowsOverlap && { allowsOverlap }) },
     context,
     fieldName,
   );

@@ -12,7 +12,7 @@ import { rangeUse } from "../../sequence/draws/remaining.js";
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
 import type { Drawn } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
-import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
+import { ANY, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
 import type { RangeMetrics } from "../telemetry/metrics/ranges.js";
 import { definitionsOf } from "./time-zone-check.js";
 
@@ -107,7 +107,7 @@ function watchDocumentIds(registry: Registry, logger: Logger): (draw: Draw) => v
   return ({ prefix, documentRef }) => {
     const placeholder = placeholderIn(documentRef);
     if (placeholder === undefined) return;
-    const series = counter.series(prefix);
+    const series = counter.series(localName(prefix));
     series.count += 1;
     if (reported.has(series)) return;
     reported.add(series);

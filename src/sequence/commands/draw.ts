@@ -208,7 +208,7 @@ function fullNumbersAtEnds(
 
 /**
  * The first failing check decides, in this order: the request itself; a retry by key; a retry by document; whether the
- * sequence exists and is active; the series; whether enough numbers are left; room for another key.
+ * sequence exists and is active; the series; whether enough numbers are left; `documentRequired`; room for another key.
  */
 function applyDraw(state: SequenceState, given: Draw, context: CommandContext): Drawn | Refused {
   const draw = normalizeDraw(given, context.rules);

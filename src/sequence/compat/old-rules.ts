@@ -1,10 +1,21 @@
 import type { Days } from "../definition/closed-periods.js";
 import { dayText } from "../definition/closed-periods.js";
+import type { DefinitionChange } from "../definition/definition.js";
+import type { Rules } from "../levels.js";
 import type { Refused } from "../rejection.js";
 import { refused } from "../rejection.js";
 import { runOf } from "../slots/slots.js";
 import type { NumberRange, Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
+
+/**
+ * Before `tenants`, `perTenant` is always false. A caller that sends back the definition that it has read includes it, and
+ * must not have to wait until all members know that setting.
+ */
+export function changeForOlderMembers(change: DefinitionChange, rules: Rules): DefinitionChange {
+  const { perTenant, ...known } = change;
+  return perTenant === false && !rules.tenants ? known : change;
+}
 
 /** Before `fills`, a list could only repeat numbers that one run of earlier imports holds. */
 export function wereImported(state: SequenceState, series: Series, { first, last }: NumberRange): boolean {

@@ -1,5 +1,6 @@
 import type { InjectOptions } from "fastify";
 import t, { type Test } from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { localName } from "../../../src/sequence/tenants.js";
 import { shopRoutes } from "../../../src/shop/api/rest-scope.js";
 import { stockOf } from "../../shop/api/inventory/stock-edge.js";
@@ -114,4 +115,14 @@ t.test("a tenant's key finds no trace of another tenant in any call", async (t) 
   }
   t.match(await asShop({ url: "/api/v1/orders" }), { statusCode: 403 }, "the shop has no tenants");
   t.match((await asked("GET", "/status/rival:INV")).body, { total_generated: 1 }, "nothing was changed");
+});
+
+t.test("a prefix in a body that the route doesn't read gives a tenant's token no access", async (t) => {
+  const bearer = async () => ({ principal: "token:ann", role: "operator", tenants: ["acme"] }) as const;
+  const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, undefined, { areNeeded: true, bearer });
+  const { app, asked } = await startServerWithKeys(t, { access, demo: { kill: () => undefined } });
+  const headers = { authorization: "Bearer ann" };
+  const payload = { prefix: "acme:INV" };
+  t.equal((await call(app, { method: "POST", url: "/api/v1/demo/basic", headers, payload })).status, 403);
+  t.equal((await asked("GET", "/status/INVOICE")).status, 404, "nothing was drawn");
 });

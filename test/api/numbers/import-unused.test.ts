@@ -39,3 +39,10 @@ t.test("other profiles have nothing to declare", async (t) => {
   t.same(await gaps("?state=released"), []);
   t.equal((await post("/void", { prefix: "NFE", counter: 253, reason: "cancelled" })).status, 404);
 });
+
+t.test("a gap stays a gap if the counter and the text of a call disagree", async (t) => {
+  const { post, gaps } = await imported(t, "brazil");
+  const named = { prefix: "NFE", counter: 253, full_number: "1/252", reason: "cancelled" };
+  t.match(await post("/void", named), { status: 400, body: { errors: [{ field: "counter" }] } });
+  t.same(await gaps(), ["1-249 skipped", "252-253 skipped 2026-10-10"]);
+});

@@ -1,15 +1,21 @@
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
+import { pino } from "pino";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
+import type { Backend } from "../../../src/api/backend.js";
 import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
+import { watchDraws } from "../../../src/node/tasks/warnings.js";
+import { RangeMetrics } from "../../../src/node/telemetry/metrics/ranges.js";
 import { levelOf } from "../../../src/sequence/command.js";
 import { typosAmong } from "../../../src/sequence/prefix-typos.js";
 import { fileStem, intersect, selects } from "../../../src/sequence/tenants.js";
 import { person } from "../../cli/harness/terminal-user.js";
 import { holds } from "../../sequence/holds.js";
 import { draw, NOBODY, World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const TEMPLATE = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perTenant: true };
 
@@ -117,6 +123,41 @@ t.test("overlap and typo checks look at one tenant only", async (t) => {
   t.same(typosAmong(inUse, inUse), [{ prefix: "a:INVOICF", meant: "a:INVOICE" }]);
 });
 
+t.test("a per_tenant format is checked against the sequences of tenants that have yet to copy it", async (t) => {
+  const { asked, next } = await withTenants(t);
+  const define = (prefix: string, template: string, more: object = { per_tenant: true }) =>
+    asked("POST", `/sequences/${prefix}`, { format_template: template, ...more });
+  const conflict = (other: string) => ({ status: 409, body: { detail: new RegExp(` and ${other} could`) } });
+  t.match(await define("INV", "NEW{YYYY}-{SEQ:4}"), { status: 200 });
+  t.match(await define("CRN", "INV{YYYY}-{SEQ:4}"), conflict("acme:INV"), "copies keep their format");
+  for (const prefix of ["acme:INV", "globex:INV"]) await define(prefix, "NEW{YYYY}-{SEQ:4}", {});
+  t.match(await define("CRN", "INV{YYYY}-{SEQ:4}"), conflict("acme:INV"), "a format that they have issued");
+
+  await define("acme:OWN", "RE-{SEQ:4}", {});
+  t.match(await define("CRN", "RE-{SEQ:4}", {}), { status: 200 }, "no tenant copies it");
+  t.match(await define("CRN", "RE-{SEQ:4}"), conflict("acme:OWN"), "only per_tenant changes");
+  await define("acme:CRN", "C-{SEQ:4}", {});
+  t.match(await define("CRN", "RE-{SEQ:4}"), { status: 200 }, "acme has its own CRN");
+  t.match(await next("globex:CRN"), { full_number: "RE-0001" });
+});
+
+t.test("during an upgrade, a definition can be sent back with the per_tenant that it was read with", async (t) => {
+  const world = new World();
+  world.level = 8;
+  const domain = await domainBackend(t, world);
+  const levels: number[] = [];
+  const propose: Backend["propose"] = (command) => {
+    levels.push(levelOf(command));
+    return domain.propose(command);
+  };
+  const { app } = await startTestServer(t, { backend: { ...domain, propose } });
+  const define = (payload: object) =>
+    call(app, { method: "POST", url: "/api/v1/sequences/INV", headers: ADMIN, payload });
+  t.match(await define({ start: 5, per_tenant: false }), { status: 200, body: { start: 5 } });
+  await define({ per_tenant: true });
+  t.same(levels, [1, 9], "only turning it on has to wait for older members");
+});
+
 t.test("lists, searches, the audit trail and events take patterns", async (t) => {
   const { asked, next, list, make } = await withTenants(t);
   for (const prefix of ["acme:OWN", "acme2:INV", "zeta"]) await next(prefix);
@@ -174,7 +215,14 @@ t.test("metrics are labelled by name, not by tenant", async (t) => {
   for (const prefix of ["acme:INV", "globex:INV"]) {
     metrics.record({ prefix, explicit: true, status: "success", count: 1, durationSeconds: 0 });
   }
+  const { onAnswered } = watchDraws(
+    { ranges: new RangeMetrics(registry), registry },
+    await domainBackend(t),
+    pino({ enabled: false }),
+  );
+  onAnswered?.(draw("acme:INV", { documentRef: "invoice-undefined" }));
   const text = await registry.metrics();
+  t.match(text, 'placeholder_document_ids_total{prefix="INV"} 1');
   t.match(text, 'prefix="INV",status="success"} 2');
   t.notMatch(text, /acme|globex/);
 });

@@ -37,7 +37,7 @@ function probe(site, flag, condition) {
 /** Branches that no log can execute. */
 const UNREACHABLE = [
   // These run before a command is proposed.
-  / drawForOlderMembers: /,
+  / (draw|change)ForOlderMembers: /,
   /^sequence\/machine\/dry-run\.ts /,
   // Only levels with this flag set `wasRestored`.
   /strictImports is false in rules\.strictImports && series\.wasRestored/,

@@ -94,12 +94,16 @@ function enforce(access: CallerAccess, config: FastifyContextConfig): onRequestH
 /** Restricted keys can't call a route that doesn't declare which sequences it concerns. */
 function restrictionProblem(
   config: FastifyContextConfig,
-  { query, params, body }: FastifyRequest,
+  request: FastifyRequest,
   caller: Parameters<typeof checkRestrictions>[0],
 ): Error | undefined {
   if (config.allowsRestrictedKeys === true) return undefined;
-  const named = () =>
-    config.sequencesIn?.({ params, body }) ?? [query, params, body].map((part) => Object(part).prefix);
+  const { query, params } = request;
+  const named = () => {
+    // A route without a body schema ignores its body, so a prefix in there says nothing about what it will do.
+    const body = request.routeOptions.schema?.body === undefined ? undefined : request.body;
+    return config.sequencesIn?.({ params, body }) ?? [query, params, body].map((part) => Object(part).prefix);
+  };
   const { kind } = Object(query);
   return checkRestrictions(caller, { named, preset: config.defaultPrefix, kind, isChange: config.access !== "reader" });
 }

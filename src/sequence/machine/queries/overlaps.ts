@@ -45,6 +45,9 @@ export class OverlapSearch {
       let found = await numbers.sharedBy(definition, this.#pause);
       if (isNew) found ??= await this.#issuedElsewhere(definition, known, numbers.prefixes());
       if (isNew && tenant !== "") found ??= await this.#sharedWithFutureCopy(definition, numbers);
+      if (definition.perTenant && (isNew || tables.sequence(definition.prefix)?.definition.perTenant !== true)) {
+        found ??= await this.#sharedWithTenant(definition);
+      }
       shared.push(found);
       numbers.add(definition);
       // Comparing each definition with all others takes a while, so yield in between.
@@ -62,6 +65,22 @@ export class OverlapSearch {
     const shared = await knownNumbers.read(this.#pause);
     const found = await shared.sharedBy({ ...format, prefix: localName(format.prefix) }, this.#pause, isAhead);
     return found && { ...found, prefix: copyOf(found.prefix) };
+  }
+
+  /** The reverse: compares a `perTenant` format with the sequences of every tenant that has yet to copy it. */
+  async #sharedWithTenant(format: NumberFormat): Promise<SharedNumber | undefined> {
+    const known = this.#machine.knownNumbers.of(ANY);
+    const numbers = await known.read(this.#pause);
+    const own = formatPattern(format);
+    for (const prefix of numbers.prefixes()) {
+      const heads = [numbers.headOf(prefix) ?? "", ...(known.formerHeads.get(prefix) ?? [])];
+      const mayShare =
+        !numbers.has(withTenant(tenantOf(prefix), format.prefix)) && heads.some((head) => mayBegin(own, head));
+      const fullNumber = mayShare ? firstCommonText([own], this.#patterns(known, numbers, prefix)) : undefined;
+      if (fullNumber !== undefined) return { prefix, fullNumber };
+      if (this.#isSliceOver(mayShare ? HEADS_PER_PATTERN : heads.length)) await this.#pause();
+    }
+    return undefined;
   }
 
   /** @param redefined sequences whose format in force is about to become an earlier one */
