@@ -1,5 +1,6 @@
 import { Batch } from "../../generated/folio/log/v1/log.js";
 import type { Configuration, LogIndex, NodeId, Position, Term } from "../../raft/core/types.js";
+import { savedSuspicion } from "../../raft/replica/health/state-check.js";
 import { ReplicatedState } from "../../raft/state-machine/replicated-state.js";
 import type { LogRecovery } from "../../raft/storage/log-store.js";
 import { mountMachines } from "../state-machines.js";
@@ -25,6 +26,8 @@ export interface Survey {
   readonly appliedTime: number;
   /** The time of the newest entry that has one, applied or not, in ms since the epoch. */
   readonly newestTime: number;
+  /** Why the node rejected calls because of its state when it stopped; undefined if it didn't. */
+  readonly suspicion: "out" | "doubt" | undefined;
 }
 
 const ENTRIES_PER_READ = 256;
@@ -54,6 +57,7 @@ export function survey({ log, state }: Stores, nodeId: NodeId): Survey {
     applied,
     appliedTime: time,
     newestTime: newestTime({ log, state }, applied.index + 1, logEnd.index) ?? time,
+    suspicion: savedSuspicion(state),
   };
 }
 
@@ -91,6 +95,19 @@ export function possibleLoss(known: Survey): readonly string[] {
   const { configuration, logEnd, applied, newestTime: time } = known;
   const others = configuration.members.filter(({ id }) => id !== known.nodeId);
   const losses: string[] = [];
+  if (known.suspicion !== undefined) {
+    const [what, then] =
+      known.suspicion === "out"
+        ? [
+            "A majority contradicted this node's state",
+            `rejects calls until you run \`folio members trust ${known.nodeId}\``,
+          ]
+        : ["This node's state is in doubt", "serves from that state"];
+    losses.push(
+      `${what}, so it may issue numbers again. Prefer another survivor or a backup, even if its log is shorter. ` +
+        `If you continue, use a safety distance. The node then ${then}.`,
+    );
+  }
   const when = time === 0 ? "" : `, which is of ${new Date(time).toISOString()}`;
   if (others.length > 0) {
     losses.push(

@@ -1,4 +1,7 @@
 import t from "tap";
+import { possibleLoss, survey } from "../../../src/node/recovery/inspect.js";
+import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
+import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import { aFollower, clusterOf, fetched, SMALL, setApart } from "./harness/lagging-node.js";
 import { Load } from "./harness/load.js";
 import { type Answer, VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
@@ -257,13 +260,64 @@ t.test("a copy of a confirmed state counts like any other voter", async (t) => {
 
 t.test("if an operator trusts both sides of a tie, they tie again until the next decision", async (t) => {
   const { cluster, leader, wrong } = await tie();
-  setApart(cluster, wrong, true);
+  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
   for (const node of [leader, wrong]) t.match(trust(cluster, node), { outcome: "done" });
-  setApart(cluster, wrong, false);
+  cluster.filter = (_from, _to, messages) => messages;
   cluster.time.advance(5000);
   t.match([leader, wrong].map(reasonOf), [TIE, TIE]);
   trust(cluster, leader);
   cluster.time.until(() => leader.isReady && OUT.test(reasonOf(wrong)));
+});
+
+t.test("a node that reaches no majority can't be trusted, because the others may be serving", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const { leader } = cluster;
+  const wrong = aFollower(cluster);
+  breakRules([wrong]);
+  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
+  t.match(call(cluster, leader, "doomed"), { result: 1 });
+  cluster.time.until(() => wrong.replica?.isDistrusted === true);
+  setApart(cluster, wrong, true);
+  cluster.filter = (_from, _to, messages) => messages;
+  cluster.time.advance(5000);
+  t.match(trust(cluster, wrong), { outcome: "refused", reason: /reaches 1 of 3 voters/ });
+  setApart(cluster, wrong, false);
+  cluster.time.advance(5000);
+  t.match(call(cluster, wrong, "next"), { result: undefined, reason: OUT });
+  t.match(call(cluster, leader, "next"), { result: 2 });
+});
+
+t.test("a majority of older versions contradicts a trusted node too, because they keep serving", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const { leader } = cluster;
+  const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
+  makeOld(cluster, [leader, third]);
+  await third.crash();
+  miscount(cluster, wrong);
+  new Load(cluster).run([leader], 64);
+  cluster.time.until(() => TIE.test(reasonOf(wrong)));
+  t.match(trust(cluster, wrong), { outcome: "done" });
+  await third.start();
+  cluster.time.advance(3000);
+  t.match(call(cluster, wrong, "next"), { result: undefined, reason: OUT });
+});
+
+t.test("`recover` warns of a survivor whose state is out or in doubt", async (t) => {
+  const lossOf = async (node: VirtualNode) => {
+    await node.crash();
+    const { id: nodeId, storeId, logDisk, stateDisks } = node;
+    const log = openMemoryLogStore({ disk: logDisk, nodeId, randomId: () => "", defer: setImmediate });
+    const generation = log.recovery.stateGeneration;
+    const state = openMemoryStateStore({ disk: stateDisks, generation, nodeId, storeId, defer: setImmediate });
+    return possibleLoss(survey({ log, state }, nodeId)).join("\n");
+  };
+  const tied = await tie();
+  t.match(await lossOf(tied.wrong), /state is in doubt/);
+  const { cluster, leader, wrong } = await tie();
+  trust(cluster, leader);
+  cluster.time.advance(2000);
+  t.match(await lossOf(wrong), /A majority contradicted/);
+  t.notMatch(await lossOf(leader), /in doubt|contradicted/);
 });
 
 t.test("three different states are a tie, and nobody is out", async (t) => {
@@ -307,6 +361,43 @@ t.test("a damaged row that apply never reads is found by the digest of rows", as
   cluster.time.advance(2000);
   t.match(wrong?.replica?.view().reason, /\(rows\) differs from the majority's/);
   t.equal(cluster.nodes.filter(({ isReady }) => isReady).length, 2);
+});
+
+t.test("a copy of damaged rows doesn't outvote the intact ones, although its entries are confirmed", async (t) => {
+  const cluster = await clusterOf(3, SMALL);
+  const wrong = cluster.leader;
+  const [right, copy] = cluster.followers as [VirtualNode, VirtualNode];
+  await copy.crash();
+  new Load(cluster).run([wrong], 300);
+  wrong.machine?.spoil(3);
+  call(cluster, wrong, "saves the damage");
+  await copy.start();
+  cluster.untilReady();
+  cluster.time.advance(1000);
+  for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
+  cluster.time.advance(5000);
+  t.type(call(cluster, cluster.leader, "the next day").result, "number");
+  cluster.time.advance(5000);
+  t.match([fetched(copy), ...cluster.nodes.map(reasonOf)], [1, TIE, TIE, TIE]);
+  trust(cluster, right);
+  cluster.time.advance(2000);
+  t.match([right, wrong, copy].map(reasonOf), [/^$/, OUT, OUT]);
+});
+
+t.test("a copy's rows count once all voters have agreed on them", async (t) => {
+  const cluster = await clusterOf(3, { ...SMALL, ...ROWS });
+  const [wrong, copy] = cluster.followers as [VirtualNode, VirtualNode];
+  const load = new Load(cluster);
+  await copy.crash();
+  load.run([cluster.leader], 300);
+  await copy.start();
+  cluster.untilReady();
+  load.run([cluster.leader], 70);
+  cluster.time.advance(2000);
+  wrong.machine?.spoil(3);
+  load.run([cluster.leader], 64);
+  cluster.time.advance(2000);
+  t.match([fetched(copy), ...[wrong, copy, cluster.leader].map(reasonOf)], [1, OUT, /^$/, /^$/]);
 });
 
 t.test("where few entries come, rows are compared at the first one of every day", async (t) => {

@@ -9,6 +9,8 @@ export interface Report extends Confirmation {
   readonly hash: string;
   /** Entries up to here came with a snapshot that no majority has confirmed; 0: none. */
   readonly copiedIndex: LogIndex;
+  /** The peer runs an older version, which keeps serving whatever an operator rules. */
+  readonly isOld: boolean;
 }
 
 /** A peer whose digest differs from this node's. */
@@ -156,16 +158,17 @@ export class Comparison {
       // A confirmed state beats one that isn't. Two can only be confirmed if an operator trusted both: the later ruling wins.
       const own = this.#confirmedIndex >= index ? this.#ruling : -1;
       const theirs = newest !== undefined && newest.confirmedIndex >= index ? newest.ruling : -1;
-      if (theirs > own || (own < 0 && this.#isSharedByMajority(jury, newest))) lost.push({ peer, index });
+      if (theirs > own || this.#isSharedByMajority(jury, newest, { onlyOld: own >= 0 })) lost.push({ peer, index });
       else if (theirs === own && byMajority < index) undecided.push({ peer, index });
     }
     return { lost, undecided };
   }
 
-  /** Older versions don't say what is confirmed, so their digests are counted here. */
-  #isSharedByMajority({ voters }: Jury, report: Report | undefined): boolean {
+  /** Older versions don't say what is confirmed, so their digests are counted here. They even outvote a ruling. */
+  #isSharedByMajority({ voters }: Jury, report: Report | undefined, { onlyOld }: { onlyOld: boolean }): boolean {
     const sharing = voters.filter((voter) => {
       const other = this.#witnesses.get(voter)?.differs?.newest;
+      if (onlyOld && other?.isOld !== true) return false;
       return other?.copiedIndex === 0 && other.index === report?.index && other.hash === report.hash;
     });
     return 2 * sharing.length > voters.length;

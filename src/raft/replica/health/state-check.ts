@@ -1,5 +1,6 @@
 import { voterIds } from "../../core/quorum.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
+import type { StateStore } from "../../storage/state-store.js";
 import type { Confirmation, PeerStatus, StateDigest } from "../../transport/transport.js";
 import type { ReplicaContext } from "../lifecycle.js";
 import { LIMITS } from "../options.js";
@@ -23,7 +24,7 @@ interface Note {
   readonly rowsDigest: Digest | undefined;
   readonly entries: SavedComparison;
   readonly rows: SavedComparison;
-  /** The last entry of the snapshot that this state began with, until a majority confirms it; otherwise 0. */
+  /** The last entry of the snapshot that this state began with, until both digests have confirmed it; otherwise 0. */
   copiedIndex: LogIndex;
   /** The entries with failed commands that no majority has confirmed. */
   failures: { readonly first: LogIndex; readonly last: LogIndex } | undefined;
@@ -154,9 +155,10 @@ export class StateCheck {
     const compare = (what: Kind, digest: StateDigest | undefined) => {
       if (digest === undefined) return;
       const { index, hash } = digest;
-      const copiedIndex = stateReport?.copiedIndex ?? 0;
       const confirmation = stateReport?.[what] ?? UNCONFIRMED;
-      this.#comparisons[what].heard(peer, { ...confirmation, index, hash: toHex(hash), copiedIndex });
+      const copiedIndex = unconfirmedCopy(stateReport?.copiedIndex ?? 0, confirmation);
+      const isOld = stateReport === undefined;
+      this.#comparisons[what].heard(peer, { ...confirmation, index, hash: toHex(hash), copiedIndex, isOld });
     };
     compare("entries", stateDigest);
     compare("entries", stateReport?.applied);
@@ -170,25 +172,26 @@ export class StateCheck {
     for (const peer of this.#outPeers) if (!members.includes(peer)) this.#outPeers.delete(peer);
   }
 
-  get #jury(): Jury {
+  #jury(what: Kind): Jury {
     const { options, replicated } = this.#context;
     const voters = replicated.configuration === undefined ? [] : voterIds(replicated.configuration);
-    return { self: options.nodeId, voters, copiedIndex: this.#note.copiedIndex, out: this.#outPeers };
+    const copiedIndex = unconfirmedCopy(this.#note.copiedIndex, this.#comparisons[what].confirmation);
+    return { self: options.nodeId, voters, copiedIndex, out: this.#outPeers };
   }
 
   /** Draws the conclusions from everything heard so far. Also called periodically, because a pause only lasts so long. */
   judge(): void {
     const note = this.#note;
-    const jury = this.#jury;
     for (const what of KINDS) {
       if (this.isOut) break;
-      const { lost, undecided } = this.#comparisons[what].judge(jury);
+      const { lost, undecided } = this.#comparisons[what].judge(this.#jury(what));
       this.#undecided[what] = undecided;
       if (lost[0] !== undefined) this.#goOut({ ...lost[0], what });
     }
     const { entries } = this.#comparisons;
     const { confirmedIndex } = entries.confirmation;
-    if (note.copiedIndex > 0 && confirmedIndex >= note.copiedIndex) {
+    const jury = this.#jury("entries");
+    if (note.copiedIndex > 0 && jury.copiedIndex === 0 && this.#jury("rows").copiedIndex === 0) {
       note.copiedIndex = 0;
       this.#changed();
     }
@@ -254,7 +257,7 @@ export class StateCheck {
     const { out, failures } = this.#note;
     if (this.#reason === "") return `Node ${nodeId}'s state isn't in doubt, so there is nothing to settle.`;
     // After `folio recover --new-cluster`, a state that was contradicted may be the only one left.
-    if (out !== undefined && this.#jury.voters.some((voter) => voter !== nodeId)) {
+    if (out !== undefined && this.#jury("entries").voters.some((voter) => voter !== nodeId)) {
       return `A majority contradicts node ${nodeId}. Replace its data with \`folio repair --rejoin\`.`;
     }
     for (const what of KINDS) {
@@ -285,12 +288,29 @@ export class StateCheck {
   }
 }
 
+/** Each digest confirms a copy separately, because that of the entries says nothing about damaged rows. */
+function unconfirmedCopy(copiedIndex: LogIndex, { confirmedIndex }: Confirmation): LogIndex {
+  return copiedIndex > confirmedIndex ? copiedIndex : 0;
+}
+
+/** What a stopped node knew against its own state; undefined: nothing. */
+export function savedSuspicion(state: Pick<StateStore, "readNote">): "out" | "doubt" | undefined {
+  const note = parseNote(state.readNote());
+  if (note?.out !== undefined) return "out";
+  return note?.silentSince === undefined ? undefined : "doubt";
+}
+
+function parseNote(bytes: Uint8Array | undefined): Note | undefined {
+  return bytes === undefined || bytes.length === 0 ? undefined : JSON.parse(Buffer.from(bytes).toString());
+}
+
 /** A state without a note is new or was written by an older version. One with an empty note came as a snapshot. */
 function readNote({ ports, replicated }: ReplicaContext): Note {
   const bytes = ports.state.readNote();
   const { index, hash } = replicated.digest;
   const applied = { index, hash: toHex(hash) };
-  if (bytes === undefined || bytes.length === 0) {
+  const note = parseNote(bytes);
+  if (note === undefined) {
     return {
       applied,
       rowsDigest: undefined,
@@ -302,7 +322,6 @@ function readNote({ ports, replicated }: ReplicaContext): Note {
       out: undefined,
     };
   }
-  const note: Note = JSON.parse(Buffer.from(bytes).toString());
   // A confirmation doesn't cover a header that has changed since. An older version may have applied further entries.
   const isIntact = note.applied.index < index || note.applied.hash === applied.hash;
   return isIntact ? note : { ...note, entries: { ...note.entries, ...UNCONFIRMED } };

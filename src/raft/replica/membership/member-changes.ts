@@ -1,5 +1,5 @@
 import { invariant, unreachable } from "../../../lib/assert.js";
-import { isVoter } from "../../core/quorum.js";
+import { isVoter, majority, voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import {
   type ClusterHistory,
@@ -164,6 +164,15 @@ export class MemberChanges {
     const { nodeId } = pending;
     if (nodeId !== core.id) return { outcome: "refused", reason: `This is node ${core.id}, not node ${nodeId}.` };
     if (!isVoter(core.configuration, nodeId)) return { outcome: "refused", reason: `Node ${nodeId} is not a voter.` };
+    // A ruling beats any confirmation, so it would put out a majority that is serving behind a partition.
+    const voters = voterIds(core.configuration);
+    const reached = voters.filter((id) => id === nodeId || this.#options.peers.isReachable(id)).length;
+    if (reached < majority(voters.length)) {
+      const reason =
+        `Node ${nodeId} reaches ${reached} of ${voters.length} voters, and the others may be serving with other data. ` +
+        "Start or reconnect them. If they are lost for good, run `folio recover --new-cluster`.";
+      return { outcome: "refused", reason };
+    }
     const reason = state.trust();
     if (reason !== undefined) return { outcome: "refused", reason };
     this.#reportBegun(pending);
