@@ -6,6 +6,7 @@ import { openToRecover, runOn } from "../../node/data-dir/stores.js";
 import { type RecoveryReport, recoverNewCluster, requireMember } from "../../node/recovery/force-new-cluster.js";
 import { possibleLoss, type Survey, survey } from "../../node/recovery/inspect.js";
 import type { RecoveryPlan } from "../../node/recovery/plan.js";
+import { savedSuspicion } from "../../raft/replica/health/state-check.js";
 import { systemClock, systemRandomness } from "../../raft/system-clock.js";
 import { requireStores, requireUnused } from "../base/data-dir.js";
 import { asCommandFailure } from "../base/file-errors.js";
@@ -67,7 +68,7 @@ async function run(options: RecoverOptions): Promise<RecoveryReport> {
     const known = survey(stores, nodeId);
     // Check this first, so that the operator doesn't confirm a recovery that can't work.
     const { address: own } = requireMember(known);
-    writeSurvey(known);
+    writeSurvey(known, possibleLoss(known, savedSuspicion(stores.state)));
     if (keeper.interrupted !== undefined) writeInterrupted(keeper.interrupted, safetyDistance);
     if (options.yes === undefined) await confirm();
     const address = options.address ?? own;
@@ -78,7 +79,7 @@ async function run(options: RecoverOptions): Promise<RecoveryReport> {
 }
 
 /** Written to stderr: it is for the operator's decision, not part of the result. */
-function writeSurvey(known: Survey): void {
+function writeSurvey(known: Survey, losses: readonly string[]): void {
   const { nodeId, kind, configuration, term, logEnd, applied, newestTime } = known;
   const lines = [
     `node ${nodeId}, ${kind ?? "no member"} in cluster ${configuration.clusterId} of ${configuration.members.length}`,
@@ -86,7 +87,7 @@ function writeSurvey(known: Survey): void {
     `state has applied entry ${applied.index}; newest entry is of ${new Date(newestTime).toISOString()}`,
     "",
     "What may be lost:",
-    ...possibleLoss(known).map((loss) => `- ${loss}`),
+    ...losses.map((loss) => `- ${loss}`),
     "",
   ];
   process.stderr.write(`${lines.join("\n")}\n`);

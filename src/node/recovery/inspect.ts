@@ -1,6 +1,5 @@
 import { Batch } from "../../generated/folio/log/v1/log.js";
 import type { Configuration, LogIndex, NodeId, Position, Term } from "../../raft/core/types.js";
-import { savedSuspicion } from "../../raft/replica/health/state-check.js";
 import { ReplicatedState } from "../../raft/state-machine/replicated-state.js";
 import type { LogRecovery } from "../../raft/storage/log-store.js";
 import { mountMachines } from "../state-machines.js";
@@ -26,8 +25,6 @@ export interface Survey {
   readonly appliedTime: number;
   /** The time of the newest entry that has one, applied or not, in ms since the epoch. */
   readonly newestTime: number;
-  /** Why the node rejected calls because of its state when it stopped; undefined if it didn't. */
-  readonly suspicion: "out" | "doubt" | undefined;
 }
 
 const ENTRIES_PER_READ = 256;
@@ -57,7 +54,6 @@ export function survey({ log, state }: Stores, nodeId: NodeId): Survey {
     applied,
     appliedTime: time,
     newestTime: newestTime({ log, state }, applied.index + 1, logEnd.index) ?? time,
-    suspicion: savedSuspicion(state),
   };
 }
 
@@ -90,14 +86,17 @@ function newestTime({ log }: Stores, first: LogIndex, last: LogIndex): number | 
   return undefined;
 }
 
-/** Describes what may be lost if this node continues alone. */
-export function possibleLoss(known: Survey): readonly string[] {
+/**
+ * Describes what may be lost if this node continues alone.
+ * @param suspicion set if the node was rejecting calls because of its state when it stopped
+ */
+export function possibleLoss(known: Survey, suspicion?: "out" | "doubt"): readonly string[] {
   const { configuration, logEnd, applied, newestTime: time } = known;
   const others = configuration.members.filter(({ id }) => id !== known.nodeId);
   const losses: string[] = [];
-  if (known.suspicion !== undefined) {
+  if (suspicion !== undefined) {
     const [what, then] =
-      known.suspicion === "out"
+      suspicion === "out"
         ? [
             "A majority contradicted this node's state",
             `rejects calls until you run \`folio members trust ${known.nodeId}\``,

@@ -1,5 +1,6 @@
 import t from "tap";
 import { possibleLoss, survey } from "../../../src/node/recovery/inspect.js";
+import { savedSuspicion } from "../../../src/raft/replica/health/state-check.js";
 import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import { aFollower, clusterOf, fetched, SMALL, setApart } from "./harness/lagging-node.js";
@@ -309,7 +310,7 @@ t.test("`recover` warns of a survivor whose state is out or in doubt", async (t)
     const log = openMemoryLogStore({ disk: logDisk, nodeId, randomId: () => "", defer: setImmediate });
     const generation = log.recovery.stateGeneration;
     const state = openMemoryStateStore({ disk: stateDisks, generation, nodeId, storeId, defer: setImmediate });
-    return possibleLoss(survey({ log, state }, nodeId)).join("\n");
+    return possibleLoss(survey({ log, state }, nodeId), savedSuspicion(state)).join("\n");
   };
   const tied = await tie();
   t.match(await lossOf(tied.wrong), /state is in doubt/);
