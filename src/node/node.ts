@@ -199,6 +199,7 @@ async function createArchiver(
     keepMs: config.archiveKeepDays * 24 * HOUR_MS,
     state,
     predecessors: () => tables.restore()?.predecessors ?? [],
+    restoredAt: () => tables.restore()?.time,
     clock: systemClock,
     timers: systemTimers,
     notice: (level, message, details = {}) => logger[level](details, message),

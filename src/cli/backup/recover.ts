@@ -3,7 +3,12 @@ import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { planKeeperIn } from "../../node/data-dir/markers.js";
 import { openToRecover, runOn } from "../../node/data-dir/stores.js";
-import { type RecoveryReport, recoverNewCluster, requireMember } from "../../node/recovery/force-new-cluster.js";
+import {
+  clustersIn,
+  type RecoveryReport,
+  recoverNewCluster,
+  requireMember,
+} from "../../node/recovery/force-new-cluster.js";
 import { possibleLoss, type Survey, survey } from "../../node/recovery/inspect.js";
 import type { RecoveryPlan } from "../../node/recovery/plan.js";
 import { savedSuspicion } from "../../raft/replica/health/state-check.js";
@@ -15,6 +20,7 @@ import { ask } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
 import { clusterReport, eventsNotice, holdsLevel, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
+import { readFromBackupTo } from "./restore-source.js";
 
 interface RecoverOptions {
   readonly dataDir: string;
@@ -52,7 +58,8 @@ export function recoverCommand(): Command {
 const HELP = `
 If a majority can come back, start it instead: nothing is lost. Otherwise run this on each survivor without confirming, and choose
 the one with the highest "log ends at entry". If the command fails or is interrupted, no node starts there until you run it again.
-It then resumes with the larger of both safety distances.
+It then resumes with the larger of both safety distances. If BACKUP_TO is set, it also skips the numbers in that archive, which it
+replays in TMPDIR.
 
 Examples:
   $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1
@@ -71,10 +78,11 @@ async function run(options: RecoverOptions): Promise<RecoveryReport> {
     writeSurvey(known, possibleLoss(known, savedSuspicion(stores.state)));
     if (keeper.interrupted !== undefined) writeInterrupted(keeper.interrupted, safetyDistance);
     if (options.yes === undefined) await confirm();
+    const later = await readFromBackupTo(clustersIn(stores), keeper.interrupted?.knownUntil ?? known.newestTime);
     const address = options.address ?? own;
     const clusterId = systemRandomness.id();
     const cluster = { nodeId, address, clusterId, safetyDistance, now: systemClock.wall(), holdsLevel: holdsLevel() };
-    return recoverNewCluster(stores, cluster, keeper);
+    return recoverNewCluster(stores, { ...cluster, later }, keeper);
   });
 }
 

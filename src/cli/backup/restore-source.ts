@@ -20,8 +20,8 @@ import { nodeEnvironment } from "../../node/config/config.js";
 import { ConfigError, isUrl, parseArchive } from "../../node/config/parsers.js";
 import { withSecretFiles } from "../../node/config/secret-files.js";
 import { fillStores } from "../../node/data-dir/fill-stores.js";
-import { readReaches, recentRate } from "../../node/recovery/issued.js";
-import { DigestMismatch, type LaterHistory, loadState, type RestoreSource } from "../../node/recovery/restore.js";
+import { type LaterHistory, mergeReaches, readReaches, recentRate } from "../../node/recovery/issued.js";
+import { DigestMismatch, loadState, type RestoreSource } from "../../node/recovery/restore.js";
 import { mountMachines } from "../../node/state-machines.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
@@ -110,24 +110,32 @@ function fileSource(file: string): Source {
       return describeBackup(file, header);
     },
     load: (run) => run({ parts: readSnapshotFile(readWithProgress(file, "writing the new node's data")) }, file),
-    later: async () => readAfterFile(header ?? (await verifyFile(file))),
+    later: async () => {
+      const { clusterId, time } = header ?? (await verifyFile(file));
+      return readFromBackupTo([clusterId], time);
+    },
     close: () => undefined,
   };
 }
 
-/** The archive of a file's cluster has probably seen more numbers than the file. */
-async function readAfterFile({ clusterId, time }: SnapshotHeader) {
+/**
+ * Reads what BACKUP_TO knows after a backup file or a surviving node. It has probably seen more numbers than they have.
+ * @param clusterIds the clusters that the data has belonged to, oldest first
+ */
+export async function readFromBackupTo(clusterIds: readonly string[], after: number) {
   const location = nodeEnvironment(process.env)["BACKUP_TO"] ?? "";
   if (location === "") return undefined;
   const { target, catalog } = await openArchive(location).catch((error: CommandFailure) => {
-    throw new CommandFailure(error.exitCode, `${error.message}. To restore the file without it, unset BACKUP_TO`);
+    throw new CommandFailure(error.exitCode, `${error.message}. To continue without it, unset BACKUP_TO`);
   });
   try {
     const current = currentClusters(catalog);
-    const newest = current.find(({ id, predecessors }) => id === clusterId || predecessors.includes(clusterId));
-    if (newest !== undefined) return await readLater(target, newest, time);
+    for (const from of clusterIds.toReversed()) {
+      const newest = current.find((cluster) => descendsFrom(cluster, from));
+      if (newest !== undefined) return await readLater(target, catalog, { from, newest, after });
+    }
     if (current.length > 0)
-      notice(`${target.name} holds cluster ${listClusters(current)}, which this file is not from`);
+      notice(`${target.name} holds cluster ${listClusters(current)}, which this data is not from`);
     return undefined;
   } finally {
     target.close();
@@ -165,7 +173,9 @@ function archiveSource(target: ArchiveTarget, catalog: Catalog, { until, cluster
   const asked = chooseCluster(target, catalog, named);
   const earlier = catalog.clusters.filter(({ id }) => asked.predecessors.includes(id));
   const line = [asked, ...earlier.sort((a, b) => b.predecessors.length - a.predecessors.length)];
-  const restored = until === undefined ? asked : line.find(({ fulls }) => fulls.some(({ mark }) => mark.time <= until));
+  const isPastEnd = until !== undefined && until >= asked.end.time;
+  const restored =
+    until === undefined || isPastEnd ? asked : line.find(({ fulls }) => fulls.some(({ mark }) => mark.time <= until));
   const archive = describeArchive(target, asked, line);
   if (restored === undefined) {
     const start = archive.restorable_from ?? "no full backup";
@@ -173,17 +183,29 @@ function archiveSource(target: ArchiveTarget, catalog: Catalog, { until, cluster
   }
   // Whatever is restored, the numbers of the newest cluster in that line must not be repeated.
   const newest = currentClusters(catalog).find(({ predecessors }) => predecessors.includes(asked.id)) ?? asked;
-  const isEnd = restored === newest && (until === undefined || until >= newest.end.time);
+  const isEnd = restored === newest && until === undefined;
   return {
     archive,
     verify: async () => undefined,
-    load: (run) =>
-      loadArchived(target, restored, { until, warn: notice }, (source, { key }) =>
-        run(source, `${target.name}/${key}`),
-      ).catch((error: unknown) => {
+    load: async (run) => {
+      const loadUntil = (time: number | undefined) =>
+        loadArchived(target, restored, { until: time, warn: notice }, (source, { key }) =>
+          run(source, `${target.name}/${key}`),
+        );
+      try {
+        if (!isPastEnd) return await loadUntil(until);
+        // If the clock was ever set back, `until` would end the replay at an earlier entry with a later time. So it
+        // only serves to end before damage.
+        return await loadUntil(undefined).catch((error: unknown) => {
+          if (!isBroken(error) || error.soundUntil < until) throw error;
+          return loadUntil(until);
+        });
+      } catch (error) {
         throw explainArchiveError(error);
-      }),
-    later: async () => (isEnd ? undefined : readLater(target, newest, until ?? restored.end.time)),
+      }
+    },
+    later: async () =>
+      isEnd ? undefined : readLater(target, catalog, { from: restored.id, newest, after: until ?? restored.end.time }),
     close: () => target.close(),
   };
 }
@@ -222,8 +244,13 @@ function describeArchive(target: ArchiveTarget, { id, end }: ArchivedCluster, li
   };
 }
 
+/** Whether a replay failed, but could end before the cause. */
+function isBroken(error: unknown): error is ArchiveBroken | DigestMismatch {
+  return error instanceof ArchiveBroken || error instanceof DigestMismatch;
+}
+
 function explainArchiveError(error: unknown): unknown {
-  if (error instanceof ArchiveBroken || error instanceof DigestMismatch) {
+  if (isBroken(error)) {
     const advice = `To restore what comes before that, add --until ${iso(error.soundUntil)}`;
     return new CommandFailure(exitCode.unexpected, `nothing was restored: ${error.message}. ${advice}`);
   }
@@ -240,8 +267,35 @@ export async function inScratchFolder<Result>(run: (dataDir: string) => Promise<
   }
 }
 
+function descendsFrom({ id, predecessors }: ArchivedCluster, ancestor: string): boolean {
+  return id === ancestor || predecessors.includes(ancestor);
+}
+
+/**
+ * Learns the numbers that were issued after a time, by the cluster `from` and by each one since. The newest alone isn't
+ * enough: if it was restored to an earlier time, it lacks some series of the others.
+ */
+async function readLater(
+  target: ArchiveTarget,
+  catalog: Catalog,
+  { from, newest, after }: { readonly from: string; readonly newest: ArchivedCluster; readonly after: number },
+) {
+  const last = await replayCluster(target, newest, after);
+  const all = [last];
+  for (const cluster of catalog.clusters) {
+    if (!newest.predecessors.includes(cluster.id) || !descendsFrom(cluster, from)) continue;
+    all.push(await replayCluster(target, cluster, after));
+  }
+  return {
+    ...last,
+    reaches: mergeReaches(all.flatMap(({ reaches }) => reaches)),
+    firstUseDistance: Math.max(...all.map(({ firstUseDistance }) => firstUseDistance)),
+    isComplete: all.every(({ isComplete }) => isComplete),
+  };
+}
+
 /** Replays a cluster as far as it can be, to learn the numbers that it issued after a time. */
-async function readLater(target: ArchiveTarget, cluster: ArchivedCluster, after: number) {
+async function replayCluster(target: ArchiveTarget, cluster: ArchivedCluster, after: number) {
   const clusters = [cluster.id, ...cluster.predecessors];
   const replay = (until: number | undefined) =>
     loadArchived(target, cluster, { until, warn: () => undefined }, (source) =>
@@ -263,12 +317,11 @@ async function readLater(target: ArchiveTarget, cluster: ArchivedCluster, after:
   try {
     return { ...(await replay(undefined)), isComplete: true };
   } catch (error) {
-    const isBroken = error instanceof ArchiveBroken || error instanceof DigestMismatch;
-    if (!isBroken && !(error instanceof ArchiveDamaged)) throw error;
+    if (!isBroken(error) && !(error instanceof ArchiveDamaged)) throw error;
     notice(
       `some numbers that the archive holds are unknown, and only the safety distance skips them: ${error.message}`,
     );
-    const known = isBroken
+    const known = isBroken(error)
       ? await replay(error.soundUntil)
       : { clusters, reaches: [], firstUseDistance: 0, time: after, rate: 0 };
     return { ...known, isComplete: false };

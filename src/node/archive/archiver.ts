@@ -59,6 +59,8 @@ export interface ArchiverOptions {
   readonly state: Pick<StateStore, "get">;
   /** The clusters that this one was restored or recovered from. */
   readonly predecessors: () => readonly string[];
+  /** When that happened, in ms since the epoch. */
+  readonly restoredAt?: () => number | undefined;
   readonly clock: Clock;
   readonly timers: Pick<Timers, "after">;
   readonly notice: ReplicaObserver["notice"];
@@ -77,7 +79,7 @@ export type ArchivedReplica = Pick<
 export class Archiver {
   readonly #options: ArchiverOptions;
   readonly #limits: typeof ARCHIVE_LIMITS;
-  readonly #startedAt: number;
+  #startedAt = 0;
   #replica: ArchivedReplica | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -99,12 +101,12 @@ export class Archiver {
   constructor(options: ArchiverOptions) {
     this.#options = options;
     this.#limits = { ...ARCHIVE_LIMITS, ...options.limits };
-    this.#startedAt = options.clock.monotonic();
   }
 
   /** Call this before the replica starts, so that it starts closed. */
   start(replica: ArchivedReplica): void {
     this.#replica = replica;
+    this.#startedAt = this.#options.clock.monotonic();
     this.#tick();
   }
 
@@ -182,8 +184,9 @@ export class Archiver {
     const last = this.#judged;
     const isFinal = last?.verdict.kind === "agrees" && this.#agreedFor === clusterId;
     if (last?.catalog === catalog && (isFinal || last.index === appliedIndex)) return last.verdict;
-    const { state, predecessors, target, clock } = this.#options;
-    const verdict = judge({ clusterId, predecessors: predecessors(), appliedIndex, state }, catalog, target.name);
+    const { state, predecessors, restoredAt, target, clock } = this.#options;
+    const history = { clusterId, predecessors: predecessors(), restoredAt: restoredAt?.(), appliedIndex, state };
+    const verdict = judge(history, catalog, target.name);
     if (last?.index !== appliedIndex) this.#progressAt = clock.monotonic();
     if (verdict.kind === "agrees") this.#agreedFor = clusterId;
     this.#judged = { catalog, index: appliedIndex, verdict };

@@ -29,6 +29,8 @@ process.env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] ??= "true";
 export class S3Target implements ArchiveTarget {
   readonly name: string;
   readonly #client: S3Client;
+  /** For completing an upload, because the idle timeout can't be set per request. */
+  readonly #patientClient: S3Client;
   readonly #bucket: string;
   readonly #root: string;
 
@@ -36,18 +38,21 @@ export class S3Target implements ArchiveTarget {
     this.name = `s3://${bucket}${path === "" ? "" : `/${path}`}`;
     this.#bucket = bucket;
     this.#root = path === "" ? "" : `${path}/`;
-    this.#client = new S3Client({
-      ...(region === undefined ? {} : { region }),
-      // Stores other than AWS rarely have a DNS name for each bucket.
-      ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
-      ...(credentials === undefined ? {} : { credentials: { ...credentials } }),
-      followRegionRedirects: true,
-      maxAttempts: 2,
-      // Objects carry their own checksums, and many compatible stores reject the SDK's.
-      requestChecksumCalculation: "WHEN_REQUIRED",
-      responseChecksumValidation: "WHEN_REQUIRED",
-      requestHandler: { connectionTimeout: IDLE_TIMEOUT_MS, socketTimeout: IDLE_TIMEOUT_MS },
-    });
+    const connect = (socketTimeout: number) =>
+      new S3Client({
+        ...(region === undefined ? {} : { region }),
+        // Stores other than AWS rarely have a DNS name for each bucket.
+        ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
+        ...(credentials === undefined ? {} : { credentials: { ...credentials } }),
+        followRegionRedirects: true,
+        maxAttempts: 2,
+        // Objects carry their own checksums, and many compatible stores reject the SDK's.
+        requestChecksumCalculation: "WHEN_REQUIRED",
+        responseChecksumValidation: "WHEN_REQUIRED",
+        requestHandler: { connectionTimeout: IDLE_TIMEOUT_MS, socketTimeout },
+      });
+    this.#client = connect(IDLE_TIMEOUT_MS);
+    this.#patientClient = connect(COMPLETE_TIMEOUT_MS);
   }
 
   #object(key: string) {
@@ -108,7 +113,7 @@ export class S3Target implements ArchiveTarget {
       }
       const whole = { ...object, UploadId: uploadId, MultipartUpload: { Parts: parts } };
       const abortSignal = AbortSignal.timeout(COMPLETE_TIMEOUT_MS);
-      await this.#client.send(new CompleteMultipartUploadCommand(whole), { abortSignal });
+      await this.#patientClient.send(new CompleteMultipartUploadCommand(whole), { abortSignal });
     } catch (error) {
       const abort = new AbortMultipartUploadCommand({ ...object, UploadId: uploadId });
       if (uploadId !== undefined) await this.#client.send(abort).catch(() => undefined);
@@ -126,6 +131,7 @@ export class S3Target implements ArchiveTarget {
 
   close(): void {
     this.#client.destroy();
+    this.#patientClient.destroy();
   }
 }
 

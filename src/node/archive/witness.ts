@@ -16,6 +16,8 @@ export interface History {
   readonly clusterId: string;
   /** The clusters that it was restored or recovered from. */
   readonly predecessors: readonly string[];
+  /** When that happened, in ms since the epoch. */
+  readonly restoredAt?: number | undefined;
   readonly appliedIndex: LogIndex;
   readonly state: Pick<StateStore, "get">;
 }
@@ -44,7 +46,7 @@ function describe({ id, end }: ArchivedCluster): string {
 
 /** @param archive its folder or URL */
 export function judge(history: History, catalog: Catalog, archive: string): Verdict {
-  const { clusterId, predecessors, appliedIndex } = history;
+  const { clusterId, predecessors, restoredAt = Number.POSITIVE_INFINITY, appliedIndex } = history;
   const own = catalog.clusters.find(({ id }) => id === clusterId);
   const restore = `stop all nodes and run \`folio restore ${archive} --replace\``;
   const keep = `\`folio start-afresh ${archive} --keep ${clusterId}\``;
@@ -67,10 +69,18 @@ export function judge(history: History, catalog: Catalog, archive: string): Verd
       `the cluster is running. It issues no numbers. To continue, ${restore}.`;
     return { kind: "forked", reason };
   }
+  // A restore can't have allowed for what its predecessor did afterwards.
   const other = currentClusters(catalog).find(
-    ({ id, end }) => id !== clusterId && !predecessors.includes(id) && !hasApplied(history, end),
+    ({ id, end }) =>
+      id !== clusterId && (!predecessors.includes(id) || end.time > restoredAt) && !hasApplied(history, end),
   );
   if (other === undefined) return { kind: "agrees" };
+  if (predecessors.includes(other.id)) {
+    const reason =
+      `The archive ${archive} holds the numbers of ${describe(other)}, which went on after this node's data was restored. ` +
+      `To continue them, ${restore}. If the safety distance covers them, or a clock was wrong, run ${keep}.`;
+    return { kind: "foreign", reason };
+  }
   const reason =
     `The archive ${archive} holds the numbers of ${describe(other)}, which this node's cluster doesn't continue. ` +
     `To continue them, ${restore}. If that cluster is unrelated, give each its own BACKUP_TO. To give it up, run ${keep}.`;

@@ -10,7 +10,7 @@ import { readHeader } from "../../raft/state-machine/header.js";
 import type { Provenance } from "../../sequence/command.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
 import { type Survey, survey } from "./inspect.js";
-import type { Reach } from "./issued.js";
+import { beyond, type LaterHistory, readReaches } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { OfflineNode } from "./offline-node.js";
 import { continued, type PlanKeeper, type RecoveryPlan } from "./plan.js";
@@ -30,6 +30,8 @@ export interface NewCluster {
   readonly now: number;
   /** Keeps the data's level, even if it is too low to record the restore. */
   readonly holdsLevel?: boolean;
+  /** Its numbers are skipped, and the safety distance comes on top. */
+  readonly later?: LaterHistory | undefined;
 }
 
 export interface RecoveryReport {
@@ -104,8 +106,8 @@ export async function recoverNewCluster(
   return { before, ...after };
 }
 
-/** Every cluster that the log names. After an interrupted run, the newest is one that never started. */
-function clustersIn({ log: { recovery } }: Stores): readonly string[] {
+/** Every cluster that the log names, oldest first. After an interrupted run, the newest is one that never started. */
+export function clustersIn({ log: { recovery } }: Stores): readonly string[] {
   const configurations = [recovery.baseConfiguration, ...recovery.configurations.map((entry) => entry.configuration)];
   return [...new Set(configurations.flatMap((configuration) => configuration?.clusterId || []))];
 }
@@ -118,10 +120,6 @@ interface Beginning extends RecoveryPlan {
   readonly term: number;
   /** The new base of the log, after a restore. */
   readonly base?: LogCut;
-  /** Numbers that the stores lack, but that are known to have been issued. */
-  readonly known?: readonly Reach[];
-  /** As in SkipOptions. */
-  readonly laterDistance?: number;
   /** The ids of the clusters that the new one continues. */
   readonly predecessors: readonly string[];
   readonly by: "recover" | "restore";
@@ -134,21 +132,9 @@ interface Beginning extends RecoveryPlan {
 export async function continueAlone(
   stores: Stores,
   cluster: NewCluster,
-  {
-    knownUntil,
-    safetyDistance,
-    known = [],
-    laterDistance = 0,
-    predecessors,
-    end,
-    term,
-    base,
-    by,
-    reason,
-    revokesKeys,
-  }: Beginning,
+  { knownUntil, safetyDistance, predecessors, end, term, base, by, reason, revokesKeys }: Beginning,
 ): Promise<Omit<RecoveryReport, "before">> {
-  const { nodeId, address, clusterId, now } = cluster;
+  const { nodeId, address, clusterId, now, later } = cluster;
   const { log, state } = stores;
   // The data keeps its age, which decides whether it stops a cluster that started empty.
   const createdAt = readHeader(state).configuration?.history?.createdAt;
@@ -162,10 +148,12 @@ export async function continueAlone(
   if (cluster.holdsLevel !== true) await node.raiseLevel();
   const provenance: Provenance = { principal: by, clientId: "", generatedBy: "", correlationId: "", requestId: "" };
   const window = { from: knownUntil, to: Math.max(node.time, now), now };
+  // Series are found by scanning rows, which needs a checkpoint.
+  if (later !== undefined) await node.checkpoint();
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
-    known,
-    laterDistance,
+    known: later === undefined ? [] : beyond(later.reaches, await readReaches(state)),
+    laterDistance: later?.firstUseDistance ?? 0,
     predecessors,
     provenance,
     reason,

@@ -15,8 +15,19 @@ export interface Reach extends SeriesName {
   readonly highest: number;
   /** How many slots that is from the sequence's start. */
   readonly slots: number;
-  /** It drew after the point that is restored, perhaps only numbers that had been released. */
+  /** It drew or confirmed after the point that is restored, perhaps only numbers that were free or reserved then. */
   readonly hasDrawn: boolean;
+}
+
+/** What happened after the point that is restored. */
+export interface LaterHistory {
+  readonly clusters: readonly string[];
+  readonly reaches: readonly Reach[];
+  /** What its new series skipped, after a restore of its own. */
+  readonly firstUseDistance: number;
+  /** Of its newest entry, in ms since the epoch. */
+  readonly time: number;
+  readonly rate: number;
 }
 
 export function seriesId({ prefix, period, scopeKey }: SeriesName): string {
@@ -45,12 +56,33 @@ export async function readReaches(
   }
   for (const entry of newestFirst(state, journal?.last ?? 0)) {
     if (entry.time <= (journal?.after ?? 0)) break;
-    for (const { prefix, period, definition, scope, ranges } of drawsOf(machine, entry)) {
-      const name = { prefix, period, scopeKey: scopeKeyOf(definition.scope, scope) };
-      for (const { last } of ranges) note(name, last, true);
+    for (const use of usesOf(machine, entry)) {
+      const name = seriesOf(use);
+      for (const { last } of use.ranges) note(name, last, true);
     }
   }
   return [...reaches.values()];
+}
+
+/** One reach for each series: the furthest that any of these histories has come. */
+export function mergeReaches(reaches: readonly Reach[]): readonly Reach[] {
+  const merged = new Map<string, Reach>();
+  for (const reach of reaches) {
+    const other = merged.get(seriesId(reach)) ?? reach;
+    merged.set(seriesId(reach), {
+      ...reach,
+      highest: Math.max(reach.highest, other.highest),
+      slots: Math.max(reach.slots, other.slots),
+      hasDrawn: reach.hasDrawn || other.hasDrawn,
+    });
+  }
+  return [...merged.values()];
+}
+
+/** The series that have come further than in the restored state, or have drawn since. */
+export function beyond(reaches: readonly Reach[], restored: readonly Reach[]): readonly Reach[] {
+  const highest = new Map(restored.map((reach) => [seriesId(reach), reach.highest]));
+  return reaches.filter((reach) => reach.hasDrawn || reach.highest > (highest.get(seriesId(reach)) ?? -1));
 }
 
 function* newestFirst(state: StateStore, last: number): Generator<JournalEntry> {
@@ -60,13 +92,21 @@ function* newestFirst(state: StateStore, last: number): Generator<JournalEntry> 
   }
 }
 
-/** The entry's draws and reservations, without retries. */
-function drawsOf(machine: SequenceMachine, { index, time, commands }: JournalEntry) {
+/** The entry's draws, reservations and confirmations, without retries. */
+function usesOf(machine: SequenceMachine, { index, time, commands }: JournalEntry) {
   return commands.flatMap(({ machine: id, payload, record, ordinal }) => {
     if (id !== machine.id || record.length === 0) return [];
     const result = machine.outcomeOf(payload, record, { index, ordinal, time });
-    return (result.kind === "drawn" || result.kind === "reserved") && !result.replayed ? [result] : [];
+    const isNew =
+      ((result.kind === "drawn" || result.kind === "reserved") && !result.replayed) ||
+      (result.kind === "confirmed" && !result.repeated);
+    return isNew ? [result] : [];
   });
+}
+
+function seriesOf(use: ReturnType<typeof usesOf>[number]): SeriesName {
+  const scopeKey = use.kind === "confirmed" ? use.scopeKey : scopeKeyOf(use.definition.scope, use.scope);
+  return { prefix: use.prefix, period: use.period, scopeKey };
 }
 
 /** The rate is the highest average over the last minute, hour and day. */
@@ -86,8 +126,9 @@ export function recentRate(state: StateStore, newest: { readonly index: number; 
     const within = windows.filter(({ ms }) => age <= ms);
     if (within.length === 0 || read > COMMANDS_READ_MAX) break;
     read += entry.commands.length;
-    for (const { prefix, count } of drawsOf(machine, entry)) {
-      for (const { counts } of within) counts.set(prefix, (counts.get(prefix) ?? 0) + count);
+    for (const use of usesOf(machine, entry)) {
+      if (use.kind === "confirmed") continue;
+      for (const { counts } of within) counts.set(use.prefix, (counts.get(use.prefix) ?? 0) + use.count);
     }
   }
   const rates = windows.map(({ ms, counts }) => {

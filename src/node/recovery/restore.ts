@@ -43,24 +43,11 @@ export interface RestoreSource {
   readonly log?: AsyncIterable<ArchivedEntries> | undefined;
 }
 
-/** What happened after the point that is restored. */
-export interface LaterHistory {
-  readonly clusters: readonly string[];
-  readonly reaches: readonly Reach[];
-  /** What its new series skipped, after a restore of its own. */
-  readonly firstUseDistance: number;
-  /** Of its newest entry, in ms since the epoch. */
-  readonly time: number;
-  readonly rate: number;
-}
-
 export interface RestoredCluster extends Omit<NewCluster, "safetyDistance">, Pick<RestoreSource, "log"> {
   /** auto: the proposal. */
   readonly safetyDistance: number | "auto";
   /** By default all keys are revoked, because one that was revoked after the backup would work again. */
   readonly keepsKeys?: boolean;
-  /** Its numbers are skipped, and the safety distance comes on top. */
-  readonly later?: LaterHistory | undefined;
   /** The data of stopped nodes. The restore is refused if it would issue one of their numbers again. */
   readonly replaced?: readonly { readonly folder: string; readonly reaches: readonly Reach[] }[];
 }
@@ -100,13 +87,11 @@ export async function restore(
     throw new RecoveryRefused("This directory is not empty: a backup can only be restored into a new one.");
   }
   const { header, position, configuration, time, rows, bytes } = await loadState(state, { parts, log: cluster.log });
-  const { later, now } = cluster;
+  const { later, now, replaced = [] } = cluster;
   const knownUntil = Math.max(time, later?.time ?? 0);
   const rate = Math.max(recentRate(state, { index: position.index, time }), later?.rate ?? 0);
-  const hasOthers = later !== undefined || (cluster.replaced ?? []).length > 0;
-  const restored = hasOthers ? await readReaches(state) : [];
-  const known = beyond(later?.reaches ?? [], restored);
-  const shortfall = findShortfall(state, cluster.replaced ?? [], [...restored, ...known]);
+  const known = replaced.length > 0 ? [...(await readReaches(state)), ...(later?.reaches ?? [])] : [];
+  const shortfall = findShortfall(state, replaced, known);
   const proposedDistance = Math.min(DISTANCE_MAX, (shortfall?.slots ?? 0) + proposeDistance(rate, now - knownUntil));
   const safetyDistance = cluster.safetyDistance === "auto" ? proposedDistance : cluster.safetyDistance;
   if (shortfall !== undefined && shortfall.slots > safetyDistance) throw refusalOf(shortfall);
@@ -118,8 +103,6 @@ export async function restore(
     {
       knownUntil: time,
       safetyDistance,
-      known,
-      laterDistance: later?.firstUseDistance ?? 0,
       predecessors: [header.clusterId, ...(later?.clusters ?? [])],
       end: position,
       term: Math.max(position.term, header.currentTerm) + 1,
@@ -130,12 +113,6 @@ export async function restore(
     },
   );
   return { backup: header, time, knownUntil, rows, bytes, rate, proposedDistance, safetyDistance, ...done };
-}
-
-/** The series that have come further than in the restored state, or have drawn since. */
-function beyond(reaches: readonly Reach[], restored: readonly Reach[]): readonly Reach[] {
-  const highest = new Map(restored.map((reach) => [seriesId(reach), reach.highest]));
-  return reaches.filter((reach) => reach.hasDrawn || reach.highest > (highest.get(seriesId(reach)) ?? -1));
 }
 
 interface Shortfall {

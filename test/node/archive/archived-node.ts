@@ -101,3 +101,10 @@ export async function drawAndStop(world: ArchiveWorld, name: string, count: numb
   await node.stop();
   return last;
 }
+
+/** A time after everything so far, and before everything that follows. */
+export async function instantBetween(): Promise<string> {
+  const time = Date.now();
+  await until(() => Date.now() > time);
+  return new Date(time).toISOString();
+}

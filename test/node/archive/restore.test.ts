@@ -12,15 +12,7 @@ import { openTarget } from "../../../src/node/archive/target.js";
 import { proposeDistance } from "../../../src/node/recovery/issued.js";
 import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { until } from "../../cluster/harness/wait.js";
-import { type ArchiveWorld, archiveWorld, drawAndStop, PROVENANCE } from "./archived-node.js";
-
-/** A time after everything so far, and before everything that follows. */
-async function instantBetween(): Promise<string> {
-  const time = Date.now();
-  await until(() => Date.now() > time);
-  return new Date(time).toISOString();
-}
+import { type ArchiveWorld, archiveWorld, drawAndStop, instantBetween, PROVENANCE } from "./archived-node.js";
 
 async function flipByte(path: string): Promise<void> {
   const bytes = await readFile(path);
