@@ -239,10 +239,11 @@ const CLUSTER_STEPS = {
       ...(hasZone && FAR_EAST_ZONE),
     }),
   ),
-  administer: kind(2, { which: fc.nat(3) }, ({ which }, fields) => {
+  administer: kind(2, { which: fc.nat(4) }, ({ which }, fields) => {
     const provenance = provenanceOf(fields);
     const commands: readonly Command[] = [
       { kind: "setClockBack", provenance, reason: "the clocks ran fast" },
+      { kind: "endSkipping", provenance, reason: "the lost numbers are imported" },
       { kind: "noteBackup", provenance, index: 1, bytes: 1 },
       { kind: "noteMember", provenance, action: "promote", nodeId: 4, address: "" },
       {
@@ -314,7 +315,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ does: pick("runFast" as const), ms: pick(1000, 2 * DAY_MS) }) },
   { weight: 2, arbitrary: fc.record({ does: pick("restart" as const) }) },
-  { weight: 2, arbitrary: fc.record({ does: pick("backUp" as const) }) },
+  { weight: 2, arbitrary: fc.record({ does: pick("backUp" as const, "restore" as const) }) },
   { weight: 4, arbitrary: fc.record({ does: pick("read" as const), which: fc.nat(999) }) },
   { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
 );
@@ -355,7 +356,7 @@ const textStep: fc.Arbitrary<Step> = fc.oneof(
     { prefix: pick(0, 0, 0, 0, 1, 2) },
   ),
   { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
-  { weight: 3, arbitrary: fc.record({ does: pick("restart" as const, "backUp" as const) }) },
+  { weight: 3, arbitrary: fc.record({ does: pick("restart" as const, "backUp" as const, "restore" as const) }) },
 );
 
 /** @param levels the levels that a life may start at */

@@ -154,4 +154,35 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "counts[range.state] +=",
     'counts[range.state === "void" ? "in_use" : range.state] +=',
   ),
+  {
+    bug: "void-by-counter",
+    name: "voiding a number from before a forced reset voids the new one with its counter",
+    patches: [
+      { file: "src/api/numbers/resolve-number.js", find: "if (!found.isCurrent)", replace: "if (false)" },
+      { file: "src/sequence/settlement/number.js", find: '?? "forgotten"', replace: "?? newest" },
+    ],
+  },
+  {
+    bug: "import-by-counter",
+    name: "an import takes a number for another with the same counter",
+    patches: [{ file: "src/api/import/import.js", find: "if (found === undefined)", replace: "if (true)" }],
+  },
+  mutant(
+    "current-formats",
+    "a definition is only checked against the current formats of other sequences",
+    "machine/queries/overlaps",
+    "isNew ? await this.#issuedElsewhere(",
+    "false ? await this.#issuedElsewhere(",
+  ),
+  {
+    bug: "known-series",
+    name: "a restore only skips in the series that it knows",
+    patches: [
+      {
+        file: "src/node/recovery/safety-distance.js",
+        find: "predecessors, distance, extras, reason",
+        replace: "predecessors, distance: 0, extras, reason",
+      },
+    ],
+  },
 ];

@@ -237,6 +237,8 @@ export class Books {
   readonly calls: Call[] = [];
   /** The texts that were issued after a backup, and so were lost when it was restored. */
   readonly lostTexts = new Set<string>();
+  /** How many numbers a counter skips at its first draw after a restore, unless the restore has advanced it. */
+  safetyDistance = 0;
   /** The callers that have an API key. */
   readonly keyHolders = new Set<string>();
   cluster = { isSeeded: false, autoCreate: true, retentionMs: DAY_MS, keysMax: 5_000_000, timeZone: "" };

@@ -47,9 +47,19 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
   changeKey: judgeKey,
   setClockBack: alwaysSucceeds,
   noteMember: alwaysSucceeds,
-  noteBackup: alwaysSucceeds,
-  noteRestore: alwaysSucceeds,
-  endSkipping: alwaysSucceeds,
+  noteBackup: (books, call) =>
+    books.wasAccepted(call, {
+      "VALIDATION_ERROR: it has later entries": call.command.index >= Number.parseInt(call.id, 10),
+    }),
+  noteRestore: (books, call) => {
+    if (books.wasAccepted(call, {})) books.safetyDistance += call.command.distance;
+  },
+  endSkipping: (books, call) => {
+    books.wasAccepted(call, {});
+    expectSame(call, "was skipping", "wasSkipping" in call.result && call.result.wasSkipping, books.safetyDistance > 0);
+    books.safetyDistance = 0;
+    books.lostTexts.clear();
+  },
 };
 
 /** @throws Discrepancy if the result contradicts the manual or the earlier calls */
@@ -138,11 +148,12 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   for (const epoch of sequence.epochs) epoch.isForgotten ||= repeats && epoch.memory === series.memory;
   for (const form of sequence.forms.slice(0, -1)) form.isSuperseded ||= isNewSeries;
   sequence.wasForced ||= repeats;
-  if (repeats) books.lostTexts.clear();
+  if (startsOver && force) books.lostTexts.clear();
   if (startsOver) series = Object.assign(startSeries(sequence, target), { guard: newValue, floor: sequence.floor });
   else moveCounter(books, call, series, { oldValue, skipped });
   insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   expectSame(call, "old and new value", [result.oldValue, result.newValue], [oldValue, newValue]);
+  if (startsOver && force && books.safetyDistance > 0) series.restoredAt = call.level;
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
   const oldCounter = series.current ?? 0;
   series.current = newValue;
@@ -235,7 +246,6 @@ function judgeDelete(books: Books, call: CallOf<"delete">): void {
   if (!books.wasAccepted(call, must)) return;
   insist(result.kind === "deleted", "a deletion has another kind of result");
   expectSame(call, "version and count", [result.version, result.issued], [sequence.version, sequence.holdings.length]);
-  if (command.force) books.lostTexts.clear();
   sequence.isDeleted = true;
   sequence.stillReplays = call.level >= 7;
 }

@@ -22,7 +22,7 @@ import {
   findTarget,
   latestDate,
   malformedReasons,
-  nextCounters,
+  nextCounter,
   passOver,
   scopeText,
   type Target,
@@ -76,7 +76,7 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
   const counters = result.repeated ? [] : call.numbers.map(({ counter }) => counter);
   expectSame(call, "new counters", counters, added);
   if (result.repeated) return;
-  const hole = holeBeside(books, target, command);
+  const hole = holeBeside(target, command);
   const reached = target.series?.current ?? -1;
   const { series, holdings } = enterNumbers(books, call, target, { state: "issued", expiresAt: 0 });
   for (const counter of counters) series.imported.add(counter);
@@ -96,10 +96,10 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
 }
 
 /** The counters that the list lacks: before its numbers, or after them if they precede the whole series. */
-function holeBeside(books: Books, target: Target, { first, count }: TakeOver): number[] {
+function holeBeside(target: Target, { first, count }: TakeOver): number[] {
   const { series, sequence } = target;
   const { step } = sequence.settings;
-  const [next = 0] = nextCounters(books, target, { count: 1, contiguous: true });
+  const next = nextCounter(target);
   if (next < first || series === undefined) return countersBetween(next, first - 1, step);
   const { slots, skipped, passed, current = 0 } = series;
   const knownFrom = Math.min(current + 1, ...slots.keys(), ...skipped, ...passed.map((range) => range.first));

@@ -134,8 +134,8 @@ export function isReuseOpen({ sequence, series }: Target, { contiguous }: Pick<W
 
 /** The lowest released numbers, if they are reused, and then new ones. */
 export function nextCounters(books: Books, target: Target, wanted: Pick<Wanted, "count" | "contiguous">): number[] {
-  const { sequence, series, floor, guard, days } = target;
-  const { gapPolicy, start, step } = sequence.settings;
+  const { sequence, series, floor, days } = target;
+  const { gapPolicy, step } = sequence.settings;
   // Numbers that were released below level 6 have no date, so any closed day of their period keeps them.
   const isClosed = ({ date, changedBy }: Holding) =>
     changedBy.level < 6
@@ -145,8 +145,18 @@ export function nextCounters(books: Books, target: Target, wanted: Pick<Wanted, 
     .filter((one) => books.stateOf(one) === "released" && one.isReusable && one.counter > floor && !isClosed(one))
     .map(({ counter }) => counter)
     .sort((a, b) => a - b);
-  const first = firstAbove(guard, series?.current === undefined ? start : series.current + step, step);
+  const first = nextCounter(target) + pendingDistance(books, target) * step;
   return [...reused, ...countersFrom(first, wanted.count, step)].slice(0, wanted.count);
+}
+
+/** The first counter that was never reached. */
+export function nextCounter({ sequence, series, guard }: Target): number {
+  const { start, step } = sequence.settings;
+  return firstAbove(guard, series?.current === undefined ? start : series.current + step, step);
+}
+
+function pendingDistance(books: Books, { series }: Target): number {
+  return (series?.restoredAt ?? 0) >= MANUAL_LEVEL ? 0 : books.safetyDistance;
 }
 
 /** Counts on from `first` until it is above `guard`. */
@@ -177,7 +187,14 @@ export function issueNext(
     if (call.level >= MANUAL_LEVEL) books.verdicts.open.push("an older level may have lost released numbers");
     expectSame(call, "new counters", fresh, nextCounters(books, target, { count: fresh.length, contiguous: true }));
   } else expectSame(call, "counters", counters, nextCounters(books, target, wanted));
+  const distance = fresh.length > 0 ? pendingDistance(books, target) : 0;
+  const skipped = countersFrom(nextCounter(target), distance, target.sequence.settings.step);
   const { series, holdings } = enterNumbers(books, call, target, initial);
+  for (const counter of skipped) series.skipped.add(counter);
+  if (skipped[0] !== undefined) {
+    passOver(series, call, skipped[0], skipped.at(-1) ?? 0, target.date);
+    Object.assign(series, { restoredAt: call.level, firstAfterRestore: skipped[0] });
+  }
   const lost = holdings.find(({ text }) => books.lostTexts.has(text));
   insist(lost === undefined, `${lost?.text} was issued before the restore, and again`);
   const { memory } = series;
