@@ -287,6 +287,15 @@ t.test("a report blames other settings only for a jump, not for the room between
   t.same((await get("/periods/INV/report?period=2026-11")).body["jumps"], []);
 });
 
+t.test("a larger step doesn't bring back a gap that a reset went back over", async (t) => {
+  const { get, define, restart } = await start(t);
+  await define("N{SEQ}");
+  await restart({ new_value: 4 });
+  await restart();
+  await define("N{SEQ}", { step: 2 });
+  t.same((await get("/gaps/INV")).body["gaps"], []);
+});
+
 t.test("a lower start adds no gaps behind the counter", async (t) => {
   const { get, define, restart } = await start(t);
   await define("N{SEQ}");

@@ -259,7 +259,8 @@ export class GapScan {
   /** Yields the skipped slots between two runs, from a counter on. */
   async *#skipped(series: Series, next: Segment, before: Segment | undefined, from: number): AsyncGenerator<Stretch> {
     const first = Math.max(from, before === undefined ? 0 : before.last + 1);
-    const last = next.first - 1;
+    // A reset may have gone back over slots that an earlier one skipped.
+    const last = Math.min(next.first - 1, series.current);
     if (first > last) return;
     const passed = await this.#lives.passedBy(series, { first: before === undefined ? 0 : before.last + 1, last });
     if (passed.length === 0 && (await this.#lives.isOlder(series.prefix))) {
