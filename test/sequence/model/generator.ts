@@ -219,6 +219,7 @@ const SEQUENCE_STEPS = {
 /** Steps that the cluster's simulator leaves out: they concern the whole cluster, or other sequences' texts. */
 const CLUSTER_STEPS = {
   rivalFormat: kind(1, { change: pick(...RIVAL_FORMATS), ifAbsent: pick(false), version }, configureOf),
+  share: kind(1, { change: pick({ perTenant: true }), ifAbsent: pick(false), version }, configureOf),
   startOver: kind(1, { back: recent, force: pick(false, false, true) }, ({ back, force }, fields, scene) => {
     const { prefix, provenance } = requestOf(fields, scene);
     const { series, scope } = newest(scene.books.sequenceOrNew(prefix).holdings, back) ?? {};
@@ -334,30 +335,32 @@ const counterStep: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
 );
 
-/** Steps of three sequences whose formats nearly collide, and calls that name their numbers. */
-const textStep: fc.Arbitrary<Step> = fc.oneof(
-  ...commandSteps(
-    {
-      draw: { ...SEQUENCE_STEPS.draw, weight: 16 },
-      rivalFormat: { ...CLUSTER_STEPS.rivalFormat, weight: 12 },
-      startOver: { ...CLUSTER_STEPS.startOver, weight: 7 },
-      configure: { ...SEQUENCE_STEPS.configure, weight: 2 },
-      void: { ...SEQUENCE_STEPS.void, weight: 5 },
-      release: { ...SEQUENCE_STEPS.release, weight: 4 },
-      confirm: SEQUENCE_STEPS.confirm,
-      correctDate: SEQUENCE_STEPS.correctDate,
-      import: { ...SEQUENCE_STEPS.import, weight: 6 },
-      retry: { ...SEQUENCE_STEPS.retry, weight: 3 },
-      reserve: { ...SEQUENCE_STEPS.reserve, weight: 2 },
-      settleReservation: { ...SEQUENCE_STEPS.settleReservation, weight: 2 },
-      close: { ...SEQUENCE_STEPS.close, weight: 1 },
-      delete: SEQUENCE_STEPS.delete,
-    },
-    { prefix: pick(0, 0, 0, 0, 1, 2) },
-  ),
-  { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
-  { weight: 3, arbitrary: fc.record({ does: pick("restart" as const, "backUp" as const, "restore" as const) }) },
-);
+/** Steps of sequences whose formats nearly collide, and calls that name their numbers. `prefixes` index the scene's. */
+const textStep = (prefixes: readonly number[]): fc.Arbitrary<Step> =>
+  fc.oneof(
+    ...commandSteps(
+      {
+        draw: { ...SEQUENCE_STEPS.draw, weight: 16 },
+        rivalFormat: { ...CLUSTER_STEPS.rivalFormat, weight: 12 },
+        startOver: { ...CLUSTER_STEPS.startOver, weight: 7 },
+        share: { ...CLUSTER_STEPS.share, weight: 3 },
+        configure: { ...SEQUENCE_STEPS.configure, weight: 2 },
+        void: { ...SEQUENCE_STEPS.void, weight: 5 },
+        release: { ...SEQUENCE_STEPS.release, weight: 4 },
+        confirm: SEQUENCE_STEPS.confirm,
+        correctDate: SEQUENCE_STEPS.correctDate,
+        import: { ...SEQUENCE_STEPS.import, weight: 6 },
+        retry: { ...SEQUENCE_STEPS.retry, weight: 3 },
+        reserve: { ...SEQUENCE_STEPS.reserve, weight: 2 },
+        settleReservation: { ...SEQUENCE_STEPS.settleReservation, weight: 2 },
+        close: { ...SEQUENCE_STEPS.close, weight: 1 },
+        delete: SEQUENCE_STEPS.delete,
+      },
+      { prefix: pick(...prefixes) },
+    ),
+    { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
+    { weight: 3, arbitrary: fc.record({ does: pick("restart" as const, "backUp" as const, "restore" as const) }) },
+  );
 
 /** @param levels the levels that a life may start at */
 export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
@@ -376,10 +379,12 @@ export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
       }),
       steps: fc.array(steps, { maxLength, size: "max" }),
     });
+  const mostly = [false, true, true, true];
   return fc.oneof(
     { weight: 4, arbitrary: life(step, 160, [false, false, false, true]) },
     { weight: 1, arbitrary: life(counterStep, 30, [false, false, false, true]) },
-    { weight: 2, arbitrary: life(textStep, 80, [false, true, true, true], pick(...RIVAL_FORMATS)) },
+    { weight: 2, arbitrary: life(textStep([0, 0, 0, 0, 1, 2]), 80, mostly, pick(...RIVAL_FORMATS)) },
+    { weight: 1, arbitrary: life(textStep([0, 0, 1, 3, 3, 4, 5]), 80, mostly, pick(...RIVAL_FORMATS)) },
   );
 }
 

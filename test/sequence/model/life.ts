@@ -82,7 +82,9 @@ export class LifeRun {
   async #command(step: CommandStep, usesRest: boolean): Promise<void> {
     const isJoined = step.isJoined && !usesRest;
     if (!isJoined) this.#applyEntry();
-    const scene: Scene = { books: this.books, sent: this.#sent, prefixes: ["A", "B", "A1"], year: YEAR, usesRest };
+    const tenants = this.world.level === NEWEST_LEVEL ? ["acme:A", "acme:B", "globex:A"] : [];
+    const prefixes = ["A", "B", "A1", ...tenants] as const;
+    const scene: Scene = { books: this.books, sent: this.#sent, prefixes, year: YEAR, usesRest };
     const command = toCommand({ ...step, isJoined }, scene);
     const { allowsOverlap } = step.fields;
     const request = command && usesRest ? toRequest(command, this.books, allowsOverlap) : undefined;

@@ -13,7 +13,7 @@ const laneKey = (turn: number, nonce = "nonce-one") => `~client-0123456789.0~${t
 const DATES = ["0-12-31", "1-01-01", "0-12-31", "1-01-01", "0-11-30", "1-01-04", "1-04-06", "0-01-05"] as const;
 
 export const FIELDS = {
-  prefix: rarely(0, 1),
+  prefix: rarely(0, 1, 1, 3),
   /** How a call through REST names a number. */
   naming: fc.oneof(
     { weight: 3, arbitrary: pick("text" as const) },
@@ -113,6 +113,7 @@ export const CHANGES: readonly DefinitionChange[] = [
   ...each("isActive", true, true, false),
   ...each("chronological", true, false),
   ...each("documentRequired", true, false),
+  ...each("perTenant", true, false),
   ...each("anyDate", true, false),
   ...each("daysAhead", 1, 366),
   ...each("daysBack", 20, 3653),

@@ -2,6 +2,7 @@
 import type { Command, CommandResult, Reserve, ScopeValues } from "../../../../src/sequence/command.js";
 import type { DefinitionSettings } from "../../../../src/sequence/definition/definition.js";
 import { ALL_DAYS, DAY_MS, type Days, dateAt, includes, type PeriodRule, pad, periodName } from "./calendar.js";
+import { localName, tenantPart } from "./formats.js";
 
 export type Settings = DefinitionSettings;
 
@@ -235,7 +236,7 @@ export class Books {
   lanelessKeysEnd = 0;
   readonly tickets: Ticket[] = [];
   readonly calls: Call[] = [];
-  /** The texts that were issued after a backup, and so were lost when it was restored. */
+  /** The texts that were issued after a backup, and so were lost when it was restored, each after its tenant. */
   readonly lostTexts = new Set<string>();
   /** How many numbers a counter skips at its first draw after a restore, unless the restore has advanced it. */
   safetyDistance = 0;
@@ -258,14 +259,17 @@ export class Books {
     const former = this.sequences.get(prefix);
     if (former !== undefined && !former.isDeleted) return former;
     const version = (former?.version ?? 0) + 1;
-    const settings = { ...DEFAULTS, timeZone: this.cluster.timeZone || "UTC" };
+    const shared = this.sharedDefinition(prefix);
+    const settings = shared
+      ? { ...shared.settings, perTenant: false }
+      : { ...DEFAULTS, timeZone: this.cluster.timeZone || "UTC" };
     return {
       prefix,
       former,
       settings,
       version,
-      isDefined: false,
-      hasChosenZone: this.cluster.timeZone !== "",
+      isDefined: shared !== undefined,
+      hasChosenZone: shared?.hasChosenZone ?? this.cluster.timeZone !== "",
       mayOverlap: [],
       series: new Map(),
       epochs: [],
@@ -278,14 +282,20 @@ export class Books {
       datedYears: 0,
       highest: -1,
       lastDate: "",
-      largestStep: 1,
+      largestStep: settings.step,
       hadFloor: false,
       wasForced: false,
       isDeleted: false,
     };
   }
 
-  /** The sequences that exist now, ordered by prefix. */
+  /** The `per_tenant` sequence whose definition a tenant's sequence starts from. */
+  sharedDefinition(prefix: string): Sequence | undefined {
+    const namesake = tenantPart(prefix) === "" ? undefined : this.sequence(localName(prefix));
+    return namesake?.settings.perTenant ? namesake : undefined;
+  }
+
+  /** The sequences that exist now, ordered by prefix. The generator's tenants are in lower case, so they come last. */
   get living(): Sequence[] {
     return [...this.sequences.keys()].sort().flatMap((prefix) => this.sequence(prefix) ?? []);
   }

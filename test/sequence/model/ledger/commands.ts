@@ -19,7 +19,7 @@ import {
 import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodName } from "./calendar.js";
 import { judgeConfigure } from "./definitions.js";
 import { judgeDraw, judgeReserve } from "./draws.js";
-import { forbidsGaps, lacksCentury } from "./formats.js";
+import { forbidsGaps, lacksCentury, tenantPart } from "./formats.js";
 import { judgeImport } from "./imports.js";
 import { countersBetween, findTarget, firstAbove, passOver, type Target, useSeries } from "./numbers.js";
 import { judgeCorrection, judgeSettlement } from "./settlements.js";
@@ -77,7 +77,8 @@ export function restoreBooks(books: Books, callCount: number): Books {
   const lostIds = new Set(books.calls.slice(callCount).map(({ id }) => id));
   for (const text of books.lostTexts) restored.lostTexts.add(text);
   for (const holding of [...books.sequences.keys()].flatMap((prefix) => books.holdings(prefix))) {
-    if (lostIds.has(holding.drawId) && books.stateOf(holding) !== "released") restored.lostTexts.add(holding.text);
+    if (lostIds.has(holding.drawId) && books.stateOf(holding) !== "released")
+      restored.lostTexts.add(tenantPart(holding.series.sequence.prefix) + holding.text);
   }
   const { verdicts, time, steadyTime, level } = books;
   return Object.assign(restored, { verdicts, time, steadyTime, level });

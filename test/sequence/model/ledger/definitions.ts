@@ -13,12 +13,14 @@ import {
 import { dateAt, dateTokens, fiscalStart } from "./calendar.js";
 import {
   COUNTER_DIGITS_MAX,
+  localName,
   type Pattern,
   patternOf,
   profileAllowsSettings,
   shareText,
   showsSeries,
   spellingOf,
+  tenantPart,
 } from "./formats.js";
 
 /** The template and `padding` always agree on the counter's width. */
@@ -66,12 +68,22 @@ export function intendedPattern(prefix: string, settings: Settings): Pattern {
   return patternOf(spellingOf(prefix, settings), padding, padding > 1 ? padding : COUNTER_DIGITS_MAX);
 }
 
-/** The other sequences that could write a text of these settings. An unchanged format isn't checked again. */
+export function isSameFormat(a: Settings | undefined, b: Settings): boolean {
+  return a?.template === b.template && a.padding === b.padding && a.separator === b.separator;
+}
+
+/** The tenant's other sequences that could write a text of these settings. An unchanged format isn't checked again. */
 export function overlapping(books: Books, prefix: string, next: Settings): Sequence[] {
-  const before = books.sequence(prefix)?.settings;
-  if ((["template", "padding", "separator"] as const).every((name) => before?.[name] === next[name])) return [];
-  const own = intendedPattern(prefix, next);
-  return books.living.filter(
+  if (isSameFormat(books.sequence(prefix)?.settings, next)) return [];
+  const [own, tenant] = [intendedPattern(prefix, next), tenantPart(prefix)];
+  const existing = books.living.filter((other) => tenantPart(other.prefix) === tenant);
+  // A first draw copies a `per_tenant` definition unchecked, so its format is taken already.
+  const copies = books.living
+    .map((other) => tenant + other.prefix)
+    .filter((name) => tenant !== "" && books.sharedDefinition(name)?.prefix === name.slice(tenant.length))
+    .filter((name) => !books.sequence(name) && !isSameFormat(books.sequence(localName(prefix))?.settings, next))
+    .map((name) => books.sequenceOrNew(name));
+  return [...existing, ...copies].filter(
     (other) => other.prefix !== prefix && patternsOf(other).some((one) => shareText(own, one)),
   );
 }
@@ -95,6 +107,7 @@ export function configureReasons(books: Books, { prefix, change, expectedVersion
     "VALIDATION_ERROR: reused numbers can't be chronological": next.chronological && next.gapPolicy === "reuse",
     "VALIDATION_ERROR: it would never be valid": next.validUntil !== "" && next.validFrom > next.validUntil,
     "VALIDATION_ERROR: the format doesn't show the period or scope": !showsSeries(next),
+    "VALIDATION_ERROR: a tenant's sequence has no tenants": next.perTenant && tenantPart(prefix) !== "",
     "VALIDATION_ERROR: the profile forbids it": !profileAllowsSettings(prefix, next, today),
     "CONFLICT: the maximum is below an issued number": next.maximum < sequence.highest,
     "CONFLICT: the format could repeat a number": mayRepeatText(sequence, next),
@@ -117,7 +130,7 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   insist(result.kind === "configured", "a definition has another kind of result");
   const choosesZone = change.timeZone !== undefined && !sequence.hasChosenZone;
   const differs = JSON.stringify(next) !== JSON.stringify(before) || !sequence.isDefined || choosesZone;
-  const isChanged = differs && !(ifAbsent && existing !== undefined);
+  const isChanged = existing === undefined || (differs && !ifAbsent);
   expectSame(call, "created, changed", [result.created, result.changed], [existing === undefined, isChanged]);
   if (existing !== undefined && result.changed) sequence.version++;
   expectSame(call, "version", result.definition.version, sequence.version);

@@ -6,6 +6,16 @@ import { addDays, dateTokens, fiscalStart, pad } from "./calendar.js";
 export const NO_SCOPE: ScopeValues = { site: "", partition: "", documentType: "" };
 export const COUNTER_DIGITS_MAX = 16;
 
+/** The prefix without its tenant. */
+export function localName(prefix: string): string {
+  return prefix.replace(/^.*:/, "");
+}
+
+/** The prefix's tenant with its colon, such as `acme:`; "" if it has none. */
+export function tenantPart(prefix: string): string {
+  return prefix.replace(/[^:]*$/, "");
+}
+
 export function scopeName({ scope }: Settings, { site, partition, documentType }: ScopeValues): string {
   const value = { global: "", site, partition, document_type: documentType }[scope];
   return scope === "global" ? "" : `${scope}=${value.trim()}`;
@@ -34,7 +44,9 @@ export function shownScope({ template }: Settings, scope: ScopeValues): ScopeVal
 
 /** The template with its prefix filled in, and without the counter's width. */
 export function spellingOf(prefix: string, { template, separator }: Settings): string {
-  return (template || `{PREFIX}${separator}{SEQ}`).replace("{PREFIX}", prefix).replace(/\{SEQ:\d+\}/, "{SEQ}");
+  return (template || `{PREFIX}${separator}{SEQ}`)
+    .replace("{PREFIX}", localName(prefix))
+    .replace(/\{SEQ:\d+\}/, "{SEQ}");
 }
 
 export function numberFormat(

@@ -19,7 +19,15 @@ import {
   startSeries,
 } from "./books.js";
 import { type Days, daysBetween, daysOfPeriod, includes, isDate } from "./calendar.js";
-import { lacksCentury, lacksScope, numberFormat, profileAllowsNumbers, scopeName } from "./formats.js";
+import {
+  lacksCentury,
+  lacksScope,
+  localName,
+  numberFormat,
+  profileAllowsNumbers,
+  scopeName,
+  tenantPart,
+} from "./formats.js";
 
 export type Wanted = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
 
@@ -106,7 +114,7 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
     ...must,
     ...malformedReasons(wanted),
     ...dateReasons(books, call.command, target, wanted.documentDate),
-    "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined && !books.cluster.autoCreate,
+    "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined && !isCreatedByDraw(books, prefix),
     "CONFLICT: the sequence is not active": !settings.isActive,
     "VALIDATION_ERROR: a site, partition or type is missing": lacksScope(settings, wanted.scope),
     "VALIDATION_ERROR: the format can't show its year": lacksCentury(settings, date),
@@ -123,6 +131,12 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
   if (!books.wasAccepted(call, reasons, allowed)) return undefined;
   books.sequences.set(prefix, sequence);
   return target;
+}
+
+/** A tenant's sequence doesn't get the default format if a sequence without a tenant has its name. */
+function isCreatedByDraw(books: Books, prefix: string): boolean {
+  if (books.sharedDefinition(prefix) !== undefined) return true;
+  return books.cluster.autoCreate && books.sequence(localName(prefix)) === undefined;
 }
 
 /** Whether the manual doesn't say which released numbers come next, because an older level lost track of them. */
@@ -195,7 +209,7 @@ export function issueNext(
     passOver(series, call, skipped[0], skipped.at(-1) ?? 0, target.date);
     Object.assign(series, { restoredAt: call.level, firstAfterRestore: skipped[0] });
   }
-  const lost = holdings.find(({ text }) => books.lostTexts.has(text));
+  const lost = holdings.find(({ text }) => books.lostTexts.has(tenantPart(wanted.prefix) + text));
   insist(lost === undefined, `${lost?.text} was issued before the restore, and again`);
   const { memory } = series;
   if (target.sequence.settings.chronological && call.level >= NEW_SERIES_LEVEL) {

@@ -4,8 +4,15 @@ import type { DefinitionsAnswer, FoundNumber, Query } from "../../../../src/sequ
 import { type Books, type Holding, insist, isNewest, isValid, type Sequence, type Series, same } from "./books.js";
 import { addDays, dateAt, dayNumber } from "./calendar.js";
 import { closableDays } from "./commands.js";
-import { changeSettings, configureReasons, intendedPattern, overlapping, patternsOf } from "./definitions.js";
-import { lacksScope, NO_SCOPE, numberFormat, shareText } from "./formats.js";
+import {
+  changeSettings,
+  configureReasons,
+  intendedPattern,
+  isSameFormat,
+  overlapping,
+  patternsOf,
+} from "./definitions.js";
+import { lacksScope, localName, NO_SCOPE, numberFormat, shareText, tenantPart } from "./formats.js";
 import { planImport } from "./imports.js";
 import { findTarget, firstAbove, isReuseOpen, isValidOn, nextCounters, textsOf } from "./numbers.js";
 import { type Folio, type QueryJudge, read, sample } from "./reader.js";
@@ -183,15 +190,16 @@ async function judgeImportDryRun(books: Books, folio: Folio): Promise<void> {
 async function judgeSharedNumbers(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
   const { definition } = await read(folio, { kind: "definition", prefix: sequence.prefix });
   for (const form of sample(sequence.forms, 2)) {
-    const template = form.settings.template.replace("{PREFIX}", sequence.prefix);
+    const template = form.settings.template.replace("{PREFIX}", localName(sequence.prefix));
+    const name = `${tenantPart(sequence.prefix)}NEW`;
     const settings = changeSettings(form.settings, { template });
-    const definitions = [{ ...definition, ...settings, prefix: "NEW" }];
+    const definitions = [{ ...definition, ...settings, prefix: name }];
     const [shared] = (await read(folio, { kind: "sharedNumbers", definitions })).shared;
-    const others = overlapping(books, "NEW", settings).map(({ prefix }) => prefix);
+    const others = overlapping(books, name, settings).map(({ prefix }) => prefix);
     insist(
       shared === undefined
         ? others.length === 0
-        : others.includes(shared.prefix) && shareText([...shared.fullNumber], intendedPattern("NEW", settings)),
+        : others.includes(shared.prefix) && shareText([...shared.fullNumber], intendedPattern(name, settings)),
       `${template} overlaps with ${JSON.stringify(shared)}, expected ${others.join(" or ") || "nothing"}`,
     );
   }
@@ -205,12 +213,22 @@ async function judgeOverlaps(books: Books, folio: Folio): Promise<void> {
       const texts = new Set(textsOf(a.holdings));
       const didRepeat = b.holdings.some(({ text }) => texts.has(text));
       const mayRepeat = patternsOf(a).some((left) => patternsOf(b).some((right) => shareText(left, right)));
-      const isAllowed = a.mayOverlap.includes(b) || b.mayOverlap.includes(a);
-      return (didRepeat || mayRepeat) && !isAllowed ? [`${a.prefix} ${b.prefix}`] : [];
+      const isChecked = tenantPart(a.prefix) === tenantPart(b.prefix) && !isOverlapAllowed(books, a, b);
+      return (didRepeat || mayRepeat) && isChecked ? [`${a.prefix} ${b.prefix}`] : [];
     }),
   );
   const { overlaps, isComplete } = await read(folio, { kind: "overlaps", limit: 10 });
   same("overlaps", [overlaps.map(({ prefixes }) => prefixes.join(" ")).sort(), isComplete], [expected, true]);
+}
+
+/** What was allowed for two `per_tenant` definitions also covers copies that still have their formats. */
+function isOverlapAllowed(books: Books, a: Sequence, b: Sequence): boolean {
+  if (a.mayOverlap.includes(b) || b.mayOverlap.includes(a)) return true;
+  const [left, right] = [a, b].map(({ prefix, settings }) => {
+    const shared = books.sharedDefinition(prefix);
+    return isSameFormat(shared?.settings, settings) ? shared : undefined;
+  });
+  return left !== undefined && right !== undefined && isOverlapAllowed(books, left, right);
 }
 
 /** Lists issued counters again, for today and for their own dates. */
