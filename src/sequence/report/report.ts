@@ -138,7 +138,7 @@ export class ReportWriter {
     }
     // A reset can leave the counter between two steps, or precede a change of step. That leaves room, but is no jump.
     const room = within(hole, { first: 0, last: next.first - next.step });
-    const passed = this.#lookups.passed(series);
+    const passed = this.#lookups.passed(series).map((range) => ({ ...range, first: range.first - next.step + 1 }));
     for (const range of without(room, skipped).flatMap((part) => without(part, passed))) {
       const jump = { ...series, ...rangeFigures(range), reason: JUMP_REASON };
       if (this.#hasRoom(this.#jumps)) this.#jumps.push({ ...jump, ...(await this.#undrawnTexts(jump)) });

@@ -288,12 +288,14 @@ t.test("a report blames other settings only for a jump, not for the room between
 });
 
 t.test("a larger step doesn't bring back a gap that a reset went back over", async (t) => {
-  const { get, define, restart } = await start(t);
+  const { get, next, define, restart } = await start(t);
   await define("N{SEQ}");
   await restart({ new_value: 4 });
   await restart();
   await define("N{SEQ}", { step: 2 });
   t.same((await get("/gaps/INV")).body["gaps"], []);
+  t.equal(await next(), "N2");
+  t.same((await get("/gaps/INV")).body["gaps"], [], "nor does the next draw");
 });
 
 t.test("a lower start adds no gaps behind the counter", async (t) => {

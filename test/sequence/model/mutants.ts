@@ -171,8 +171,8 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "current-formats",
     "a definition is only checked against the current formats of other sequences",
     "machine/queries/overlaps",
-    "isNew ? await this.#issuedElsewhere(",
-    "false ? await this.#issuedElsewhere(",
+    "await this.#issuedElsewhere(definition, known, numbers.prefixes())",
+    "undefined",
   ),
   {
     bug: "known-series",

@@ -288,18 +288,18 @@ t.test("a reset lists the numbers that it skips below a raised `start`", async (
 });
 
 t.test("resets of a sequence that was deleted and created again skip nothing below `start`", async (t) => {
-  const gapsAt = (level: number) => {
+  const gapsAt = async (level: number) => {
     const world = new World();
     world.level = level;
     world.configured("A", PLAIN);
     world.number("A");
     world.apply({ kind: "delete", provenance: NOBODY, prefix: "A", force: true, reason: "a trial" });
     world.configured("A", { ...PLAIN, start: 100 });
-    for (const value of [104, 108]) world.reset("A", value);
-    return gapsOf(world);
+    world.reset("A", 104);
+    return [world.reset("A", 108).skipped?.first, await gapsOf(world)];
   };
-  t.same(await gapsAt(8), ["100-108 skipped"]);
-  t.same(await gapsAt(7), ["0-108 skipped"], "as it was decided at level 7");
+  t.same(await gapsAt(8), [100, ["100-108 skipped"]]);
+  t.same(await gapsAt(7), [0, ["100-108 skipped"]], "level 7 still records too many, but they aren't listed");
 });
 
 t.test("a number is found although its batch drew across a reset that was undone", async (t) => {

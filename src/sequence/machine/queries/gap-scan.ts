@@ -259,8 +259,9 @@ export class GapScan {
   /** Yields the skipped slots between two runs, from a counter on. */
   async *#skipped(series: Series, next: Segment, before: Segment | undefined, from: number): AsyncGenerator<Stretch> {
     const first = Math.max(from, before === undefined ? 0 : before.last + 1);
-    // A reset may have gone back over slots that an earlier one skipped.
-    const last = Math.min(next.first - 1, series.current);
+    // A draw comes one step after the counter. Slots in between may have been skipped, but a reset went back over them.
+    const isImported = next.first <= (series.takenUntil ?? -1);
+    const last = next.first - (isImported ? 1 : next.step);
     if (first > last) return;
     const passed = await this.#lives.passedBy(series, { first: before === undefined ? 0 : before.last + 1, last });
     if (passed.length === 0 && (await this.#lives.isOlder(series.prefix))) {

@@ -84,7 +84,12 @@ export interface Series {
   hasOldGaps: boolean;
   /** The first counter that each reset skipped. */
   readonly firstSkipped: Set<number>;
-  /** A reset has listed the counters behind it again with another step or start. `gaps` follows it, but reports don't. */
+  /** A reset has gone back over skipped counters without listing any itself. */
+  hasUnlistedUndo: boolean;
+  /**
+   * `gaps` and the reports can disagree: a reset has listed the counters behind it again with another step or start, or an
+   * import has followed an unlisted undo.
+   */
   wasRelisted: boolean;
   current: number | undefined;
   /** The last new number that was drawn, or imported before the first draw. */
@@ -412,6 +417,7 @@ export function startSeries(sequence: Sequence, name: Pick<Series, "period" | "s
     hasKnownGaps: true,
     hasOldGaps: false,
     firstSkipped: new Set(),
+    hasUnlistedUndo: false,
     wasRelisted: false,
     current: undefined,
     runEnd: undefined,

@@ -154,7 +154,10 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   else moveCounter(books, call, series, { oldValue, skipped });
   insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   expectSame(call, "old and new value", [result.oldValue, result.newValue], [oldValue, newValue]);
-  if (startsOver && force && books.safetyDistance > 0) series.restoredAt = call.level;
+  // After force, the next number follows the new value, without a safety distance.
+  if (startsOver && force && books.safetyDistance > 0) {
+    Object.assign(series, { restoredAt: call.level, firstAfterRestore: newValue + 1 });
+  }
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
   const oldCounter = series.current ?? 0;
   series.current = newValue;
@@ -198,6 +201,7 @@ function moveCounter(
   for (const counter of series.skipped) {
     if (counter <= newValue) continue;
     series.skipped.delete(counter);
+    series.hasUnlistedUndo ||= skipped.length === 0;
     const date = gapDate(series, counter);
     if (date !== undefined && series.hasKnownGaps) sequence.changes.push({ date, call });
   }

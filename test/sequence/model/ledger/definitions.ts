@@ -72,10 +72,19 @@ export function isSameFormat(a: Settings | undefined, b: Settings): boolean {
   return a?.template === b.template && a.padding === b.padding && a.separator === b.separator;
 }
 
-/** The tenant's other sequences that could write a text of these settings. An unchanged format isn't checked again. */
+/** The other sequences that could write a text of these settings within one tenant. An unchanged format isn't checked again. */
 export function overlapping(books: Books, prefix: string, next: Settings): Sequence[] {
-  if (isSameFormat(books.sequence(prefix)?.settings, next)) return [];
+  const before = books.sequence(prefix)?.settings;
+  const isNew = !isSameFormat(before, next);
   const [own, tenant] = [intendedPattern(prefix, next), tenantPart(prefix)];
+  const sharesText = (other: Sequence) =>
+    other.prefix !== prefix && patternsOf(other).some((one) => shareText(own, one));
+  // Every tenant that has no copy of a `per_tenant` definition may still get one.
+  const ofTenants = books.living.filter(
+    (other) => tenantPart(other.prefix) !== "" && !books.sequence(tenantPart(other.prefix) + prefix),
+  );
+  const takers = next.perTenant && (isNew || !before?.perTenant) ? ofTenants : [];
+  if (!isNew) return takers.filter(sharesText);
   const existing = books.living.filter((other) => tenantPart(other.prefix) === tenant);
   // A first draw copies a `per_tenant` definition unchecked, so its format is taken already.
   const copies = books.living
@@ -83,9 +92,7 @@ export function overlapping(books: Books, prefix: string, next: Settings): Seque
     .filter((name) => tenant !== "" && books.sharedDefinition(name)?.prefix === name.slice(tenant.length))
     .filter((name) => !books.sequence(name) && !isSameFormat(books.sequence(localName(prefix))?.settings, next))
     .map((name) => books.sequenceOrNew(name));
-  return [...existing, ...copies].filter(
-    (other) => other.prefix !== prefix && patternsOf(other).some((one) => shareText(own, one)),
-  );
+  return [...existing, ...copies, ...takers].filter(sharesText);
 }
 
 /** The texts that a sequence has written in any format, or is about to. */

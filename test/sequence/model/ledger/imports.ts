@@ -87,7 +87,8 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
   passOver(series, call, hole[0] ?? 1, hole.at(-1) ?? 0, target.date);
   if (!series.hasDrawn && series.current !== reached) series.runEnd = series.current;
   series.hasOldGaps ||= call.level < 8;
-  series.hasKnownGaps &&= !series.hasOldGaps;
+  series.wasRelisted ||= series.hasUnlistedUndo && target.sequence.largestStep > 1;
+  series.hasKnownGaps &&= !series.hasOldGaps && !series.wasRelisted;
   series.hasOldImports ||= call.level < MANUAL_LEVEL;
   const dates = [latestDate(series), !command.isDateAssumed || call.level < 4 ? target.date : ""];
   Object.assign(series.memory, { lastDate: dates.sort().at(-1), recentDates: undefined });

@@ -68,7 +68,7 @@ async function judgeDefinition(books: Books, folio: Folio): Promise<void> {
       const found = answer.kind === "absent" && [answer.wasDeleted === true, answer.needsDefinition === true];
       same(`${prefix} was deleted, needs a definition`, found, [
         books.sequences.has(prefix),
-        !books.cluster.autoCreate,
+        !books.cluster.autoCreate && !books.sharedDefinition(prefix),
       ]);
       continue;
     }
