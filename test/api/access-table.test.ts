@@ -70,7 +70,7 @@ function grpcReach(): readonly Reach[] {
   );
 }
 
-t.test("docs/reference/access.md says of every route and RPC who may call it", async (t) => {
+t.test("docs/reference/access.md lists who may call each route and RPC", async (t) => {
   const path = join(root, "docs/reference/access.md");
   const page = readFileSync(path, "utf8");
   const [rest, grpc] = [await restReach(t), grpcReach()];
@@ -94,7 +94,7 @@ t.test("docs/reference/access.md says of every route and RPC who may call it", a
     );
 });
 
-t.test("a route that has no access rule stops the start", async (t) => {
+t.test("a route without an access rule fails startup", async (t) => {
   const app = fastify();
   t.teardown(() => app.close());
   const access = new ApiKeys({ clients: [], admins: [] });
@@ -104,7 +104,7 @@ t.test("a route that has no access rule stops the start", async (t) => {
   });
 });
 
-t.test("so does an RPC", (t) => {
+t.test("an RPC without an access rule fails startup", (t) => {
   const forgotten = { run: async () => ({}) };
   t.throws(() => toHandlers([["forgotten", forgotten as never]], undefined as never), /forgotten has no access rule/);
   t.end();

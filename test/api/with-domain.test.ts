@@ -13,7 +13,7 @@ function configure(app: RestApp, prefix: string, payload: object, headers: Recor
   return call(app, { method: "POST", url: `/api/v1/config/${prefix}`, payload, headers: { ...ADMIN, ...headers } });
 }
 
-t.test("an unknown prefix comes to life with the defaults and is counted on", async (t) => {
+t.test("an unknown prefix is created with the defaults and keeps counting", async (t) => {
   const app = await domainServer(t);
   t.equal((await call(app, { url: "/api/v1/status/SG" })).status, 404);
   t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000001");
@@ -40,7 +40,7 @@ t.test("templates that the domain refuses are errors on format_template, and not
   t.equal((await call(app, { url: "/api/v1/config/INV" })).status, 404);
 });
 
-t.test("a definition goes round: ETag, If-Match, 412", async (t) => {
+t.test("a definition round-trips with ETag, If-Match and 412", async (t) => {
   const app = await domainServer(t);
   const made = await configure(app, "INV", {
     format_template: "%s%d-%04d",
@@ -67,7 +67,7 @@ t.test("a definition goes round: ETag, If-Match, 412", async (t) => {
   });
 });
 
-t.test("a draw from a switched-off sequence is a 409, one past its maximum is EXHAUSTED", async (t) => {
+t.test("a draw from an inactive sequence is a 409, and one past its maximum is EXHAUSTED", async (t) => {
   const app = await domainServer(t);
   await configure(app, "OFF", { is_active: false });
   t.match((await call(app, { url: "/api/v1/next/OFF" })).body, { status: 409, code: "CONFLICT" });
@@ -100,7 +100,7 @@ t.test("a reset that would repeat numbers needs force", async (t) => {
   t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000001");
 });
 
-t.test("a refusal calls a field what its caller called it, in its sentence, too", async (t) => {
+t.test("a refusal uses the caller's field name, also in its message", async (t) => {
   const app = await domainServer(t);
   await configure(app, "SG", { maximum: 10 });
   const reset = (payload: object) => call(app, { method: "POST", url: "/api/v1/reset/SG", headers: ADMIN, payload });
@@ -158,7 +158,7 @@ t.test("a retry draws no second number after keys were switched on, given a name
   );
 });
 
-t.test("a named caller's retry is its own, whichever of its keys it sends", async (t) => {
+t.test("a named caller's retry is recognized with any of its API keys", async (t) => {
   const backend = await domainBackend(t);
   const clients = ["first", "second"].map((key) => ({ name: "erp", key }));
   const draw = async (keys: KeySettings["clients"], key: string) => {

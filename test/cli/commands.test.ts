@@ -32,7 +32,7 @@ t.test("next prints a table or the bare number where asked", async (t) => {
   t.equal(plain.stdout, "SG000001\n");
 });
 
-t.test("draws carry an idempotency key of their own", async (t) => {
+t.test("each draw gets its own idempotency key", async (t) => {
   const { backend, url } = await restNode(t);
   await folio("next SG", { FOLIO_SERVER: url });
   const [command] = backend.commands;
@@ -153,7 +153,7 @@ const record = {
   count: 1,
 } as const;
 
-t.test("audit shows a page, its filters, and how to go on", async (t) => {
+t.test("audit shows a page, its filters, and how to get the next page", async (t) => {
   const { backend, url } = await restNode(t);
   backend.answer = async (query) => {
     const last = query.kind === "audit" && query.after === "2-0";

@@ -1,7 +1,7 @@
 import t from "tap";
 import { day, from, period, until } from "../../src/cli/base/dates.js";
 
-t.test("a day is understood however people write it", (t) => {
+t.test("dates are parsed in all common notations", (t) => {
   for (const text of [
     "2026-12-18",
     "20261218",
@@ -23,7 +23,7 @@ t.test("a day is understood however people write it", (t) => {
   t.end();
 });
 
-t.test("what may be two days is refused with both, and what is none with how to write one", (t) => {
+t.test("an ambiguous date is rejected with both readings, and an invalid one with the expected format", (t) => {
   t.throws(() => day("03/04/2026"), /may be 2026-04-03 or 2026-03-04/);
   t.throws(() => day("3-4-2026"), /may be 2026-04-03 or 2026-03-04/);
   for (const text of ["31.02.2026", "2026-02-29", "2026-13-01", "32/13/2026"]) {
@@ -35,7 +35,7 @@ t.test("what may be two days is refused with both, and what is none with how to 
   t.end();
 });
 
-t.test("yesterday, today and tomorrow are this machine's", (t) => {
+t.test("yesterday, today and tomorrow use this machine's date", (t) => {
   const now = new Date();
   const on = (days: number) => {
     const date = new Date(now.getFullYear(), now.getMonth(), now.getDate() + days, 12);
@@ -47,7 +47,7 @@ t.test("yesterday, today and tomorrow are this machine's", (t) => {
   t.end();
 });
 
-t.test("a span of days holds its last day; times are taken as they are", (t) => {
+t.test("a date range includes its last day; timestamps are used as given", (t) => {
   t.equal(from("18.12.2026"), new Date(2026, 11, 18).toISOString());
   t.equal(until("18.12.2026"), new Date(2026, 11, 19).toISOString());
   t.equal(until("31.12.2026"), new Date(2027, 0, 1).toISOString());
@@ -71,6 +71,6 @@ t.test("a period is a year, a month or a day", (t) => {
   t.end();
 });
 
-t.test("a period as answers name it stays as it is", async (t) => {
+t.test("a period name copied from a response is passed through unchanged", async (t) => {
   for (const text of ["", "2026", "2026-11", "2026-11-20", "2026-Q4", "2026-W47"]) t.equal(period(text), text);
 });

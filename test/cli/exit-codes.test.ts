@@ -37,7 +37,7 @@ async function closedPort(t: Test): Promise<string> {
   return `http://127.0.0.1:${port}`;
 }
 
-t.test("what the server refuses decides the exit code; stderr has one sentence, stdout nothing", async (t) => {
+t.test("a server refusal sets the exit code, with one sentence on stderr and nothing on stdout", async (t) => {
   const { backend, url } = await restNode(t);
   const cases: readonly [RefusalCode, number][] = [
     ["VALIDATION_ERROR", 2],
@@ -95,20 +95,20 @@ t.test("an answer lost on the way leaves a draw's outcome unknown, a read's not 
   t.equal((await folio(["status", "SG", "--server", url, "--deadline", "200"])).code, 6);
 });
 
-t.test("a server that hangs is given up at the deadline", async (t) => {
+t.test("a call to a hung server times out at the deadline", async (t) => {
   const url = await oddServer(t, () => {});
   const outcome = await folio(["next", "SG", "--server", url, "--deadline", "300"]);
   t.equal(outcome.code, 7);
   t.match(outcome.stderr, /did not answer in time/);
 });
 
-t.test("where nobody listens nothing was executed", async (t) => {
+t.test("a refused connection is reported as not executed", async (t) => {
   const outcome = await folio(["next", "SG", "--server", await closedPort(t), "--deadline", "2000"]);
   t.equal(outcome.code, 6);
   t.match(outcome.stderr, /127\.0\.0\.1:\d+ did not answer: ECONNREFUSED/);
 });
 
-t.test("where nobody listens a command says how to name the nodes, and waits only if it has a deadline", async (t) => {
+t.test("with no server listening, a command says how to name nodes, and waits only with a deadline", async (t) => {
   const server = await closedPort(t);
   let hasEnded = false;
   const waiting = folioProcess(["members", "--deadline", "60000"], { FOLIO_SERVER: server }).finally(() => {
@@ -122,14 +122,14 @@ t.test("where nobody listens a command says how to name the nodes, and waits onl
   t.equal((await waiting).code, 0);
 });
 
-t.test("of several servers one that answers is enough", async (t) => {
+t.test("one reachable server out of several is enough", async (t) => {
   const { url } = await restNode(t);
   const servers = `${await closedPort(t)}, ${url},${await closedPort(t)}`;
   const outcome = await folio(["next", "SG", "--plain", "--server", servers]);
   t.equal(outcome.stdout, "SG000001\n", outcome.stderr);
 });
 
-t.test("keys that are missing or wrong", async (t) => {
+t.test("missing and wrong keys are reported", async (t) => {
   const { url } = await restNode(t);
   const reset = ["reset", "SG", "1", "--reason", "r", "--server", url];
   const missing = await folio(reset);
@@ -178,7 +178,7 @@ t.test("a command line that is wrong never reaches the server", async (t) => {
   t.equal((await folio(["config", "get", ""], { FOLIO_SERVER: url })).code, 2);
 });
 
-t.test("a prefix that the server does not take is a matter of the command line, too", async (t) => {
+t.test("a prefix that the server rejects is a usage error", async (t) => {
   const { url } = await restNode(t);
   const outcome = await folio(["next", "a b", "--server", url]);
   t.equal(outcome.code, 2);
@@ -222,7 +222,7 @@ t.test("every command explains itself, with examples and exit codes", async (t) 
 
 const simulator = fileURLToPath(new URL("../simulation/main.js", import.meta.url));
 
-t.test("where nobody reads what is said, as before `head`, it ends well", async (t) => {
+t.test("exits with 0 on EPIPE", async (t) => {
   const { url } = await restNode(t);
   for (const line of [
     [cliEntry, "members", "--server", url],
@@ -239,7 +239,7 @@ t.test("where nobody reads what is said, as before `head`, it ends well", async 
   }
 });
 
-t.test("a node's variables may stand in a file, and what is wrong there is told like any other", async (t) => {
+t.test("a node's variables can come from a file, and errors in it are reported as usual", async (t) => {
   const file = join(t.testdir({ ".env": "# of one node\nPORT=9000\nGRPC_PORT=x\n" }), ".env");
   const wrong = await folioProcess(["node", "--env", file]);
   t.equal(wrong.code, 2);

@@ -31,7 +31,7 @@ async function run(t: Test, cwd: string, script: string, env: NodeJS.ProcessEnv 
 /** Unsets the test runner's preloads, which need a working directory. */
 const folio = `unset NODE_OPTIONS; exec '${process.execPath}' '${cliEntry}'`;
 
-t.test("folders are made one by one, and what cannot be made ends with the reason", { skip }, async (t) => {
+t.test("folders are created one level at a time, and a failure gives the reason", { skip }, async (t) => {
   const folder = t.testdir({ there: {} });
   const wanted = join(folder, "there", "a", "b");
   t.same(makeFolders(wanted), [join(folder, "there", "a"), wanted]);
@@ -49,7 +49,7 @@ t.test("folders are made one by one, and what cannot be made ends with the reaso
   });
 });
 
-t.test("a node whose folder cannot be made says so and ends", { skip }, async (t) => {
+t.test("a node exits with an error if its folder can't be created", { skip }, async (t) => {
   const { code, output } = await run(t, t.testdir(), `${folio} node`, {
     DATA_DIR: noPlace,
     PORT: "0",
@@ -60,7 +60,7 @@ t.test("a node whose folder cannot be made says so and ends", { skip }, async (t
   t.match(output, `this node cannot start: the folder ${noPlace} cannot be made`);
 });
 
-t.test("a cluster whose folder cannot be made says so and ends", { skip }, async (t) => {
+t.test("a cluster exits with an error if its folder can't be created", { skip }, async (t) => {
   const { code, output } = await run(t, t.testdir(), `${folio} cluster --data-dir ${noPlace}`);
   t.equal(code, 2, output);
   t.match(output, `folio cluster: the folder ${noPlace} cannot be made`);
@@ -80,7 +80,7 @@ t.test("restore says which folder cannot be made, in a working directory that is
   t.match(gone.output, "the folder node-2 cannot be made: the working directory is not there any more");
 });
 
-t.test("what a repair sets aside takes the mark of stores that are not whole with it, as the last", async (t) => {
+t.test("repair moves the markers of incomplete stores aside last", async (t) => {
   const names = ["log", "recovering", "claim", "restoring", "state", "state-1"];
   t.same(asideOrder(names), ["claim", "state", "state-1", "log", "recovering", "restoring"]);
   const folder = t.testdir({ recovering: "", log: {}, state: {} });
@@ -98,7 +98,7 @@ async function volume(t: Test, names: readonly string[]): Promise<string> {
   return folder;
 }
 
-t.test("what is not a node's own does not count: it is neither looked into, nor moved, nor in the way", async (t) => {
+t.test("files that don't belong to the node are not read, not moved and not in the way", async (t) => {
   await requireEmpty(await volume(t, []));
   const folder = await volume(t, ["log", "state-2", "notes"]);
   await requireUnused(folder);
@@ -113,7 +113,7 @@ t.test("what is not a node's own does not count: it is neither looked into, nor 
   }
 });
 
-t.test("a backup is restored at the root of a volume, which the file system has its own folder in", async (t) => {
+t.test("a backup can be restored to a volume root that contains lost+found", async (t) => {
   const source = t.testdir();
   await leave(join(source, "old"), { SG: 3 });
   await backUp(join(source, "old"), join(source, "backup"));

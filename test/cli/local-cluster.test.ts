@@ -5,7 +5,7 @@ import { localServers } from "../../src/cli/launcher/control.js";
 import { restNode } from "./harness/command-line.js";
 import { folioProcess } from "./harness/subprocess.js";
 
-t.test("without --server a command goes to the local cluster that runs here, with whatever ports", async (t) => {
+t.test("without --server, commands use the running local cluster, whatever its ports", async (t) => {
   const { backend, url } = await restNode(t);
   const folder = join(t.testdir(), "data/cluster");
   const [usual, ...others] = localServers(folder).servers;

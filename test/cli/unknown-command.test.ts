@@ -2,7 +2,7 @@ import t from "tap";
 import { withoutUnsafeSuggestions } from "../../src/cli/base/unknown-command.js";
 import { folio } from "./harness/command-line.js";
 
-t.test("a mistyped command never leads to one that changes what was", async (t) => {
+t.test("a mistyped command never suggests a destructive one", async (t) => {
   for (const typed of [
     "rest",
     "rset",
@@ -21,7 +21,7 @@ t.test("a mistyped command never leads to one that changes what was", async (t) 
   t.match((await folio("next SG --serve x")).stderr, /\(Did you mean --server\?\)/);
 });
 
-t.test("what is harmless among suggestions stays", async (t) => {
+t.test("harmless command suggestions are kept", async (t) => {
   const said = (names: string) => withoutUnsafeSuggestions(`error: unknown command 'x'\n(Did you mean ${names}?)\n`);
   t.equal(said("one of reset, next, list"), "error: unknown command 'x'\n(Did you mean one of next, list?)\n");
   t.equal(said("one of void, find"), "error: unknown command 'x'\n(Did you mean find?)\n");
@@ -29,7 +29,7 @@ t.test("what is harmless among suggestions stays", async (t) => {
   t.equal(withoutUnsafeSuggestions("error: missing argument"), "error: missing argument");
 });
 
-t.test("what people try first leads to the command that does it", async (t) => {
+t.test("commonly guessed commands point to the right one", async (t) => {
   const hints = {
     list: "config list",
     "draw INV": "next PREFIX",

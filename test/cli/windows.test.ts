@@ -19,7 +19,7 @@ function refuse(code: string): () => never {
   };
 }
 
-t.test("a folder that cannot be synced is no fault, and a disk that fails is one", async (t) => {
+t.test("unsupported directory sync is ignored, but a disk failure is an error", async (t) => {
   let closed = 0;
   const folder = (code: string) => () =>
     Promise.resolve({
@@ -41,7 +41,7 @@ t.test("a folder that cannot be synced is no fault, and a disk that fails is one
   t.equal(closed, 5);
 });
 
-t.test("signals that the system does not have are left out", async (t) => {
+t.test("signals that the platform doesn't support are skipped", async (t) => {
   const sent: unknown[] = [];
   const child = {
     kill: (signal?: NodeJS.Signals | number) => {
@@ -55,7 +55,7 @@ t.test("signals that the system does not have are left out", async (t) => {
   t.throws(() => send({ kill: refuse("EACCES") }, "SIGTERM"), { code: "EACCES" });
 });
 
-t.test("a process that cannot end itself by the signal that it was sent ends all the same", async (t) => {
+t.test("a process still exits if it can't re-raise the signal it received", async (t) => {
   const ended: unknown[] = [];
   const exit = (code?: number | string | null) => {
     ended.push(code);
@@ -71,7 +71,7 @@ t.test("a process that cannot end itself by the signal that it was sent ends all
   t.same(ended, [1, "SIGINT"]);
 });
 
-t.test("the lock of a store is its file, opened by nobody else", async (t) => {
+t.test("a store is locked by opening its file exclusively", async (t) => {
   let held = true;
   const file = {
     close: async () => {
@@ -89,11 +89,11 @@ t.test("the lock of a store is its file, opened by nobody else", async (t) => {
   );
 });
 
-t.test("lines go where the system does not say what it is", async (t) => {
+t.test("log output still works if the descriptor's type can't be determined", async (t) => {
   t.same(lineDescriptor({ fd: 1, isTTY: false }, refuse("EBADF")), { fd: 1, isSlow: true });
 });
 
-t.test("what is suggested can be typed there", async (t) => {
+t.test("suggested commands are quoted for the platform's shell", async (t) => {
   t.equal(shellQuote('{"prefix":"INV"}', "win32"), '"{\\"prefix\\":\\"INV\\"}"');
   t.equal(shellQuote('{"prefix":"INV"}', "linux"), `'{"prefix":"INV"}'`);
 });

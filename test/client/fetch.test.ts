@@ -149,7 +149,7 @@ t.test("a 503 that isn't Folio's own leaves the outcome unknown", async (t) => {
   t.match(await command(["stock", "allotments", "--server", url]), { code: 6 });
 });
 
-t.test("an option that asks for encryption in vain is rejected, and other unknown ones warn", async (t) => {
+t.test("an encryption option that would have no effect is rejected; other unknown options warn", async (t) => {
   const warnings = t.capture(console, "warn", () => undefined);
   for (const Client of [FolioClient, GrpcClient]) {
     const open = (options: object) => new Client({ addresses: ["127.0.0.1:1"], ...options }).close();

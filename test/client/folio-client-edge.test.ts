@@ -64,7 +64,7 @@ t.test("a batch has its ranges, and is contiguous unless told otherwise", async 
   t.match(backend.commands, [{ contiguous: true }, { contiguous: false }]);
 });
 
-t.test("a status says what is next, or that nothing is", async (t) => {
+t.test("a status returns the next number, or says that there is none", async (t) => {
   const { folio, backend } = await clientOf(t);
   backend.answer = async () => statusAnswer;
   t.match(await folio.status("SG"), {
@@ -100,7 +100,7 @@ t.test("a prefix that was never used has no definition and no status", async (t)
   t.equal((await failureOf(folio.status("NEW"))).code, "NOT_FOUND");
 });
 
-t.test("a definition can be read, changed on condition, and read again", async (t) => {
+t.test("a definition can be read, updated conditionally, and read again", async (t) => {
   const { folio, backend } = await clientOf(t);
   backend.answer = async ({ kind }) =>
     kind === "definitions" ? { kind, definitions: [definition], next: undefined } : { kind: "definition", definition };
@@ -117,14 +117,14 @@ t.test("a definition can be read, changed on condition, and read again", async (
   });
 });
 
-t.test("a reset says from where to where", async (t) => {
+t.test("a reset returns the old and new values", async (t) => {
   const { folio, backend } = await clientOf(t);
   backend.result = async () => resetDone;
   t.match(await folio.reset("SG", 50, { reason: "moved", period: "2026" }), { oldValue: 1, newValue: 50 });
   t.match(backend.commands, [{ newValue: 50, reason: "moved", period: "2026", force: false }]);
 });
 
-t.test("health is that of the node asked", async (t) => {
+t.test("health reports on the node that was asked", async (t) => {
   const { folio, backend } = await clientOf(t);
   t.match(await folio.health(), { serving: true, details: { node_id: "2" } });
   backend.view = { ...backend.view, ready: false, reason: "stopping" };

@@ -43,7 +43,7 @@ async function failureOf(t: Test, call: Promise<unknown>, code: FolioErrorCode):
 
 const drawCount = (nodes: readonly ScriptedNode[]): number => nodes.reduce((sum, node) => sum + node.draws.length, 0);
 
-t.test("a draw gives a number with its counter as a number", async (t) => {
+t.test("a draw returns its counter as a JavaScript number", async (t) => {
   const { client } = await world(t, [["answer"]]);
   const drawn = await client.next("SG");
   t.match(drawn, { fullNumber: "SG000001", prefix: "SG", counter: 1, replayed: false });
@@ -70,7 +70,7 @@ t.test("a refusal before execution is repeated at another node, with the same ke
   t.match(keys[0], /^~[\w-]{16}\.1~1~\w{12}$/);
 });
 
-t.test("a connection that fell silent is left for another one to the same address", async (t) => {
+t.test("a silent connection is replaced by a new one to the same address", async (t) => {
   const node = await scriptedNode(["answer"]);
   // One address for all nodes, and the one behind this connection is lost.
   const proxy = await StallingProxy.start(Number(node.address.split(":")[1]));
@@ -89,14 +89,14 @@ t.test("a connection that fell silent is left for another one to the same addres
   }
 });
 
-t.test("every draw gets a key of its own", async (t) => {
+t.test("every draw gets its own key", async (t) => {
   const { client, nodes } = await world(t, [["answer"]]);
   await client.next("SG");
   await client.next("SG");
   t.not(nodes[0]?.draws[0]?.idempotencyKey, nodes[0]?.draws[1]?.idempotencyKey);
 });
 
-t.test("a keyed draw with an unknown outcome is repeated", async (t) => {
+t.test("a keyed draw with an unknown outcome is retried", async (t) => {
   const { client, nodes } = await world(t, [["unknown", "answer"]]);
   t.equal((await client.next("SG", { idempotencyKey: "order-1" })).counter, 1);
   t.same(
@@ -105,13 +105,13 @@ t.test("a keyed draw with an unknown outcome is repeated", async (t) => {
   );
 });
 
-t.test("a draw without a key is not repeated when its fate is unknown", async (t) => {
+t.test("a draw without a key isn't retried when its outcome is unknown", async (t) => {
   const { client, nodes } = await world(t, [["unknown"], ["unknown"]]);
   await failureOf(t, client.next("SG", { idempotencyKey: "" }), "OUTCOME_UNKNOWN");
   t.equal(drawCount(nodes), 1);
 });
 
-t.test("a draw without a key is not repeated when its connection breaks", async (t) => {
+t.test("a draw without a key isn't retried when its connection breaks", async (t) => {
   const { client, nodes } = await world(t, [["drop"], ["drop"]]);
   await failureOf(t, client.next("SG", { idempotencyKey: "" }), "OUTCOME_UNKNOWN");
   t.equal(drawCount(nodes), 1);
@@ -128,7 +128,7 @@ t.test("a keyed draw whose connection breaks goes to another node", async (t) =>
   t.equal(nodes[0]?.draws.length, 1, "the broken node was asked once");
 });
 
-t.test("a draw without a key goes on to another node where no connection was made", async (t) => {
+t.test("a draw without a key fails over to another node if it never connected", async (t) => {
   const live = await scriptedNode(["answer"]);
   const addresses = [await deadAddress(), live.address];
   const client = new FolioClient({ addresses });
@@ -142,7 +142,7 @@ t.test("a draw without a key goes on to another node where no connection was mad
   t.equal(live.draws.length, 4);
 });
 
-t.test("when nobody listens the call ends as certainly not executed", async (t) => {
+t.test("a call fails as not executed when no node is listening", async (t) => {
   const client = new FolioClient({
     addresses: [await deadAddress(), await deadAddress()],
     retry: { attemptsMax: 4, backoffFirstMs: 1 },
@@ -157,14 +157,14 @@ t.test("when nobody listens the call ends as certainly not executed", async (t) 
   t.match(error.requestId, /^[0-9a-f-]{36}$/);
 });
 
-t.test("a refusal after an attempt with an unknown outcome does not make the fate known", async (t) => {
+t.test("a refusal after an attempt with an unknown outcome leaves the outcome unknown", async (t) => {
   const { client } = await world(t, [["unknown", "refuse"]], {
     retry: { attemptsMax: 3, backoffFirstMs: 1, backoffMaxMs: 1 },
   });
   await failureOf(t, client.next("SG"), "OUTCOME_UNKNOWN");
 });
 
-t.test("nor does a refusal that is not about the first attempt, or that the first one may outlive", async (t) => {
+t.test("FORBIDDEN, RATE_LIMIT_EXCEEDED or EXHAUSTED on a retry leaves the outcome unknown", async (t) => {
   const script: [Step, FolioErrorCode][] = [
     ["forbid", "FORBIDDEN"],
     ["throttle", "RATE_LIMIT_EXCEEDED"],
@@ -178,13 +178,13 @@ t.test("nor does a refusal that is not about the first attempt, or that the firs
   }
 });
 
-t.test("a key that belongs to another request is as wrong in every attempt", async (t) => {
+t.test("a key that belongs to another request is an error on any attempt", async (t) => {
   const { client } = await world(t, [["unknown", "mismatch"]]);
   await failureOf(t, client.next("SG", { idempotencyKey: "order-1" }), "IDEMPOTENCY_MISMATCH");
 });
 
 t.test(
-  "a draw with an unknown outcome names the key that it went under, even one that was made up for it",
+  "a draw with an unknown outcome reports the idempotency key that it used, even if the client generated it",
   async (t) => {
     const { client, nodes } = await world(t, [["unknown"]], {
       retry: { attemptsMax: 2, backoffFirstMs: 1, backoffMaxMs: 1 },
@@ -218,7 +218,7 @@ t.test("attempts are bounded", async (t) => {
   t.equal(drawCount(nodes), 5);
 });
 
-t.test("what no repetition can mend fails at once, naming field and request", async (t) => {
+t.test("a non-retryable error fails immediately, naming the field and the request", async (t) => {
   const { client, nodes } = await world(t, [["forbid"], ["forbid"]]);
   const error = await failureOf(t, client.next("SG", { requestId: "request-1" }), "FORBIDDEN");
   t.equal(error.field, "prefix");
@@ -227,7 +227,7 @@ t.test("what no repetition can mend fails at once, naming field and request", as
   t.equal(drawCount(nodes), 1);
 });
 
-t.test("a read with an unknown outcome is repeated, and in the end counts as not executed", async (t) => {
+t.test("a read with an unknown outcome is retried, and finally counts as not executed", async (t) => {
   const { client, nodes } = await world(t, [["unknown"]], {
     retry: { attemptsMax: 3, backoffFirstMs: 1, backoffMaxMs: 1 },
   });
@@ -235,7 +235,7 @@ t.test("a read with an unknown outcome is repeated, and in the end counts as not
   t.equal(nodes[0]?.statuses.length, 3);
 });
 
-t.test("an RPC that the server does not have is no reason to go on asking", async (t) => {
+t.test("an unimplemented RPC is not retried", async (t) => {
   const { client } = await world(t, [["answer"]]);
   await failureOf(t, client.getConfig("SG"), "NOT_FOUND");
 });
@@ -255,6 +255,6 @@ t.test("values that do not fit their field never leave the client", async (t) =>
   t.equal(drawCount(nodes), 0);
 });
 
-t.test("a client without addresses cannot be made", async (t) => {
+t.test("a client can't be created without addresses", async (t) => {
   t.throws(() => new FolioClient({ addresses: [] }), TypeError);
 });

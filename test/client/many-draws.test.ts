@@ -31,7 +31,7 @@ async function countedNode(t: Test, world = new World()) {
 const drawMany = (client: FolioClient, count: number, options = {}) =>
   Promise.all(Array.from({ length: count }, () => client.next("SG", options)));
 
-t.test("many draws at once share a stream, and each gets a number of its own", async (t) => {
+t.test("concurrent draws share a stream, and each gets its own number", async (t) => {
   const { edge, answered } = await countedNode(t);
   const client = clientOf(t, edge.address);
   const numbers = (await drawMany(client, 500)).map(({ counter }) => counter);
@@ -45,7 +45,7 @@ t.test("many draws at once share a stream, and each gets a number of its own", a
   t.equal(await answered("GetNext"), 9, "a single one is a unary call");
 });
 
-t.test("an older node is asked in single calls", async (t) => {
+t.test("the client falls back to unary calls for an older node", async (t) => {
   const node = await scriptedNode(["answer"]);
   t.teardown(() => node.stop());
   const client = clientOf(t, node.address);
@@ -74,7 +74,7 @@ t.test("draws of the same request id, and one with long texts, lose nothing", as
   await t.rejects(long, { code: "VALIDATION_ERROR", field: "client_id" });
 });
 
-t.test("when a node stops or breaks off, its draws go on at another one, each once", async (t) => {
+t.test("when a node stops or disconnects, each of its draws completes once on another node", async (t) => {
   const world = new World();
   const nodes = [await countedNode(t, world), await countedNode(t, world), await countedNode(t, world)];
   const client = clientOf(t, ...nodes.map(({ edge }) => edge.address));

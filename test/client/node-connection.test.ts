@@ -39,7 +39,7 @@ t.test("a connection that is still being set up outlasts the attempts that wait 
   t.equal(sockets.length, 1);
 });
 
-t.test("only an attempt that hears nothing costs a connection its place", async (t) => {
+t.test("a connection is replaced only after an attempt gets no response", async (t) => {
   const connection = await connected(t);
   const { channel } = connection;
   const end = (code: "OUTCOME_UNKNOWN" | "NOT_EXECUTED", isUnanswered: boolean) =>
@@ -51,7 +51,7 @@ t.test("only an attempt that hears nothing costs a connection its place", async 
   t.not(connection.channel, channel);
 });
 
-t.test("a node's own word that it does not know the outcome is an answer", async (t) => {
+t.test("OUTCOME_UNKNOWN from a node counts as a response", async (t) => {
   const node = await scriptedNode(["unknown"]);
   const client = new FolioClient({ addresses: [node.address], deadlineMs: 5000, retry: { attemptsMax: 1 } });
   t.teardown(() => {
@@ -61,7 +61,7 @@ t.test("a node's own word that it does not know the outcome is an answer", async
   await t.rejects(client.next("SG"), { code: "OUTCOME_UNKNOWN", isUnanswered: false });
 });
 
-t.test("a stream that hears nothing leaves the connection for another one", async (t) => {
+t.test("an unresponsive stream switches to a new connection", async (t) => {
   const node = await scriptedNode(["answer"]);
   const proxy = await StallingProxy.start(Number(node.address.split(":")[1]));
   const client = new FolioClient({ addresses: [`127.0.0.1:${proxy.port}`], deadlineMs: 1000 });

@@ -42,7 +42,7 @@ function busyNode() {
   return { stream, draw };
 }
 
-t.test("a late answer is nobody else's, whatever callers name their requests", async (t) => {
+t.test("a late response never reaches another draw, whatever request ids callers use", async (t) => {
   const { stream, draw } = busyNode();
   const other = draw("other", 10_000);
   await t.rejects(draw("same", 5), { code: "OUTCOME_UNKNOWN" });
@@ -81,7 +81,7 @@ t.test("a lone caller uses a stream after 64 calls in a row, until it pauses or 
   stream.emit("end");
 });
 
-t.test("a draw may wait for ever", async (t) => {
+t.test("a draw can wait indefinitely", async (t) => {
   const { stream, draw } = busyNode();
   const patient = draw("patient", Number.POSITIVE_INFINITY);
   await new Promise((resolve) => setImmediate(resolve));
@@ -89,7 +89,7 @@ t.test("a draw may wait for ever", async (t) => {
   t.match(await patient, { fullNumber: "SG000001" });
 });
 
-t.test("what was not sent in time is not sent later", async (t) => {
+t.test("a draw that times out before it is sent is never sent", async (t) => {
   const { stream, draw } = busyNode();
   stream.isFull = true;
   const first = draw("first", 10_000);

@@ -20,7 +20,7 @@ async function failureOf(t: Test, call: Promise<unknown>, code: FolioErrorCode):
 
 const draw: RestCall = { method: "POST", path: "/next", body: { prefix: "SG" }, repeatability: "keyed" };
 
-t.test("a call of unknown outcome names the key to repeat it with, given or made up", async (t) => {
+t.test("a call with an unknown outcome reports the key to retry with, given or generated", async (t) => {
   const { client, backend } = await world(t);
   backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
   const given = await failureOf(t, client.call({ ...draw, idempotencyKey: "order-1" }), "OUTCOME_UNKNOWN");
@@ -35,7 +35,7 @@ t.test("a call of unknown outcome names the key to repeat it with, given or made
   t.match(backend.commands.slice(-2), [{ idempotencyKey }, { idempotencyKey }], "it is the key of all attempts");
 });
 
-t.test("a call whose outcome is known, or that went without a key, names none", async (t) => {
+t.test("no key is reported if the outcome is known or the call had no key", async (t) => {
   const { client, backend } = await world(t);
   backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "there is no leader", 1000));
   const refused = await failureOf(t, client.call({ ...draw, idempotencyKey: "order-1" }), "NOT_EXECUTED");

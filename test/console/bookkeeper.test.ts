@@ -13,7 +13,7 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
   const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
   const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);
 
-  await t.test("a link signs in for the tab, and the key leaves the address", async (t) => {
+  await t.test("a sign-in link applies to the tab, and the key is removed from the URL", async (t) => {
     await page.goto(`${home}#/sequences?key=${await make("maria", "administrator")}`);
     t.equal(page.url(), `${home}#/sequences`);
     await page.reload();

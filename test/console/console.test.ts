@@ -38,7 +38,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("button", { name: "Use this key" }).click();
   };
 
-  await t.test("the older address leads there, and a number is drawn by one button", async (t) => {
+  await t.test("the old URL redirects to the console, and one button draws a number", async (t) => {
     const page = await open(t, "../dashboard");
     await page.getByRole("button", { name: "New sequence" }).click();
     await page.getByLabel("Prefix", { exact: true }).pressSequentially("WEB", { delay: 200 });
@@ -57,7 +57,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByText("WEB-002").waitFor();
   });
 
-  await t.test("a sequence is found by how its prefix begins, in capitals or not", async (t) => {
+  await t.test("sequence search matches the start of the prefix, ignoring case", async (t) => {
     const page = await open(t, "#/sequences");
     const search = page.getByRole("searchbox");
     await search.fill("nothing");
@@ -83,7 +83,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     t.ok(bytes < BYTES_MAX, `${bytes} bytes`);
   });
 
-  await t.test("what is wrong with a format is said while it is typed", async (t) => {
+  await t.test("format errors are shown while typing", async (t) => {
     const page = await open(t, "#/sequences/WEB");
     await page.getByRole("button", { name: "Settings" }).click();
     await page.getByLabel("Format", { exact: true }).fill("{PREFIX}-{NONSENSE}");
@@ -115,7 +115,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("row").filter({ hasText: "ROME" }).getByText("TILL-ROME-003").waitFor();
   });
 
-  await t.test("no document's name turns a line around", async (t) => {
+  await t.test("a document name can't reverse the text direction of a line", async (t) => {
     const page = await open(t, "#/sequences/WEB");
     await page.getByLabel("Document", { exact: true }).fill("A\u202eB");
     await page.getByRole("button", { name: "Draw a number" }).click();
@@ -133,7 +133,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await until(async () => (await page.title()) === "Numbers · Folio");
   });
 
-  await t.test("leadership is handed over, once it was said what happens", async (t) => {
+  await t.test("leadership is transferred after a confirmation that explains the effect", async (t) => {
     const page = await open(t, "#/cluster");
     // The page shows a refusal only briefly, so a timeout below wouldn't name it.
     const logResponse = async (response: Response) => {
@@ -163,14 +163,14 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("listitem").filter({ hasText: "LYON" }).locator(".number", { hasText: "1" }).waitFor();
   });
 
-  await t.test("no speed is made up where nodes keep their metrics back", async (t) => {
+  await t.test("no rate is shown if nodes don't expose their metrics", async (t) => {
     const page = await open(t, "#/live");
     const refusal = { status: 401, headers: { "access-control-allow-origin": "*" }, json: { code: "UNAUTHENTICATED" } };
     await page.route("**/metrics", (route) => route.fulfill(refusal));
     await page.getByRole("heading", { name: "Numbers a second: –" }).waitFor();
   });
 
-  await t.test("the trail of everything, newest first, has filters in its address", async (t) => {
+  await t.test("the full audit trail is newest first and keeps its filters in the URL", async (t) => {
     const page = await open(t, "#/numbers?document_ref=order-1");
     await page.getByRole("row").filter({ hasText: "WEB-004" }).getByText("Drawn").waitFor();
     t.equal(await page.locator("tbody tr").count(), 1);
@@ -216,7 +216,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByText("2020-01-01 to 2020-12-31, open to administrators").waitFor();
   });
 
-  await t.test("the trail has who changed keys", async (t) => {
+  await t.test("the audit trail shows who changed keys", async (t) => {
     const post = (path: string, body: object) =>
       fetch(`${cluster.rest(1)}/api/v1/${path}`, {
         method: "POST",
@@ -234,13 +234,13 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("row").filter({ hasText: "Key of boss created" }).getByText("mia").waitFor();
   });
 
-  await t.test("a demonstration tells what it showed", async (t) => {
+  await t.test("a demo reports its result", async (t) => {
     const page = await open(t, "#/demos");
     await page.getByRole("button", { name: "Show it: An abandoned invoice" }).click();
     await page.locator("p.good-text", { hasText: "was released and drawn again by the next invoice" }).waitFor();
   });
 
-  await t.test("a store's page shows what is left, and buys though somebody was faster", async (t) => {
+  await t.test("a store's page shows remaining stock, and a purchase succeeds after a concurrent sale", async (t) => {
     const centre = await centralNodeWith(0);
     const store = await openStore(t, centre, t.testdir());
     t.teardown(() => store.stop());
@@ -256,7 +256,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     t.match(centre.inventory.tables.product("A"), { available: 6, version: 3 });
   });
 
-  await t.test("an order's life: a cart, an invoice's number, and both given back with a reason", async (t) => {
+  await t.test("an order's lifecycle: cart, invoice number, and cancellation with a reason", async (t) => {
     const page = await open(t, "#/orders");
     const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
     const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);

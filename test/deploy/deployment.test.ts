@@ -42,7 +42,7 @@ const clusters = [
 ];
 
 for (const { title, nodes, size } of clusters) {
-  t.test(`${title}: what Compose starts is exactly the founding members, each under its own name and id`, (t) => {
+  t.test(`${title}: Compose starts exactly the initial members, each with its own name and id`, (t) => {
     t.equal(nodes.length, size);
     const members = nodes.map(([name], place) => ({ id: place + 1, address: `${name}:7070` }));
     for (const [place, [name, node]] of nodes.entries()) {
@@ -57,7 +57,7 @@ for (const { title, nodes, size } of clusters) {
     t.end();
   });
 
-  t.test(`${title}: all founders find the sample sequences where they look for them`, async (t) => {
+  t.test(`${title}: all initial members can find the sample sequences`, async (t) => {
     for (const [name, { configs, environment }] of nodes) {
       const mounted = configs.find(({ target }) => target === environment["SEQUENCES_FILE"]);
       const { file } = three.configs[mounted?.source ?? ""] ?? { file: "" };
@@ -86,7 +86,7 @@ for (const { title, nodes, size } of clusters) {
     t.end();
   });
 
-  t.test(`${title}: each node has a volume of its own, time to stop, and a check of its readiness`, (t) => {
+  t.test(`${title}: each node has its own volume, a stop grace period and a readiness check`, (t) => {
     for (const [name, node] of nodes) {
       t.strictSame(node.volumes, [`${name}:/data`, "archive:/archive", "/tmp", "/tls"]);
       t.equal(node.read_only, true, "nothing else is written");
@@ -100,7 +100,7 @@ for (const { title, nodes, size } of clusters) {
   });
 }
 
-t.test("stores and their centre are published where callers of the old system look, and the nodes make way", (t) => {
+t.test("stores and their centre are published on the legacy ports, without clashing with nodes", (t) => {
   const file = compose(parseEnv(read("cluster/stores.env")) as NodeJS.ProcessEnv);
   const all = startedBy(file, "stores");
   const stock = all.filter(([, { profiles }]) => profiles !== undefined);
@@ -131,7 +131,7 @@ t.test("stores and their centre are published where callers of the old system lo
   t.end();
 });
 
-t.test("the backups of each day are a command that folio knows, of all founders, on a volume", async (t) => {
+t.test("daily backups run a valid folio command against all initial members, onto a volume", async (t) => {
   const service = three.services["backup"];
   const [name = "", folder = "", ...options] = service?.command ?? [];
   const command = backupCommand().exitOverride();
@@ -147,7 +147,7 @@ t.test("the backups of each day are a command that folio knows, of all founders,
   t.strictSame(service?.profiles, ["backups"]);
 });
 
-t.test("one address leads to every node there may be, and only to those that are ready", (t) => {
+t.test("one address routes to every possible node, but only while it is ready", (t) => {
   const [rest = "", grpc = ""] = read("cluster/proxy/haproxy.cfg").split("\nbackend ").slice(1);
   const { port, grpcPort } = loadConfig({});
   const founders = startedBy(five, "five").map(([name]) => name);
@@ -197,7 +197,7 @@ t.test("--scale learner=N starts learners that ask any founder to let them in an
   t.end();
 });
 
-t.test("learners are published on ports of their own, on loopback, as many as there may be", (t) => {
+t.test("every possible learner is published on its own loopback port", (t) => {
   const ranges = (learner?.ports ?? []).map((port) =>
     /^127\.0\.0\.1:(\d+)-(\d+):(\d+)$/.exec(port)?.slice(1).map(Number),
   );
@@ -257,7 +257,7 @@ t.test("every node and the restore use one archive, unless .env names another or
   t.match(instructions("RUN").join("\n"), /install -d -o node .* \/archive/, "the image's user may write there");
 });
 
-t.test("no key is built in: without one, administrators are refused; nothing is open that nobody asked for", (t) => {
+t.test("no key is built in, administrator calls need one, and nothing is open by default", (t) => {
   const ports = Object.values(three.services).flatMap((service) => service.ports ?? []);
   t.ok(ports.every((port) => port.startsWith("127.0.0.1:")));
   for (const [, node] of startedBy(five, "five")) {
@@ -271,7 +271,7 @@ t.test("no key is built in: without one, administrators are refused; nothing is 
   t.end();
 });
 
-t.test("what .env says of proxies, monitoring and orders reaches every node", (t) => {
+t.test("proxy, monitoring and order settings in .env reach every node", (t) => {
   const told = { TRUSTED_PROXIES: "172.16.0.0/12", MONITORING_KEYS: "watch-key", ORDERS_ENABLED: "true" };
   const file = compose(Object.fromEntries(Object.entries(told).map(([name, value]) => [`FOLIO_${name}`, value])));
   for (const [name, node] of [...startedBy(file, "five"), ["learner", file.services["learner"]] as const]) {
@@ -327,7 +327,7 @@ t.test("the image is built from what is in the repository and let through by .do
   t.end();
 });
 
-t.test("the tests run on the least Node that is supported, and on the one in the image", (t) => {
+t.test("tests run on the oldest supported Node version and on the image's version", (t) => {
   const { engines } = JSON.parse(read("package.json")) as { readonly engines: { readonly node: string } };
   const releases = /^node_releases=\((.+)\)$/m.exec(read(".ci/run"))?.[1]?.split(" ") ?? [];
   const majors = releases.map((release) => release.split(".")[0]);
@@ -367,7 +367,7 @@ t.test("the image runs `folio node` without privileges, stops by SIGTERM and kee
 /** https://github.com/nodejs/release#release-schedule */
 const FIXED_UNTIL: Readonly<Record<string, string>> = { 24: "2028-04-30" };
 
-t.test("the Node of the image still gets security fixes: once this fails, take the next one", (t) => {
+t.test("the image's Node version still gets security fixes (upgrade it when this fails)", (t) => {
   const [, major = ""] = /^node:(\d+)-/.exec(instructions("FROM")[0] ?? "") ?? [];
   t.ok(Date.parse(FIXED_UNTIL[major] ?? "") > Date.now(), `Node ${major} has reached its end`);
   t.end();
@@ -378,7 +378,7 @@ t.test("chart and package have one version", async (t) => {
   t.match(read("cluster/kubernetes/chart/Chart.yaml"), `\nversion: ${version}\nappVersion: ${version}\n`);
 });
 
-t.test("docs/configuration.md says of every variable what it means, and of no other", (t) => {
+t.test("docs/configuration.md describes exactly the variables that exist", (t) => {
   const rows = read("docs/configuration.md").matchAll(/^\| ((?:`[A-Z_]+`(?:, )?)+) \| .+ \| .+ \|$/gm);
   const named = [...rows].flatMap(([, names = ""]) => names.replaceAll("`", "").split(", "));
   t.strictSame(named.sort(), [...variableNames].sort());

@@ -142,7 +142,7 @@ const blocks = pages()
   .flatMap(commandBlocksOf);
 const isHere = (command: Command): boolean => !ELSEWHERE.some((each) => isOf(each, command));
 
-t.test("what is run elsewhere is on a page, and there", async (t) => {
+t.test("commands that are tested elsewhere appear on their page and in that test", async (t) => {
   for (const each of ELSEWHERE) {
     t.ok(
       blocks.flat().some((command) => isOf(each, command)),
@@ -171,7 +171,7 @@ function inOrderOf(seed: number, all: readonly (readonly Command[])[]): readonly
   return all.toSorted((one, other) => rank(one).localeCompare(rank(other)));
 }
 
-t.test("the commands of each page do what it says, whichever pages were read before", async (t) => {
+t.test("each page's commands work as documented, whichever pages were run before", async (t) => {
   const folder = await typist(t);
   t.comment(`the order of FOLIO_PAGES_SEED=${SEED}`);
   const here = inOrderOf(SEED, blocks).map((block) => block.filter(isHere));

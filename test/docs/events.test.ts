@@ -25,7 +25,7 @@ async function confirmOneOfTwo(t: Test, folio: FolioClient, ttlSeconds = 1): Pro
 }
 
 t.test(
-  "every number is in one's own PostgreSQL once, whatever fails meanwhile",
+  "every number reaches the user's PostgreSQL exactly once, despite failures",
   { skip: withoutPostgres() },
   async (t) => {
     const [cluster, server] = await Promise.all([inProcessCluster(t), postgres(t)]);

@@ -88,7 +88,7 @@ t.test("the page quotes its example exactly", async (t) => {
   );
 });
 
-t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
+t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => {
   const [cluster, server] = await Promise.all([inProcessCluster(t), postgres(t)]);
   const addresses = cluster.ids.map((id) => cluster.grpc(id));
   const admin = new FolioClient({ addresses, apiKey: ADMIN_KEY });
@@ -136,7 +136,7 @@ t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
     t.equal(await issue(id), "INV2026-0002", "the number waited for its invoice");
   });
 
-  await t.test("the number of an invoice that is given up goes back with a reason", async (t) => {
+  await t.test("an abandoned invoice's number is released with a reason", async (t) => {
     const id = await draft();
     await db.query("ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL) NOT VALID");
     await t.rejects(issue(id), { message: /constraint "broken"/ });
@@ -146,7 +146,7 @@ t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
     t.match((await admin.gaps("INV")).gaps, [{ state: "released", reason: "the order was cancelled" }]);
   });
 
-  await t.test("a nightly batch may be run again, and at the same time", async (t) => {
+  await t.test("a nightly batch can be rerun, even concurrently", async (t) => {
     const night = "2025-12-31";
     for (let count = 0; count < 40; count++) await draft(night);
     const later = await draft("2026-01-01");
@@ -243,7 +243,7 @@ t.test("the recipes hold", { skip: withoutPostgres() }, async (t) => {
     t.match(await outputOf({ program: PYTHON, parameters, env }), /^Ran 1 test .*\n\nOK$/m);
   });
 
-  await t.test("a till goes on while it is offline", async (t) => {
+  await t.test("a till keeps working while it is offline", async (t) => {
     await run("config set TILL");
     const { folio, TillNumbers } = (await programOf(t, exampleOf("till.mts"), addresses)) as Till;
     t.teardown(() => folio.close());

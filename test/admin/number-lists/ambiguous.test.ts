@@ -96,7 +96,7 @@ t.test("a column isn't taken for the documents just because it alone has UUIDs",
   }
 });
 
-t.test("dates with two-digit years are asked about, with every reading that fits", async (t) => {
+t.test("two-digit years prompt a question that lists every possible reading", async (t) => {
   const dated = (first: string, second: string) => `Invoice,Date / R-1,${first} / R-2,${second}`;
   for (const [day, next] of [
     ["2025-12-01", "2026-01-01"],

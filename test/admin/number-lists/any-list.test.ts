@@ -51,7 +51,7 @@ t.test("a number that was split into two columns is read back, with or without i
   await t.resolves(fc.assert(property, SEEDED));
 });
 
-t.test("a time with any offset is of the day that the same instant has in the sequence's zone", async (t) => {
+t.test("a timestamp with any offset is converted to a date in the sequence's time zone", async (t) => {
   const offset = fc.constantFrom("Z", "+00:00", "+05:45", "-03:30", "+14:00", "-11:00");
   const property = fc.property(fc.nat(730), fc.integer({ min: 1, max: 1439 }), offset, (day, minute, zone) => {
     const text = new Date(Date.UTC(2025, 0, day, 0, minute)).toISOString().replace("Z", zone);

@@ -47,7 +47,7 @@ t.test("a list is the same however it was saved", async (t) => {
   }
 });
 
-t.test("columns are found by their names in several languages, and by what stands in them", async (t) => {
+t.test("columns are detected by their names in several languages, and by their contents", async (t) => {
   for (const [number, document] of [
     ["Invoice No.", "Order number"],
     ["Belegnr.", "Auftragsnr."],
@@ -74,7 +74,7 @@ t.test("columns are found by their names in several languages, and by what stand
   );
 });
 
-t.test("counters with a date and a site tell their numbers", async (t) => {
+t.test("full numbers are built from the counter, date and site columns", async (t) => {
   const file = await readFile(new URL("delivery-notes.csv", SAMPLES));
   t.same(summary(await placed(DN, file)), [
     "DN-SIN-2025-0001",
@@ -90,7 +90,7 @@ t.test("counters with a date and a site tell their numbers", async (t) => {
   ]);
 });
 
-t.test("the whole column tells in which order days are written, and otherwise the user is asked", async (t) => {
+t.test("the date order is inferred from the whole column, or else the user is asked", async (t) => {
   const list = (...dates: string[]) =>
     `Counter,Date\n${dates.map((date, place) => `${place + 1},${date}`).join("\n")}\n`;
   const daily = { ...INV, template: "{PREFIX}{YYYY}{MM}{DD}-{SEQ:4}", resetRule: "daily" as const };
@@ -122,7 +122,7 @@ t.test("the whole column tells in which order days are written, and otherwise th
   t.match(await errorMessage(daily, list("45992")), /line 2: "45992" is how a spreadsheet counts days/);
 });
 
-t.test("what a spreadsheet made of a number is explained", async (t) => {
+t.test("errors explain how a spreadsheet mangled a number", async (t) => {
   const plain: Definition = { ...defaultDefinition("1", 0), template: "{SEQ:12}" };
   const hyphens: Definition = { ...defaultDefinition("3", 0), template: "{SEQ:1}-{YY}", resetRule: "yearly" };
   const reasons = async (definition: Definition, ...numbers: string[]) => {
@@ -144,7 +144,7 @@ t.test("what a spreadsheet made of a number is explained", async (t) => {
   t.match((await placed({ ...plain, template: "{SEQ:16}" }, digits)).misfits, [{ line: 2, reason: /shortened it/ }]);
 });
 
-t.test("a file that is no list says what it is", async (t) => {
+t.test("the error for a file that isn't a list says what kind of file it is", async (t) => {
   for (const [file, message] of [
     ["", /it is empty/],
     [Buffer.from([0xd0, 0xcf, 0x11, 0xe0, 0, 0]), /a workbook of Excel 97 to 2003, or one with a password/],
@@ -163,7 +163,7 @@ t.test("a file that is no list says what it is", async (t) => {
   t.match(await errorMessage(INV, workbook({ List: [["Number"]] }), { sheets: ["Other"] }), /Other.*List/);
 });
 
-t.test("each series has its numbers once, with what is missing and what stands there twice", async (t) => {
+t.test("each series lists its numbers once, along with gaps and duplicates", async (t) => {
   const { numbers } = await placed(INV, await readFile(new URL("invoices.csv", SAMPLES)));
   t.match(groupBySeries(numbers, 1), [
     {

@@ -40,7 +40,7 @@ t.test("all sheets with the list are read, however the program writes them", asy
   );
 });
 
-t.test("where sheets have such numbers in different columns, the user says which have the list", async (t) => {
+t.test("the user picks the sheets when they have numbers in different columns", async (t) => {
   const books = workbook({
     Invoices: [
       ["Invoice no.", "Customer"],
@@ -95,7 +95,7 @@ t.test("the column's name decides where several may hold the numbers", async (t)
   t.match(four, { columns: { number: "Invoice no" }, examples: { number: ["17", "18"] } });
 });
 
-t.test("numbers that a row names by the first and the last are all there", async (t) => {
+t.test("a row with a first and a last number expands to the whole range", async (t) => {
   const books = await placed(SEQ7, "Book,From,To\nA,0000101,0000103\nB,0000151,0000151\nC,160,\n");
   t.same(summary(books), ["0000101", "0000102", "0000103", "0000151", "0000160"]);
   t.same(summary(await placed(INV, "Nr. von;Nr. bis\nINV2025-0009;INV2025-0011")), [
@@ -114,7 +114,7 @@ t.test("numbers that a row names by the first and the last are all there", async
   t.match(misfits, [{ reason: /INV2025-0001 does not follow/ }, { reason: /INV2026-0002 does not follow/ }]);
 });
 
-t.test("Folio's own exports tell all numbers, in batches, reserved and reused", async (t) => {
+t.test("Folio's own exports yield every number, including batched, reserved and reused ones", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const post = (url: string, payload: object = {}) =>
     call(app, { method: "POST", url: `/api/v1${url}`, payload, headers: ADMIN });
@@ -146,7 +146,7 @@ t.test("an export of several sequences names the sequence of each foreign row", 
   t.match(list.misfits, [{ line: 2, reason: "it is one of CN" }]);
 });
 
-t.test("numbers are read as a spreadsheet wrote them, where they can be one only", async (t) => {
+t.test("numbers reformatted by a spreadsheet are accepted if they are unambiguous", async (t) => {
   for (const [text, number] of [
     ["1234", "0001234"],
     ["1234.00", "0001234"],
@@ -176,7 +176,7 @@ t.test("numbers are read as a spreadsheet wrote them, where they can be one only
   t.same(summary(await placed(INV, cells)), ["INV2025-0001", "INV2025-0002", "INV2025-0003"]);
 });
 
-t.test("a day is the one that the sheet shows", async (t) => {
+t.test("dates are read as the sheet displays them", async (t) => {
   const days = [[new Date("2025-12-31")], [{ day: "2026-01-01T00:00:00" }], [{ day: "2026-01-02" }]] as const;
   const rows = [["Counter", "Date"], ...days.map((day, place) => [place + 1, ...day])];
   const zone = process.env["TZ"];
@@ -193,7 +193,7 @@ t.test("a day is the one that the sheet shows", async (t) => {
   }
 });
 
-t.test("a workbook is read piece by piece, and one that unpacks to gigabytes is not", async (t) => {
+t.test("workbooks are streamed, and one that unpacks to gigabytes is rejected", async (t) => {
   const numbers = Array.from({ length: 20_000 }, (_, place) => [`INV2025-${String(place + 1).padStart(4, "0")}`, "Ü€"]);
   const list = await placed(INV, workbook({ List: [["Invoice", "Order"], ...numbers] }, { program: "LibreOffice" }));
   t.equal(list.numbers.length, 20_000);

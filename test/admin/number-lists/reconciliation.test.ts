@@ -42,7 +42,7 @@ function summary(held: Reconciliation): readonly string[] {
   });
 }
 
-t.test("numbers are known in every form that the sequence has written", async (t) => {
+t.test("numbers are recognized in every format the sequence has used", async (t) => {
   const held = await reconciliation([YEARLY, PLAIN], "Invoice\nINV000001\nINV000003\nINV2025-0004\nINV2025-0006\n");
   held.issue(issue(PLAIN, 1, 3));
   held.issue(issue(YEARLY, 4, 7));

@@ -3,7 +3,7 @@ import { JournalCheck } from "../../../src/admin/verify/backup.js";
 import { linksOfBlock } from "../../../src/raft/state-machine/journal.js";
 import { draw, World } from "../../sequence/world.js";
 
-t.test("an entry of the journal that was altered, removed, added or moved is found", async (t) => {
+t.test("verify detects an altered, removed, added or moved journal entry", async (t) => {
   const world = new World();
   for (let count = 0; count < 6; count++) world.entry([draw("A"), draw("B")]);
   const rows: Row[] = (await world.scan("j/", "j0")).map(({ key, value }) => ({ key, value }));

@@ -45,7 +45,7 @@ function check(lines: readonly string[], checkpoints: readonly SignedCheckpoint[
   return found.end();
 }
 
-t.test("whatever happened to a sequence, its export is whole and accounts for every number", async (t) => {
+t.test("an export is complete and accounts for every number, whatever the sequence's history", async (t) => {
   let long = 0;
   const property = fc.asyncProperty(entries, async (history) => {
     const world = worldOf(history);
@@ -63,7 +63,7 @@ t.test("whatever happened to a sequence, its export is whole and accounts for ev
   t.ok(long > 20, "there was something to check");
 });
 
-t.test("a part of the time is a part of the records, and whole in itself", async () => {
+t.test("an export of a time range is a subset of the records and verifies on its own", async () => {
   const property = fc.asyncProperty(entries, fc.nat(100), fc.nat(100), async (history, begin, length) => {
     const world = worldOf(history);
     const start = world.time - history.reduce((sum, { waitMs }) => sum + waitMs, 0);
@@ -81,7 +81,7 @@ t.test("a part of the time is a part of the records, and whole in itself", async
   await fc.assert(property, { numRuns: 60 });
 });
 
-t.test("no change of an export goes unnoticed by a checkpoint", async (t) => {
+t.test("a checkpoint detects every change to an export", async (t) => {
   const found = new Set<string>();
   const change = fc.tuple(fc.constantFrom("alter", "remove", "insert", "swap"), fc.nat(), fc.nat());
   const changes = fc.array(change, { minLength: 10, maxLength: 10 });
@@ -144,7 +144,7 @@ function linkedAnew(lines: readonly string[]): string[] {
   });
 }
 
-t.test("whatever is done to an export is found, or beyond what verify vouches for", async (t) => {
+t.test("verify detects every edit to the part of an export that it vouches for", async (t) => {
   const [isOld, isNew] = [(line: string) => line.startsWith('{"record":0,'), (line: string) => !isOld(line)];
   const seen = { found: 0, beyond: 0, old: 0 };
   const some = fc.array(arbitraryEntry, { maxLength: 10, size: "max" });

@@ -5,7 +5,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";
 
-t.test("an explanation stands among the records of the sequence and of its document", async (t) => {
+t.test("an explanation appears in the records of its sequence and its document", async (t) => {
   const backend = await domainBackend(t);
   const { app } = await startTestServer(t, { backend });
   await call(app, { url: "/api/v1/next/INV?document_ref=invoice-1" });

@@ -62,7 +62,7 @@ t.test("records are exported as lines and as a table, and only those of the sequ
   t.match((await get("/export/INV?from=yesterday")).json(), { errors: [{ field: "from" }] });
 });
 
-t.test("a client exports the same records over gRPC, and goes on where a stream broke off", async (t) => {
+t.test("the gRPC client exports the same records and resumes an interrupted stream", async (t) => {
   const world = new World();
   const backend = await domainBackend(t, world);
   const { app } = await startTestServer(t, { backend });

@@ -44,7 +44,7 @@ t.test("a summary counts by the months of the documents, whenever their numbers 
 });
 
 t.test(
-  "an export by the documents' period has what became of their numbers, and --period stays as it was",
+  "an export by document period includes later changes to its numbers, and --period works as it did before",
   async (t) => {
     const { app } = await invoices(t);
     const kinds = async (query: string) => {

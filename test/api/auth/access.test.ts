@@ -55,7 +55,7 @@ const CASES: readonly Case[] = [
   { keys: { clients: ["c"], admins: ["a"] }, key: "a", client: undefined, admin: undefined },
 ];
 
-t.test("who may call what, for every call", async (t) => {
+t.test("every call enforces its access rule", async (t) => {
   for (const { keys, key, client, admin } of CASES) {
     const { app, backend } = await startTestServer(t, { access: new ApiKeys(keys) });
     backend.result = async (command) =>
@@ -89,7 +89,7 @@ t.test("a refused call is refused before its body is read", async (t) => {
   t.equal((await call(app, { method: "POST", url: "/api/v1/next", headers, payload: "{malformed" })).status, 401);
 });
 
-t.test("the journal knows a caller by the name of the key, never by the key", async (t) => {
+t.test("the journal records the key's name, never the key itself", async (t) => {
   const { app, backend } = await startTestServer(t, { access: new ApiKeys({ clients: ["secret-key"], admins: [] }) });
   await call(app, { url: "/api/v1/next/SG", headers: { "x-api-key": "secret-key" } });
   t.match(backend.commands[0]?.provenance.principal, /^key:[0-9a-f]{8}$/);

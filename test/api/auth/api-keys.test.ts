@@ -2,7 +2,7 @@ import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { describeKeyRequirements } from "../../../src/api/auth/startup-summary.js";
 
-t.test("a key has a name that is stable and does not hold the key", async (t) => {
+t.test("a key's name is stable and doesn't contain the key", async (t) => {
   const access = new ApiKeys({ clients: ["client-key", "other-key"], admins: ["admin-key"] });
   const names = ["client-key", "other-key", "admin-key"].map((key) => access.authorise(key, "drawer"));
   t.match(names, [
@@ -30,14 +30,14 @@ t.test("without administrator keys, administrator calls are refused with a sente
   });
 });
 
-t.test("an empty, a near and an enormous key are unknown", async (t) => {
+t.test("empty, nearly matching and oversized keys are not recognized", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: [] });
   for (const key of ["", "client-ke", "client-key ", "Client-key", "k".repeat(100_000)]) {
     t.match(access.authorise(key, "drawer"), { ok: false, refusal: { code: "UNAUTHENTICATED" } });
   }
 });
 
-t.test("a caller keeps its name while its keys change, and is found by what it was called before", async (t) => {
+t.test("a caller keeps its name across key changes, and is found by its former names", async (t) => {
   const bare = new ApiKeys({ clients: ["old"], admins: [] }).authorise("old", "drawer");
   const digest = bare.ok ? bare.principal : "";
   t.match(bare, { earlierPrincipals: ["anonymous"] }, "as it was before there were keys");
@@ -57,7 +57,7 @@ t.test("a caller keeps its name while its keys change, and is found by what it w
   );
 });
 
-t.test("a start says who needs what, also where no variable names a key", (t) => {
+t.test("startup reports which calls need a key, even if no key is configured", (t) => {
   const none = { clients: [], admins: [] };
   const closed = { roles: new Set(["drawer"]), isClosed: true };
   const sentence = describeKeyRequirements(none, closed, true);

@@ -14,7 +14,7 @@ function limiterOf(limit: number): RateLimiter {
   return new RateLimiter({ limit, windowMs: 1000, now: () => 0 });
 }
 
-t.test("callers behind a trusted proxy have budgets of their own, and the log knows them", async (t) => {
+t.test("callers behind a trusted proxy get their own rate limits and are identified in the log", async (t) => {
   const { app, log } = await startTestServer(t, { limiter: limiterOf(1), proxies });
   const status = async (forwardedFor: string, remoteAddress = PROXY) =>
     (await call(app, { url: URL, remoteAddress, headers: { "x-forwarded-for": forwardedFor } })).status;
@@ -56,7 +56,7 @@ async function ask(socket: Socket): Promise<string> {
   return answer.toString();
 }
 
-t.test("an idle connection is kept as long as the node was told, and says so", async (t) => {
+t.test("idle connections use the configured keep-alive timeout, which is advertised", async (t) => {
   const { app } = await startTestServer(t, { keepAliveTimeoutMs: 620_000 });
   await app.listenAt("127.0.0.1", 0);
   t.match(await ask(await connected(t, app)), /^keep-alive: timeout=620\r$/im);
@@ -67,7 +67,7 @@ t.test("an idle connection is kept as long as the node was told, and says so", a
   await once(socket, "close");
 });
 
-t.test("a connection that a balancer opened ahead outlasts the time in which a request must arrive", async (t) => {
+t.test("a connection pre-opened by a load balancer outlasts the request timeout", async (t) => {
   const { app } = await startTestServer(t);
   // Node looks at these when it begins to listen, and at every look.
   Object.assign(app.server, { connectionsCheckingInterval: 5, headersTimeout: 1, requestTimeout: 1 });

@@ -6,7 +6,7 @@ import { draw, NOBODY } from "../../sequence/world.js";
 import { call } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
-t.test("each role may do what it is there for, and is told which one is missing", async (t) => {
+t.test("each role can make its own calls, and errors name the missing role", async (t) => {
   const { asked: request, make, app } = await startServerWithKeys(t);
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "open, as long as nobody has a key");
   const calls = [
@@ -65,7 +65,7 @@ t.test(
   },
 );
 
-t.test("a change by a key that ended earlier in the log is not executed, whichever node took it", async (t) => {
+t.test("a change is not executed if its key was revoked earlier in the log, on any node", async (t) => {
   const { world, app, asked: request, make } = await startServerWithKeys(t);
   const key = await make("erp", "drawer");
   const keyId = keyIdOf(createHash("sha256").update(key).digest("hex"));
@@ -84,7 +84,7 @@ t.test("a change by a key that ended earlier in the log is not executed, whichev
 });
 
 t.test(
-  "calls without a key stay closed, whatever becomes of the keys that closed them, and whichever node takes them",
+  "once API keys are mandatory, they stay mandatory on every node, whatever happens to the keys afterwards",
   async (t) => {
     const { world, app, asked: request, make } = await startServerWithKeys(t);
     const drawn = async () => (await call(app, { url: "/api/v1/next/SG" })).status;
@@ -105,7 +105,7 @@ t.test(
   },
 );
 
-t.test("callers without a key make room for others, whoever ended first", async (t) => {
+t.test("callers with no keys left are evicted, oldest first, to make room for new ones", async (t) => {
   const { world, asked: request, make } = await startServerWithKeys(t);
   const holders = Array.from({ length: 1000 }, (_, place): KeyHolder => {
     const digest = createHash("sha256").update(String(place)).digest("hex");
@@ -170,7 +170,7 @@ t.test("a key that is restricted to sequences reads no other", async (t) => {
 });
 
 t.test(
-  "a key that is restricted to the sequence of the older service for sites reads it without naming it",
+  "a key that is restricted to the legacy site service's sequence can read that sequence without naming it",
   async (t) => {
     const { asked: request, make } = await startServerWithKeys(t);
     const invoices = await make("sites", "drawer", { prefixes: ["INVOICE"] });
@@ -185,7 +185,7 @@ t.test(
   },
 );
 
-t.test("a key that is restricted to sites changes no numbers of others", async (t) => {
+t.test("a key restricted to sites can't change other sites' numbers", async (t) => {
   const { asked: request, make } = await startServerWithKeys(t);
   const config = { format_template: "{SITE}-{SEQ:4}", scope: "site" };
   t.match(await request("POST", "/config/POS", config), { status: 200 });
@@ -267,7 +267,7 @@ t.test("a key may have its own budget, which stays when its other limits change"
   t.match(await request("GET", "/status/SG"), { status: 200 }, "nobody else waits");
 });
 
-t.test("a stream of events ends with the key that it began with", async (t) => {
+t.test("an event stream closes when its key is no longer valid", async (t) => {
   const { asked: request, make, app } = await startServerWithKeys(t);
   const key = await make("erp", "reader");
   await request("POST", "/next", { prefix: "SG" });
@@ -283,7 +283,7 @@ t.test("a stream of events ends with the key that it began with", async (t) => {
   t.notMatch(told, "reset");
 });
 
-t.test("what is not valid is told by its field", async (t) => {
+t.test("invalid key requests name the field", async (t) => {
   const { asked: request, make } = await startServerWithKeys(t);
   for (const [payload, field] of [
     [{ name: "anonymous", role: "reader" }, "name"],

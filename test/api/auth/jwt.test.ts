@@ -74,7 +74,7 @@ async function provider(t: Test) {
   return { state, settings, tokens, refresh };
 }
 
-t.test("only access tokens of the provider for Folio count, and they end", async (t) => {
+t.test("only the provider's unexpired access tokens for Folio are accepted", async (t) => {
   const { tokens, settings } = await provider(t);
   t.same(await tokens.bearer(await token()), { principal: "token:shop", role: "drawer" });
   const faults: readonly (readonly [Token, RegExp])[] = [
@@ -104,7 +104,7 @@ t.test("only access tokens of the provider for Folio count, and they end", async
   );
 });
 
-t.test("the provider changes its keys, and may be away; invented names of keys cause no flood", async (t) => {
+t.test("key rotation and provider outages are handled; unknown key ids don't flood the provider", async (t) => {
   const { state, tokens, refresh } = await provider(t);
   const renewed = await token({ key: next.privateKey, header: { alg: "ES256", kid: "k1" } });
   t.match(await tokens.bearer(await token()), { role: "drawer" });
@@ -120,7 +120,7 @@ t.test("the provider changes its keys, and may be away; invented names of keys c
   t.equal(state.asked, 3);
 });
 
-t.test("keys that were taken back end with the next look at the provider, however quiet it was", async (t) => {
+t.test("keys withdrawn by the provider stop working at the next refresh, even after an idle period", async (t) => {
   const { state, tokens, refresh } = await provider(t);
   t.match(await tokens.bearer(await token()), { role: "drawer" });
   state.keys = publicKeys.slice(1);
@@ -142,7 +142,7 @@ t.test("no request waits while known keys are refreshed", async (t) => {
   t.notOk(isOver, "the provider has not responded yet");
 });
 
-t.test("keys without a name are all tried, and looked up again where none fits", async (t) => {
+t.test("signing keys without an id are all tried, and refetched if none matches", async (t) => {
   const { state, tokens } = await provider(t);
   const nameless = publicKeys.map(({ kid: _kid, ...key }) => key);
   const header = { alg: "ES256", typ: "JWT" };
@@ -157,7 +157,7 @@ t.test("keys without a name are all tried, and looked up again where none fits",
   t.equal(state.asked, 2);
 });
 
-t.test("access tokens of older Keycloak versions count, which have a nonce", async (t) => {
+t.test("access tokens with a nonce, from older Keycloak versions, are accepted", async (t) => {
   const { tokens } = await provider(t);
   const claims = { typ: "Bearer", nonce: "n", azp: "shop" };
   t.match(await tokens.bearer(await token({ claims, header: { alg: "ES256", kid: "k0", typ: "JWT" } })), {

@@ -2,7 +2,7 @@ import t from "tap";
 import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 import { budgetKey } from "../../../src/api/auth/rate-limit-key.js";
 
-t.test("a window lets `limit` calls pass per caller and then starts anew for all", async (t) => {
+t.test("each caller gets `limit` calls per window, and the window resets for all callers", async (t) => {
   let time = 10_500;
   const limiter = new RateLimiter({ limit: 2, windowMs: 1000, now: () => time });
   t.same(limiter.spend("a"), { allowed: true, limit: 2, current: 1, remaining: 1, resetMs: 500 });
@@ -15,7 +15,7 @@ t.test("a window lets `limit` calls pass per caller and then starts anew for all
   t.match(limiter.spend("a"), { allowed: true, resetMs: 1000 });
 });
 
-t.test("more callers than it keeps share one budget", async (t) => {
+t.test("callers beyond the tracking limit share one budget", async (t) => {
   const limiter = new RateLimiter({ limit: 1, windowMs: 1000, now: () => 0 });
   for (let caller = 0; caller < 100_000; caller++) limiter.spend(`caller ${caller}`);
   t.match(limiter.spend("one more"), { allowed: true });
@@ -23,7 +23,7 @@ t.test("more callers than it keeps share one budget", async (t) => {
   t.match(limiter.spend("caller 5"), { allowed: false, current: 2 });
 });
 
-t.test("a key's budget is the key's, any other call spends its address's", async (t) => {
+t.test("calls with a key are limited per key, and other calls per address", async (t) => {
   t.equal(budgetKey({ ok: true, principal: "key:12345678" }, "192.0.2.1"), "key:12345678");
   t.equal(budgetKey({ ok: true, principal: "anonymous" }, "192.0.2.1"), "address:192.0.2.1");
   t.equal(budgetKey({ ok: true, principal: "anonymous" }, "::ffff:192.0.2.1"), "address:192.0.2.1");

@@ -9,7 +9,7 @@ import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const SECRET = "a secret that no other test knows";
 
-t.test("a token stands for its key, for an hour and no longer than the key counts", async (t) => {
+t.test("a token acts as its key for an hour, or until the key is no longer valid", async (t) => {
   const world = new World();
   const held = new ReplicatedKeys(
     () => world.machine.tables.keyRing(),
@@ -93,7 +93,7 @@ t.test("a token stands for its key, for an hour and no longer than the key count
   t.match(await draw("SG", later), { status: 401, body: { detail: /expired or was revoked/ } });
 });
 
-t.test("what fails is told as clients of OAuth read it, beside what all errors have", async (t) => {
+t.test("token errors have both the OAuth fields and the standard error fields", async (t) => {
   const keyTokens = new KeyTokens(SECRET, () => Date.now());
   const { app, make } = await startServerWithKeys(t, { keyTokens });
   const key = await make("erp", "drawer");
@@ -122,7 +122,7 @@ t.test("what fails is told as clients of OAuth read it, beside what all errors h
   t.match(await ask(`${grant}&${own}`), { status: 200 });
 });
 
-t.test("beside it, tokens of an identity provider count as before", async (t) => {
+t.test("identity provider tokens still work alongside the built-in issuer", async (t) => {
   const request: string[] = [];
   const provider = {
     areNeeded: true,

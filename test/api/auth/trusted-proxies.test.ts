@@ -5,7 +5,7 @@ import { holds } from "../../sequence/holds.js";
 
 const proxies = new TrustedProxies(["10.0.0.0/8", "192.0.2.1", "::1", "fd00::/8"]);
 
-t.test("a proxy is known by its address or its network, however a socket writes it", (t) => {
+t.test("a proxy is matched by address or network, in any socket address notation", (t) => {
   for (const address of ["10.1.2.3", "::ffff:10.1.2.3", "192.0.2.1", "::1", "fd12::7", "10.1.2.3:4711", "[::1]:4711"]) {
     t.ok(proxies.has(address), address);
   }
@@ -15,7 +15,7 @@ t.test("a proxy is known by its address or its network, however a socket writes 
   t.end();
 });
 
-t.test("the caller is whom the last trusted proxy saw", (t) => {
+t.test("the caller's address is the one the last trusted proxy saw", (t) => {
   const cases: readonly (readonly [string, string | undefined, string])[] = [
     ["10.0.0.1", "203.0.113.7", "203.0.113.7"],
     ["10.0.0.1", "203.0.113.7, 10.0.0.2", "203.0.113.7"],
@@ -35,7 +35,7 @@ t.test("the caller is whom the last trusted proxy saw", (t) => {
   t.end();
 });
 
-t.test("nothing that a caller writes itself changes whom it is taken for", (t) => {
+t.test("a caller can't spoof its address with its own headers", (t) => {
   const anything = fc.oneof(fc.string(), fc.ipV4(), fc.ipV6(), fc.constant("10.0.0.1"));
   const outside = fc.ipV4().filter((address) => !proxies.has(address));
   const property = fc.property(fc.array(anything), outside, (written, caller) => {

@@ -16,7 +16,7 @@ t.test("a backup is streamed unchanged, and must not be cached", async (t) => {
   t.match(answer.headers, { "content-type": "application/octet-stream", "cache-control": "no-store" });
 });
 
-t.test("what cannot be begun is a problem, not half a file", async (t) => {
+t.test("a backup that can't start returns a problem, not a partial file", async (t) => {
   const { app, administration } = await startTestServer(t);
   administration.chunks = () => failing(new OperatingFailure("NOT_EXECUTED", "two backups are under way", 5000));
   t.match(await call(app, { url, headers: ADMIN }), { status: 503, body: { code: "NOT_EXECUTED" } });
@@ -29,13 +29,13 @@ async function* failing(failure: Error): AsyncIterable<Uint8Array> {
   throw failure;
 }
 
-t.test("a HEAD takes no copy", async (t) => {
+t.test("a HEAD request doesn't start a backup", async (t) => {
   const { app, administration } = await startTestServer(t);
   administration.chunks = () => t.fail("nothing is copied") as never;
   t.equal((await call(app, { method: "HEAD", url, headers: ADMIN })).status, 405);
 });
 
-t.test("the cluster keeps when a backup was last made, and of which entry", async (t) => {
+t.test("the cluster records the time and log index of the last backup", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const tell = (payload: object, headers: Readonly<Record<string, string>> = ADMIN) =>
@@ -50,7 +50,7 @@ t.test("the cluster keeps when a backup was last made, and of which entry", asyn
   t.match(world.machine.lastBackup, { bytes: 29_350 }, "what is refused changes nothing");
 });
 
-t.test("GET /cluster tells of it, and says null where there is none", async (t) => {
+t.test("GET /cluster reports the last backup, or null if there is none", async (t) => {
   const { app, backend } = await startTestServer(t);
   t.match((await call(app, { url: "/api/v1/cluster" })).body, { last_backup: null });
   backend.view = { ...backend.view, lastBackup: { time: 0, index: 4, bytes: 5 } };
@@ -58,7 +58,7 @@ t.test("GET /cluster tells of it, and says null where there is none", async (t) 
   t.match((await call(app, { url: "/api/v1/cluster" })).body, expected);
 });
 
-t.test("a parameter that it does not know is refused, as elsewhere", async (t) => {
+t.test("the backup route rejects unknown parameters", async (t) => {
   const { app } = await startTestServer(t);
   const answer = await call(app, { url: `${url}?from=2`, headers: ADMIN });
   t.match(answer, { status: 400, body: { code: "VALIDATION_ERROR" } });
@@ -89,7 +89,7 @@ function endless() {
   return { seen, released, chunks };
 }
 
-t.test("nothing is read ahead of a slow client, and one that hangs up lets go of the copy", async (t) => {
+t.test("a backup doesn't read ahead of a slow client, and is released when the client disconnects", async (t) => {
   const { app, administration } = await startTestServer(t);
   const { seen, released, chunks } = endless();
   administration.chunks = chunks;
@@ -109,7 +109,7 @@ t.test("nothing is read ahead of a slow client, and one that hangs up lets go of
   await released;
 });
 
-t.test("a copy that fails half-way ends the connection without a proper end", async (t) => {
+t.test("a backup that fails midway aborts the connection", async (t) => {
   const { app, administration, log } = await startTestServer(t);
   administration.chunks = async function* () {
     yield Buffer.from("half");

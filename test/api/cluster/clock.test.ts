@@ -6,7 +6,7 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const YEAR_MS = 365 * 86_400_000;
 
-t.test("an administrator sets the cluster's clock back, and numbers are of the present again", async (t) => {
+t.test("after an administrator sets the cluster's clock back, numbers use the current date again", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const post = (url: string, payload: object) =>

@@ -33,7 +33,7 @@ t.test("a node that does not serve is live and says why it is not ready", async 
   t.match((await call(app, { url: "/health" })).body, { status: "degraded" });
 });
 
-t.test("a node that serves says what to see to all the same", async (t) => {
+t.test("a ready node still reports warnings", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.view = { ...backend.view, warning: "the clock is ahead" };
   for (const url of ["/ready", "/health"]) {
@@ -53,7 +53,7 @@ t.test("metrics are Prometheus text", async (t) => {
   t.match(text, /# TYPE sequential_id_generation_duration_seconds histogram/);
 });
 
-t.test("where there are keys for monitoring, metrics and details need one, and probes none", async (t) => {
+t.test("with monitoring keys configured, metrics and details need one, but probes don't", async (t) => {
   const monitors = new ApiKeys({ clients: ["watch-key"], admins: [] });
   const { app } = await startTestServer(t, { monitors });
   const beside = buildMetricsApp(createMetrics().registry, undefined, monitors);

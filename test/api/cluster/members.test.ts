@@ -4,7 +4,7 @@ import { ADMIN, type Answer, call, startTestServer } from "../harness/rest.js";
 
 const members = "/api/v1/cluster/members";
 
-t.test("a node is let in by id and address, as a learner unless a voter is wanted", async (t) => {
+t.test("a node is added by id and address, as a learner unless a voter is requested", async (t) => {
   const { app, administration } = await startTestServer(t);
   const payload = { id: 4, address: "10.0.0.4:7070" };
   const answer = await call(app, { method: "POST", url: members, headers: ADMIN, payload });
@@ -25,7 +25,7 @@ t.test("a node is let in by id and address, as a learner unless a voter is wante
   ]);
 });
 
-t.test("promotion, removal and hand-over name the node, the last one may leave it open", async (t) => {
+t.test("promote and remove require a node id; for a leadership transfer it is optional", async (t) => {
   const { app, administration } = await startTestServer(t);
   const promoted = await call(app, { method: "POST", url: `${members}/4/promote`, headers: ADMIN });
   t.match(promoted, { status: 200, body: { message: "node 4 is a learner" } });
@@ -45,7 +45,7 @@ t.test("promotion, removal and hand-over name the node, the last one may leave i
   ]);
 });
 
-t.test("what the cluster refuses is a 409 with its reason; without a leader it is a 503, in doubt a 504", async (t) => {
+t.test("member changes return 409 if rejected, 503 without a leader and 504 if the outcome is unknown", async (t) => {
   const { app, administration } = await startTestServer(t);
   const remove = () => call(app, { method: "DELETE", url: `${members}/4`, headers: ADMIN });
   administration.outcome = async () => ({ kind: "refused", detail: "another change is under way" });
@@ -74,7 +74,7 @@ t.test("a change may take as long as the caller waits", async (t) => {
   t.same(administration.deadlinesMs, [1500, 1500, 1500, 1500, undefined]);
 });
 
-t.test("an id that is no member's is a 404 that names those that are", async (t) => {
+t.test("an unknown member id is a 404 that lists the valid ids", async (t) => {
   const { app, administration } = await startTestServer(t);
   administration.outcome = async () => ({ kind: "absent", detail: "node 99 is not a member; members are 1, 2, 3" });
   for (const [method, url] of [
@@ -114,7 +114,7 @@ t.test("a wrong field is named, and the cluster isn't asked", async (t) => {
   t.same(administration.changes, []);
 });
 
-t.test("a node that is gone by the time it was let in is said to be", async (t) => {
+t.test("the response says so if a node was added and has since been removed", async (t) => {
   const { app, administration } = await startTestServer(t);
   administration.outcome = async () => ({ kind: "done", leaderId: undefined, members: [] });
   const payload = { id: 4, address: "[::1]:7070" };

@@ -4,7 +4,7 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const demo = { kill: () => undefined };
 
-t.test("demonstrations tell what was drawn", async (t) => {
+t.test("demos report the numbers they drew", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t), demo });
   const show = async (path: string) => (await call(app, { method: "POST", url: `/api/v1/demo/${path}` })).body;
   t.match(await show("basic"), {
@@ -32,7 +32,7 @@ t.test("the leader is not killed if no node could succeed it", async (t) => {
   t.match(body, { success: false, summary: /^This needs three running nodes/ });
 });
 
-t.test("without DEMO_ENABLED there is nothing", async (t) => {
+t.test("demos are unavailable without DEMO_ENABLED", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   t.equal((await call(app, { method: "POST", url: "/api/v1/demo/basic" })).status, 404);
   t.equal((await call(app, { method: "POST", url: "/api/v1/demo/kill", headers: ADMIN })).status, 404);

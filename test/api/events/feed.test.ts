@@ -13,7 +13,7 @@ const nothing: EventsAnswer = { kind: "events", records: [], next: "7-0", isMore
 const asRead = (page: EventsAnswer) => page;
 const patient = { quietMs: 60_000, signal: new AbortController().signal };
 
-t.test("who waits at a node that is cut off from the cluster is told so, and goes elsewhere", async (t) => {
+t.test("a caller waiting on a partitioned node gets an error so that it can switch nodes", async (t) => {
   const backend = new ScriptedBackend();
   backend.answer = async () => nothing;
   const pages = new EventFeed(backend).follow(query, { ...patient, quietMs: 1 }, asRead);
@@ -25,7 +25,7 @@ t.test("who waits at a node that is cut off from the cluster is told so, and goe
   t.match(backend.queries, [{ consistency: "linearizable" }, { consistency: "linearizable", query: { after: "7-0" } }]);
 });
 
-t.test("a node has so many followers, and room again when one has gone", async (t) => {
+t.test("a node limits event subscribers, and frees a slot when one leaves", async (t) => {
   const backend = new ScriptedBackend();
   backend.answer = async () => nothing;
   const feed = new EventFeed(backend);
@@ -57,7 +57,7 @@ t.test("a page isn't kept in memory while its reader is stalled", async (t) => {
   await pages.return();
 });
 
-t.test("nothing is read ahead of a reader that takes nothing", async (t) => {
+t.test("the feed doesn't read ahead of a stalled reader", async (t) => {
   const { app, backend } = await startTestServer(t);
   const who = { principal: "", generatedBy: "", correlationId: "", requestId: "" };
   const clientId = "x".repeat(10_000);

@@ -35,7 +35,7 @@ async function eventServer(t: Test) {
   return { app, draw, events, world };
 }
 
-t.test("events come in pages by one offset, and there is always a place to go on from", async (t) => {
+t.test("events are paged by a single offset, and every page has an offset to resume from", async (t) => {
   const { app, draw, events } = await eventServer(t);
   t.same(await events(""), { ids: [], next: "0-0" });
   await draw("A");
@@ -62,7 +62,7 @@ t.test("a long poll returns as soon as an event matches its filters", async (t) 
   t.same(await events("after=3-0&wait_seconds=1"), { ids: [], next: "3-0" }, "the time is over");
 });
 
-t.test("what cannot be waited for is refused by the name of its field", async (t) => {
+t.test("invalid long poll requests are rejected by field name", async (t) => {
   const { app, draw } = await eventServer(t);
   await draw("A");
   const wrong = [
@@ -101,7 +101,7 @@ async function openStream(url: string, headers: Readonly<Record<string, string>>
   return { response, until, close: () => closing.abort() };
 }
 
-t.test("a stream goes on behind the last event that its reader saw, and ends with the node", async (t) => {
+t.test("a stream resumes after the reader's last event, and closes when the node stops", async (t) => {
   const { app, draw } = await eventServer(t);
   await app.listenAt("127.0.0.1", 0);
   const url = `http://127.0.0.1:${(app.server.address() as AddressInfo).port}/api/v1/events?prefix=A`;
@@ -130,7 +130,7 @@ t.test("a stream goes on behind the last event that its reader saw, and ends wit
   await closed;
 });
 
-t.test("a cluster that was restored takes places from before the backup, and none that it has lost", async (t) => {
+t.test("a restored cluster accepts offsets from before the backup and rejects those it lost", async (t) => {
   const lost = await eventServer(t);
   await lost.draw("A");
   const restored = await eventServer(t);
@@ -158,7 +158,7 @@ t.test("a cluster that was restored takes places from before the backup, and non
   t.match(await page(restored, "after=2-7"), { status: 400 }, "there is no such event");
 });
 
-t.test("a browser's page is told when to come again, where programs get the 503", async (t) => {
+t.test("browsers get an SSE retry delay where other clients get a 503", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => {
     throw new OperatingFailure("NOT_EXECUTED", "no leader is known", 3000);
@@ -174,7 +174,7 @@ t.test("a browser's page is told when to come again, where programs get the 503"
   t.match(await ask({ "sec-fetch-site": "same-origin" }), { status: 503 }, "no EventSource");
 });
 
-t.test("a page follows events with a ticket in its URL, for as long as its key counts", async (t) => {
+t.test("a page can follow events with a ticket in its URL while its key is valid", async (t) => {
   const { app, asked: request, make } = await startServerWithKeys(t);
   const key = await make("shop", "reader", { prefixes: ["A"] });
   await request("POST", "/next", { prefix: "A" });

@@ -31,7 +31,7 @@ async function take(events: AsyncIterable<FolioEvent>, count: number): Promise<F
   return taken;
 }
 
-t.test("the client's events go on at another node when one shuts down", async (t) => {
+t.test("the client's event stream resumes on another node when one shuts down", async (t) => {
   const { one, folio, world } = await nodesOf(t);
   world.number("A", { documentRef: "order-1" });
   const events = folio.events({ prefix: "A" });
@@ -44,7 +44,7 @@ t.test("the client's events go on at another node when one shuts down", async (t
   await events.return();
 });
 
-t.test("a stream ends with the key that it began with", async (t) => {
+t.test("an event stream closes when its key is no longer valid", async (t) => {
   const world = new World();
   const limits = { prefixes: [], sites: [], callsPerMinute: 0 };
   const holder = { name: "erp", role: "reader", formerNames: [], limits };
@@ -101,7 +101,7 @@ t.test("records of the cluster itself are for administrators", async (t) => {
   }
 });
 
-t.test("filters reach the journal, and what else there is to tell stands in the details", async (t) => {
+t.test("filters are passed to the journal, and extra fields are returned in the details", async (t) => {
   const { folio, world } = await nodesOf(t);
   world.configured("S", { template: "{SITE}-{SEQ}", scope: "site", padding: 3 });
   world.number("S", { scope: { site: "HQ", partition: "", documentType: "" }, documentRef: "order-1" });
@@ -123,7 +123,7 @@ t.test("filters reach the journal, and what else there is to tell stands in the 
   t.match(JSON.parse(configured?.details["change"] ?? ""), { padding_length: 3, scope: "site" });
 });
 
-t.test("an iteration ends when its signal says so, also while nothing happens", async (t) => {
+t.test("an abort signal ends the iteration, even while no events arrive", async (t) => {
   const { folio } = await nodesOf(t);
   const ending = new AbortController();
   const events = folio.events({ after: "latest", signal: ending.signal });
@@ -132,7 +132,7 @@ t.test("an iteration ends when its signal says so, also while nothing happens", 
   t.match(await next, { done: true });
 });
 
-t.test("what is wrong with a request ends the iteration, by the name of its field", async (t) => {
+t.test("an invalid request ends the iteration with an error that names the field", async (t) => {
   const { folio } = await nodesOf(t);
   for (const [field, options] of Object.entries({
     after: { after: "x" },
@@ -144,7 +144,7 @@ t.test("what is wrong with a request ends the iteration, by the name of its fiel
   await t.rejects(folio.events({ after: "9-0" }).next(), { code: "VALIDATION_ERROR", field: "after" });
 });
 
-t.test("a node that shuts down tells its callers to go on elsewhere", async (t) => {
+t.test("a node that shuts down tells its callers to resume on another node", async (t) => {
   const { one } = await nodesOf(t);
   const call = one.client.watch(WatchRequest.fromPartial({ after: "latest" }));
   const ended = new Promise<unknown>((resolve) => call.once("error", resolve));
@@ -155,7 +155,7 @@ t.test("a node that shuts down tells its callers to go on elsewhere", async (t) 
   t.equal(detailsOf(error).reason, "NOT_EXECUTED");
 });
 
-t.test("nothing is read ahead of a caller that takes nothing", async (t) => {
+t.test("the stream doesn't read ahead of a stalled caller", async (t) => {
   const { backend, client, address } = await startTestServer(t);
   const who = { principal: "", generatedBy: "", correlationId: "", requestId: "" };
   const event: AuditRecord = {
@@ -181,7 +181,7 @@ t.test("nothing is read ahead of a caller that takes nothing", async (t) => {
   t.ok(pages < 4, `${pages} pages were read`);
 });
 
-t.test("who leaves while a page is read gives up the place at once", async (t) => {
+t.test("a caller that disconnects during a page read frees its slot immediately", async (t) => {
   const { backend, client } = await startTestServer(t);
   backend.answer = async () => ({ kind: "export", lines: ["{}"], next: 5, until: 9 });
   const request = ExportRecordsRequest.create({ prefix: "SG" });

@@ -43,7 +43,7 @@ async function refused(
   t.equal(backend.commands.length, 0, "nothing was proposed");
 }
 
-t.test("a prefix must keep to its rule", async (t) => {
+t.test("an invalid prefix is rejected", async (t) => {
   const server = await startTestServer(t);
   const prefixes = ["", ".a", "a b", "a/b", "a\tb", "a\n", "ä", "A".repeat(51), "a\u0000", "../x", "__proto__\u0007"];
   for (const prefix of prefixes) {
@@ -55,7 +55,7 @@ t.test("a prefix must keep to its rule", async (t) => {
   await responseOf((done) => server.client.getNext(odd, done));
 });
 
-t.test("every text of a draw has its limit", async (t) => {
+t.test("every text field of a draw has a length limit", async (t) => {
   const server = await startTestServer(t);
   const cases: readonly [keyof GetNextRequest, string, string][] = [
     ["clientId", "client_id", "x".repeat(201)],
@@ -84,7 +84,7 @@ t.test("a count lies between 1 and 1 000 000", async (t) => {
   }
 });
 
-t.test("an int64 outside 0 to 2^53-1 is named before it could lose digits", async (t) => {
+t.test("an int64 outside 0 to 2^53-1 is rejected by name before it can lose precision", async (t) => {
   const server = await startTestServer(t);
   for (const newValue of [-1n, 2n ** 53n, 2n ** 63n - 1n, -(2n ** 63n)]) {
     const request = ResetCounterRequest.fromPartial({ prefix: "SG", newValue, reason: "r" });
@@ -126,7 +126,7 @@ t.test("an int64 outside 0 to 2^53-1 is named before it could lose digits", asyn
   );
 });
 
-t.test("a reset needs a reason, and its scope keeps to the rules", async (t) => {
+t.test("a reset needs a reason and a valid scope", async (t) => {
   const server = await startTestServer(t);
   const base = ResetCounterRequest.fromPartial({ prefix: "SG", newValue: 1n, reason: "r" });
   const scope = { site: "", partition: "", documentType: "", period: "" };
@@ -142,7 +142,7 @@ t.test("a reset needs a reason, and its scope keeps to the rules", async (t) => 
   }
 });
 
-t.test("a status query keeps to the rules", async (t) => {
+t.test("an invalid status query is rejected", async (t) => {
   const server = await startTestServer(t);
   const request = GetStatusRequest.fromPartial({ prefix: "SG", consistency: "eventual" });
   await refused(t, server, (done) => server.client.getStatus(request, done), "consistency");
@@ -158,7 +158,7 @@ t.test("a request id must be visible ASCII", async (t) => {
   await refused(t, server, (done) => server.client.getNext(request, metadata, done), "x-request-id");
 });
 
-t.test("bytes that are no message are the caller's error, and the server goes on", async (t) => {
+t.test("an undecodable message is a client error, and the server keeps running", async (t) => {
   const server = await startTestServer(t);
   const bad: readonly [string, readonly number[]][] = [
     ["a length beyond the end", [0x0a, 0x7f, 0x41]],
@@ -181,7 +181,7 @@ t.test("bytes that are no message are the caller's error, and the server goes on
   await responseOf((done) => server.client.getNext(GetNextRequest.fromPartial({ prefix: "SG" }), done));
 });
 
-t.test("random bytes never get past the decoder unchecked nor end the server", async (t) => {
+t.test("random bytes never bypass validation or crash the server", async (t) => {
   const server = await startTestServer(t);
   const random = seeded(12_345);
   const byte = () => Math.floor(random() * 256);
@@ -193,7 +193,7 @@ t.test("random bytes never get past the decoder unchecked nor end the server", a
   t.equal(server.backend.commands.length, 0);
 });
 
-t.test("unknown fields are skipped, as protobuf wants it", async (t) => {
+t.test("unknown fields are skipped, as protobuf requires", async (t) => {
   const server = await startTestServer(t);
   const known = GetNextRequest.encode(GetNextRequest.fromPartial({ prefix: "SG" })).finish();
   // Field 1000, length-delimited, three bytes.

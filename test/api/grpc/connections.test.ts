@@ -25,7 +25,7 @@ function isHealthy(t: Test, address: string): Promise<boolean> {
   );
 }
 
-t.test("the connection that was idle for longest makes room, and one line says so", async (t) => {
+t.test("the longest-idle connection is evicted to make room, and this is logged once", async (t) => {
   const { address, port, log } = await startTestServer(t, { connectionsMax: 2 });
   await takesTwoConnections(t, port);
   t.match(
@@ -35,7 +35,7 @@ t.test("the connection that was idle for longest makes room, and one line says s
   t.ok(await isHealthy(t, address), "a new caller is served");
 });
 
-t.test("a connection stays while it has a call, and makes room afterwards", async (t) => {
+t.test("a connection isn't evicted until its call has finished", async (t) => {
   const { address, port } = await startTestServer(t, { connectionsMax: 1 });
   const session = connect(`http://${address}`).on("error", () => undefined);
   t.teardown(() => session.destroy());
@@ -50,7 +50,7 @@ t.test("a connection stays while it has a call, and makes room afterwards", asyn
   await until(() => session.destroyed);
 });
 
-t.test("connections that say nothing do not hold up draining", async (t) => {
+t.test("silent connections don't delay draining", async (t) => {
   const { port, server } = await startTestServer(t, { drainMs: 1 });
   const silent = await silentConnection(t, port);
   const closed = once(silent, "close");
@@ -91,7 +91,7 @@ t.test("closing breaks every connection at once", { timeout: 20_000 }, async (t)
   t.ok(caller.destroyed);
 });
 
-t.test("a connection that says nothing for long gives its place up; one that speaks stays", async (t) => {
+t.test("a connection that stays silent is dropped; an active one is kept", async (t) => {
   const taken: Socket[] = [];
   const listener = new Listener({
     onConnection: (socket) => taken.push(socket.resume()),
@@ -114,7 +114,7 @@ t.test("a connection that says nothing for long gives its place up; one that spe
   );
 });
 
-t.test("a name is listened on at all its addresses that this machine has", async (t) => {
+t.test("the server listens on every local address of a host name", async (t) => {
   const { server, log } = await startTestServer(t, { connectionsMax: 2 });
   const port = await server.listen("localhost", 0);
   const reached: string[] = [];
@@ -127,7 +127,7 @@ t.test("a name is listened on at all its addresses that this machine has", async
 });
 
 t.test(
-  "all addresses of a name share one limit, and one that cannot be listened at takes no part of it",
+  "all addresses of a host name share one limit, and unbindable ones use none of it",
   { timeout: 20_000 },
   async (t) => {
     const addresses = ["192.0.2.1", "127.0.0.1", "127.0.0.2"];
@@ -150,7 +150,7 @@ t.test("an address of a host name that can't be bound is skipped, whatever the r
   t.ok(await isHealthy(t, `127.0.0.1:${port}`));
 });
 
-t.test("a name that stands for no address is an error that names it", async (t) => {
+t.test("a host name that doesn't resolve is named in the error", async (t) => {
   const { server } = await startTestServer(t);
   await t.rejects(server.listen("nowhere.invalid", 7), { message: /^gRPC cannot listen on nowhere\.invalid:7: / });
 });

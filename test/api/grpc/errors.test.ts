@@ -25,7 +25,7 @@ function keyed(key: string): Metadata {
   return metadata;
 }
 
-t.test("what the domain refuses has its status, code, sentence and field", async (t) => {
+t.test("a domain refusal maps to a status, code, message and field", async (t) => {
   const server = await startTestServer(t);
   const cases: readonly [RefusalCode, status][] = [
     ["VALIDATION_ERROR", status.INVALID_ARGUMENT],
@@ -127,7 +127,7 @@ t.test("a prefix that was never used has no status", async (t) => {
   t.equal(detailsOf(error).metadata.get("field"), "prefix");
 });
 
-t.test("a refusal's sentence calls the field what the RPC's message calls it", async (t) => {
+t.test("a refusal's message uses the RPC's field name", async (t) => {
   const server = await startTestServer(t);
   const cases = [
     ["start", "config.initial_value"],
@@ -179,7 +179,7 @@ t.test("administrators' calls need an administrator's key", async (t) => {
   t.equal(server.backend.commands.length, 0);
 });
 
-t.test("without administrators' keys their calls are refused to all", async (t) => {
+t.test("without administrator keys, all administrator calls are rejected", async (t) => {
   const server = await startTestServer(t, { access: new ApiKeys({ clients: [], admins: [] }) });
   const reset = ResetCounterRequest.fromPartial({ prefix: "SG", reason: "r" });
   const error = await errorOf((done) => server.client.resetCounter(reset, keyed("anything"), done));
@@ -206,7 +206,7 @@ async function deadlineOf(t: Test, remainingMs: number): Promise<number | undefi
   return backend.proposeOptions[0]?.deadlineMs;
 }
 
-t.test("the client's deadline shortens the proposal's, with time for the way back", async (t) => {
+t.test("the client's deadline caps the proposal's, leaving time for the response", async (t) => {
   const { client, backend } = await startTestServer(t);
   await responseOf((done) => client.getNext(draw, done));
   t.same(backend.proposeOptions, [undefined], "no deadline, no opinion");

@@ -96,7 +96,7 @@ t.test("the standard health service follows the node's readiness, for both of it
   t.equal(await healthOf(raw, SERVICE), SERVING);
 });
 
-t.test("draining lets calls under way finish, takes no new ones, and is not held up by watchers", async (t) => {
+t.test("draining finishes in-flight calls, rejects new ones, and doesn't wait for watchers", async (t) => {
   const { client, raw, backend, server } = await startTestServer(t, { drainMs: 60_000 });
   let finish = (): void => {};
   const request = new Promise<void>((resolve) => {
@@ -128,7 +128,7 @@ t.test("draining lets calls under way finish, takes no new ones, and is not held
   await draining;
 });
 
-t.test("draining ends at its limit where a call does not", async (t) => {
+t.test("draining times out if a call never finishes", async (t) => {
   const { client, backend, server } = await startTestServer(t, { drainMs: 1 });
   const request = new Promise<void>((resolve) => {
     backend.result = () => {
@@ -151,7 +151,7 @@ t.test("a port in use is an error that names the address", async (t) => {
   await t.rejects(other, { message: new RegExp(`^gRPC cannot listen on 127\\.0\\.0\\.1:${port}: .*EADDRINUSE`) });
 });
 
-t.test("an IPv6 host is written as one", async (t) => {
+t.test("the server listens on an IPv6 host, or names it in brackets in the error", async (t) => {
   const { server } = await startTestServer(t);
   const listening = await server.listen("::1", 0).then(
     () => true,

@@ -4,7 +4,7 @@ import { RequestMetrics } from "../../../src/api/observability/request-metrics.j
 import { GetNextRequest, ResetCounterRequest } from "../../../src/generated/sequentialid/sequential_id.js";
 import { errorOf, responseOf, startTestServer } from "../harness/grpc.js";
 
-t.test("RPCs are counted by their outcome, and written down where it is asked for", async (t) => {
+t.test("RPCs are counted by outcome, and logged if request logging is on", async (t) => {
   const registry = new Registry();
   const { client, log } = await startTestServer(t, { requestMetrics: new RequestMetrics(registry), logRequests: true });
   const next = GetNextRequest.fromPartial({ prefix: "INV" });
@@ -24,7 +24,7 @@ t.test("RPCs are counted by their outcome, and written down where it is asked fo
   ]);
 });
 
-t.test("who may not make a change has a line that says what and why", async (t) => {
+t.test("a denied change is logged with the call and the reason", async (t) => {
   const { client, log } = await startTestServer(t);
   await errorOf((done) => client.resetCounter(ResetCounterRequest.fromPartial({ prefix: "INV" }), done));
   const line = { level: 40, msg: "change refused", role: "operator", caller: "127.0.0.1", method: "ResetCounter" };

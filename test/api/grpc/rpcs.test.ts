@@ -19,7 +19,7 @@ function adminMetadata(): Metadata {
   return metadata;
 }
 
-t.test("GetNext draws one number and says all about it", async (t) => {
+t.test("GetNext draws one number and returns all its fields", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, ranges: [{ first: 42, last: 42 }], period: "2026", replayed: true });
   const request = GetNextRequest.fromPartial({
@@ -130,7 +130,7 @@ t.test("counters up to 2^53-1 arrive exactly", async (t) => {
   t.equal(response.fullNumber, "SG9007199254740991");
 });
 
-t.test("ResetCounter moves a counter and says from where to where", async (t) => {
+t.test("ResetCounter moves a counter and returns the old and new values", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({
     ...resetDone,
@@ -165,7 +165,7 @@ t.test("ResetCounter moves a counter and says from where to where", async (t) =>
   t.match((backend.commands[0] as Command & { kind: "reset" }).provenance.principal, /^key:/);
 });
 
-t.test("ResetCounter without expected_version has none", async (t) => {
+t.test("ResetCounter sends no expected version if expected_version is omitted", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => resetDone;
   const request = ResetCounterRequest.fromPartial({ prefix: "SG", newValue: 0n, reason: "r" });
@@ -216,7 +216,7 @@ t.test("GetConfig says whether it found a definition", async (t) => {
   });
 });
 
-t.test("UpdateConfig changes what is there and leaves the rest as it is", async (t) => {
+t.test("UpdateConfig changes only the fields that are set", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ kind: "configured", definition: { ...definition, version: 5 }, created: false });
   const config = ConfigInfo.fromPartial({ prefix: "SG", padding: 8, isActive: false, version: 4n });
@@ -270,7 +270,7 @@ t.test("UpdateConfig knows every setting, zero and empty values included", async
   t.ok((zoneTransitions?.length ?? 0) > 50, "the zone travels as data");
 });
 
-t.test("Health and HealthCheck are one call under two names, open to all and true to the node", async (t) => {
+t.test("Health and HealthCheck are aliases, need no key and reflect the node's state", async (t) => {
   const { client, backend } = await startTestServer(t);
   const details = { node_id: "2", leader_id: "3", term: "4", version: "1.2.3", cluster_healthy: "true" };
   for (const name of ["health", "healthCheck"] as const) {

@@ -10,7 +10,7 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const yearly = configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
 
-t.test("old numbers are taken over by REST, and a dry run tells the same and writes nothing", async (t) => {
+t.test("REST imports old numbers; a dry run reports the same result and writes nothing", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   world.apply(yearly);
@@ -43,7 +43,7 @@ t.test("old numbers are taken over by REST, and a dry run tells the same and wri
 });
 
 t.test(
-  "numbers of a long call are sent by and by, in their order, and none behind one that did not get through",
+  "the numbers of a large import are sent in order, one part at a time, and sending stops at the first failure",
   async (t) => {
     const world = new World();
     const domain = await domainBackend(t, world);
@@ -80,7 +80,7 @@ t.test(
   },
 );
 
-t.test("documents follow the dates of the old ones, and not the day of the import", async (t) => {
+t.test("later documents are checked against the imported dates, not the day of the import", async (t) => {
   for (const level of [3, 4]) {
     const world = new World();
     world.level = level;
@@ -111,7 +111,7 @@ t.test("documents follow the dates of the old ones, and not the day of the impor
   }
 });
 
-t.test("a client takes a list of any length over, and names what is wrong by its place there", async (t) => {
+t.test("the client imports a list of any length and reports errors by list index", async (t) => {
   const world = new World();
   const { address } = await startGrpcTestServer(t, { backend: await domainBackend(t, world) });
   world.apply(yearly);

@@ -17,7 +17,7 @@ async function journallingServer(t: Test) {
   return { app, commands };
 }
 
-t.test("a definition is made and changed in the name of admin_user", async (t) => {
+t.test("creating and updating a definition is attributed to admin_user", async (t) => {
   const { app, commands } = await journallingServer(t);
   const configure = (payload: object) =>
     call(app, { method: "POST", url: "/api/v1/config/SG", headers: ADMIN, payload: { admin_user: "ada", ...payload } });
@@ -32,7 +32,7 @@ t.test("a definition is made and changed in the name of admin_user", async (t) =
   t.match(commands, [{ provenance: { generatedBy: "ada" } }, { provenance: { generatedBy: "ada" } }]);
 });
 
-t.test("a reset is journalled in the name of admin_user", async (t) => {
+t.test("a reset is attributed to admin_user in the journal", async (t) => {
   const { app, commands } = await journallingServer(t);
   await call(app, { url: "/api/v1/next/SG?client_id=erp&generated_by=bob" });
   const reset = (payload: object) =>
@@ -50,7 +50,7 @@ t.test("a reset is journalled in the name of admin_user", async (t) => {
   t.match(torn, { status: 400, body: { errors: [{ field: "admin_user" }] } });
 });
 
-t.test("a status tells the health of what the older service was made of", async (t) => {
+t.test("the status reports the health of the legacy service's components", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   await call(app, { url: "/api/v1/next/SG" });
   const { body } = await call(app, { url: "/api/v1/status/SG" });

@@ -48,7 +48,7 @@ t.test("numbers are drawn, singly and as a list", async (t) => {
   });
 });
 
-t.test("a counter is moved in the name of admin_user", async (t) => {
+t.test("a counter reset is attributed to admin_user", async (t) => {
   const { client, commands } = await olderServer(t);
   await responseOf((done) => client.getNext(wire.GetNextRequest.fromPartial({ prefix: "SG" }), done));
   const request = { prefix: "SG", setTo: 50n, reason: "audit", adminUser: "ada", force: false };
@@ -61,7 +61,7 @@ t.test("a counter is moved in the name of admin_user", async (t) => {
   t.match(await responseOf((done) => client.resetCounter(forced, admin, done)), { newValue: 0n });
 });
 
-t.test("a definition is made where that is wanted, and changed by what is given", async (t) => {
+t.test("a definition is created on request, and updates change only the given fields", async (t) => {
   const { client, commands } = await olderServer(t);
   const update = (change: Partial<wire.UpdateConfigRequest>) => (done: Callback<wire.UpdateConfigResponse>) =>
     client.updateConfig(
@@ -84,7 +84,7 @@ t.test("a definition is made where that is wanted, and changed by what is given"
   t.same(found, { exists: true, config: present });
 });
 
-t.test("what is wrong is named as its callers write it, and needs the same keys as ever", async (t) => {
+t.test("errors use the legacy field names, and the same keys are required", async (t) => {
   const { client, commands } = await olderServer(t);
   const config = (change: object) => wire.UpdateConfigRequest.fromPartial({ prefix: "SG", ...change });
   const many = (count: number) => wire.GetNextBatchRequest.fromPartial({ prefix: "SG", count });

@@ -49,7 +49,7 @@ t.test("the dashboard script of the older service finds what it reads", async (t
   t.equal((JSON.parse((await get("/audit?limit=1000")).text) as unknown[]).length, 5, "the trail has all of them");
 });
 
-t.test("a released number is drawn first, as its README has it", async (t) => {
+t.test("a released number is drawn first, as the legacy README specifies", async (t) => {
   const { get, post } = await startServer(t);
   const request = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle", metadata: { any: 1 } };
   t.match((await post("/next", { ...request, count: 3, requestId: "r-1" })).body, {
@@ -199,7 +199,7 @@ t.test("a reset of all counters reaches each of them, or changes none", async (t
   t.equal(world.number("LONG", at("LATE")), "LONG-LATE-1");
 });
 
-t.test("a field that was meant otherwise is refused with its name, any other passes and is logged once", async (t) => {
+t.test("a misspelled field is rejected by name; other unknown fields are ignored and logged once", async (t) => {
   const { log, get, post } = await startServer(t);
   const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };
   const refused = (message: RegExp) => ({ status: 400, body: { status: 400, message } });
@@ -223,7 +223,7 @@ t.test("a field that was meant otherwise is refused with its name, any other pas
   );
 });
 
-t.test("a request's id is no key: callers that always send the same one get numbers of their own", async (t) => {
+t.test("a request id is not an idempotency key: reusing it draws new numbers", async (t) => {
   const { post } = await startServer(t);
   const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle", requestId: "till" };
   t.match((await post("/next", at)).body, { sequenceNumbers: [1], replayed: false, requestId: "till" });
@@ -249,7 +249,7 @@ t.test("the statistics have real figures", async (t) => {
   t.equal(Math.round(Number(body["gapRecoveryRate"])), 67);
 });
 
-t.test("without an operator's key only the sequence of the demonstrations begins anew", async (t) => {
+t.test("without an operator key, only the demo sequence can be reset", async (t) => {
   const { get, post } = await startServer(t, { demo: { kill: () => undefined } });
   for (let draws = 0; draws < 3; draws++) await get(`/next?${A}&prefix=INV`);
   for (const query of ["?prefix=INV", "?prefix=INV&prefix=INVOICE", "?prefix=invoice"]) {
@@ -270,7 +270,7 @@ t.test("no draw creates a sequence if sequences must be defined first", async (t
   t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [1] });
 });
 
-t.test("what is wrong is told in the shape of the older service", async (t) => {
+t.test("errors use the legacy service's format", async (t) => {
   const { get, post } = await startServer(t);
   const missing = await get("/next?siteId=site-1");
   t.match(missing, { status: 400, body: { status: 400, error: "Bad Request", path: "/api/v1/sequence/next" } });

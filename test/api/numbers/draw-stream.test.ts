@@ -67,7 +67,7 @@ t.test("each draw gets a GetNext response under its request id", async (t) => {
   t.ok((limited?.deadlineMs ?? 0) > 3000 && (limited?.deadlineMs ?? 0) < 5000, "time for the way back is kept");
 });
 
-t.test("a draw that waits holds up no other", async (t) => {
+t.test("a pending draw doesn't block other draws", async (t) => {
   const server = await startTestServer(t);
   let answerSlow: (result: CommandResult) => void = () => undefined;
   const slow = new Promise<CommandResult>((resolve) => {
@@ -88,7 +88,7 @@ async function drawnNow(): Promise<CommandResult> {
   return drawn;
 }
 
-t.test("what is wrong with one draw is told to its caller only", async (t) => {
+t.test("an invalid draw fails without affecting the others", async (t) => {
   const server = await startTestServer(t);
   server.backend.result = async (command) => {
     if ("prefix" in command && command.prefix === "LATE") throw new OperatingFailure("NOT_EXECUTED", "no leader", 2000);
@@ -146,7 +146,7 @@ t.test(
   },
 );
 
-t.test("only so many draws are under way on a stream", async (t) => {
+t.test("a stream limits the number of in-flight draws", async (t) => {
   const server = await startTestServer(t);
   const waiting = held(server);
   const stream = server.client.streamNext();
@@ -181,7 +181,7 @@ t.test("a key is needed where a GetNext needs one, and each draw spends from its
   t.same([codes.get("a"), codes.get("b"), codes.get("c")], [undefined, undefined, "RATE_LIMIT_EXCEEDED"]);
 });
 
-t.test("a message that is none, or holds too much, ends the stream", async (t) => {
+t.test("a malformed or oversized message ends the stream", async (t) => {
   const server = await startTestServer(t);
   const many = Array.from({ length: 1001 }, (_, place) => drawOf(String(place)));
   t.match(await answersOf(server, many), { code: status.INVALID_ARGUMENT, answers: [] });

@@ -128,7 +128,7 @@ t.test("a batch of several ranges is expanded in steps of the definition, in the
   t.match(body, { first_counter: 10, last_counter: 100, contiguous: false });
 });
 
-t.test("numbers are written as the definition of the draw says, on its day", async (t) => {
+t.test("numbers are formatted with the definition and date of their draw", async (t) => {
   const { app, backend } = await startTestServer(t);
   const yearly = { ...definition, prefix: "INV", template: "%s%d-%04d", padding: 4, resetRule: "yearly" } as const;
   backend.result = async () => ({ ...drawn, prefix: "INV", definition: yearly, period: "2026" });
@@ -136,7 +136,7 @@ t.test("numbers are written as the definition of the draw says, on its day", asy
   t.match(body, { full_number: "INV2026-0001", period: "2026" });
 });
 
-t.test("counters up to 2^53-1 leave as they are", async (t) => {
+t.test("counters up to 2^53-1 are returned exactly", async (t) => {
   const { app, backend } = await startTestServer(t);
   const last = Number.MAX_SAFE_INTEGER;
   backend.result = async () => ({ ...drawn, ranges: [{ first: last, last }] });
@@ -144,7 +144,7 @@ t.test("counters up to 2^53-1 leave as they are", async (t) => {
   t.match(text, /"counter":9007199254740991[,}]/);
 });
 
-t.test("Prefer: wait says how long the caller waits; what is not understood is ignored", async (t) => {
+t.test("Prefer: wait sets the caller's timeout; unknown preferences are ignored", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const prefer of ["wait=4", "respond-async, wait=10", "wait=0", "wait=-1", "return=minimal", undefined]) {
     const headers = prefer === undefined ? {} : { prefer };

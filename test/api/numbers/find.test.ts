@@ -25,7 +25,7 @@ t.test("the numbers of a document are found, and finding draws nothing", async (
   t.match((await get("/status/INV")).body, { current_counter: 4 });
 });
 
-t.test("a full number tells who drew it, when and for which document", async (t) => {
+t.test("looking up a full number shows who drew it, when and for which document", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
   const drawn = await get("/next/INV?document_ref=order-7&generated_by=maria");

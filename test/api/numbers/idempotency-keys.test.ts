@@ -153,7 +153,7 @@ async function answered(draw: () => Promise<Outcome>): Promise<Outcome> {
 }
 
 t.test(
-  "two draws of one caller from a sequence with one key are the same request, or the second is refused",
+  "a draw that reuses a caller's idempotency key for a sequence must be the same request, or it is rejected",
   async (t) => {
     const ways = await surfaces(t);
     const request = fc.record({

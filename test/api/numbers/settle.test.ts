@@ -31,7 +31,7 @@ t.test("a number is released with a reason, and the lowest one is drawn again un
   t.match((await post("/next", { prefix: "INV" })).body, { full_number: "INV000004" });
 });
 
-t.test("a reservation is confirmed for a document, released, or runs out", async (t) => {
+t.test("a reservation is confirmed for a document, is released, or expires", async (t) => {
   const { world, get, post } = await startServer(t);
   const { status, body } = await post("/reservations", { prefix: "INV", ttl_seconds: 60 });
   t.equal(status, 201);
@@ -66,7 +66,7 @@ t.test("a request that names the draw never touches a number that was drawn agai
 });
 
 t.test(
-  "a release that looks like the last one asks whose number is meant, and a site that is named counts",
+  "a release that could be a duplicate of the last one must identify the draw, and a given site must match",
   async (t) => {
     const { post } = await startServer(t);
     await post("/config/INV", { gap_policy: "reuse" });
@@ -91,7 +91,7 @@ t.test(
   },
 );
 
-t.test("every gap tells who made it, when, why, and whose number it had been", async (t) => {
+t.test("every gap shows who caused it, when, why, and who had the number", async (t) => {
   const { world, get, post } = await startServer(t);
   for (let order = 1; order <= 4; order++) await post("/next", { prefix: "INV", document_ref: `order-${order}` });
   await post("/release", { prefix: "INV", counter: 2, reason: "cancelled", generated_by: "maria" });
@@ -161,7 +161,7 @@ t.test("a number that was issued twice without a release in between is reported,
   t.match((await get("/validate?prefix=DAY")).body, { valid: true });
 });
 
-t.test("the command line says that a number is not new", async (t) => {
+t.test("the command line says when a number is reused", async (t) => {
   const { app } = await startServer(t);
   const server = `--server http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   const first = await folio(`next INV --document-ref invoice-1 ${server}`);
@@ -176,7 +176,7 @@ t.test("the command line says that a number is not new", async (t) => {
   t.match(await folio(`batch PO 2 --idempotency-key k --plain ${server}`), { stderr: /^not a new number: this key/ });
 });
 
-t.test("a number tells all of its lives", async (t) => {
+t.test("a number's history lists every time it was drawn", async (t) => {
   const { get, post } = await startServer(t);
   await post("/config/INV", { gap_policy: "reuse" });
   await post("/next", { prefix: "INV", document_ref: "order-1" });
@@ -189,7 +189,7 @@ t.test("a number tells all of its lives", async (t) => {
   ]);
 });
 
-t.test("what is wrong with a call is said by the field", async (t) => {
+t.test("invalid settle requests name the field", async (t) => {
   const { post } = await startServer(t);
   await post("/next", { prefix: "INV" });
   const wrong = [
@@ -210,7 +210,7 @@ t.test("what is wrong with a call is said by the field", async (t) => {
   }
 });
 
-t.test("gRPC, its client and the command line do as REST does", async (t) => {
+t.test("gRPC, the client and the command line settle numbers the same way as REST", async (t) => {
   const { backend, app } = await startServer(t);
   const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
@@ -249,7 +249,7 @@ t.test("gRPC, its client and the command line do as REST does", async (t) => {
   t.match(await ran("release INV --counter 5 --reason cancelled"), { state: "released", full_number: "INV000005" });
 });
 
-t.test("Brazil's list of unused numbers says until when they are declared", async (t) => {
+t.test("Brazil's list of unused numbers shows the deadline for declaring them", async (t) => {
   const { get, post } = await startServer(t);
   await post("/config/NFE", { profile: "brazil", format_template: "1/{SEQ}" });
   await post("/batch", { prefix: "NFE", count: 3 });

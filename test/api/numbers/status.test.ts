@@ -53,7 +53,7 @@ t.test("status is linearizable unless asked otherwise, and names the node that s
   ]);
 });
 
-t.test("an exhausted, never drawn sequence has null where there is nothing", async (t) => {
+t.test("an exhausted sequence that was never drawn from has null for missing values", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({
     kind: "status",
@@ -141,7 +141,7 @@ const records: readonly AuditRecord[] = [
   },
 ];
 
-t.test("audit records carry what their kind has, by the contract's names", async (t) => {
+t.test("audit records have the fields of their kind, named as in the contract", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "audit", records, next: "7-0" });
   const { status, body } = await call(app, { url: "/api/v1/audit/SG" });
@@ -223,7 +223,7 @@ t.test("the audit trail of all sequences, newest first, and of one document", as
   t.match(wrong, { status: 400, body: { errors: [{ field: "order" }] } });
 });
 
-t.test("the cluster is shown as the asked node sees it", async (t) => {
+t.test("the cluster status is the view of the node that was asked", async (t) => {
   const { app, backend } = await startTestServer(t);
   const member = {
     id: 3,
@@ -267,7 +267,7 @@ t.test("the cluster is shown as the asked node sees it", async (t) => {
   });
 });
 
-t.test("sequences are found by how their prefix begins", async (t) => {
+t.test("sequences can be searched by the start of their prefix", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   for (const prefix of ["IN", "INV", "INV-B", "INVOICE", "IO", "ORDER"]) {
     const answer = await call(app, { method: "POST", headers: ADMIN, url: `/api/v1/config/${prefix}`, payload: {} });
@@ -285,7 +285,7 @@ t.test("sequences are found by how their prefix begins", async (t) => {
   t.equal((await call(app, { url: "/api/v1/sequences?starts_with=%20%2F" })).status, 400);
 });
 
-t.test("whatever reads much of the journal hears that its caller has left", async (t) => {
+t.test("long journal reads are notified when the caller disconnects", async (t) => {
   const { app, backend } = await startTestServer(t);
   const origin = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   let leave = () => {};

@@ -16,7 +16,7 @@ t.test("numbers of a closed month are not reused", async (t) => {
     world.entry([batch(prefix, 2, OCTOBER), draw(prefix), draw(prefix, OCTOBER)]);
   };
 
-  await t.test("from level 6 on, even if they were drawn or released before it", async (t) => {
+  await t.test("from level 6 on, a closed month's numbers aren't reused, even those from before level 6", async (t) => {
     world.level = 5;
     begin("OLD");
     world.apply(closePeriod("OLD", "2026-10", "hard"));
@@ -29,7 +29,7 @@ t.test("numbers of a closed month are not reused", async (t) => {
     t.same(next("OLD", 2), [3, 5]);
   });
 
-  await t.test("whether they are released before or after the close, and the release says why", async (t) => {
+  await t.test("numbers released before or after a close aren't reused, and the release says why", async (t) => {
     begin("INV");
     await giveBack("INV", 1);
     world.apply(closePeriod("INV", "2026-10", "soft"));
@@ -42,7 +42,7 @@ t.test("numbers of a closed month are not reused", async (t) => {
     t.has((await request("GET", "/gaps/INV")).body, { gaps: [{ first_counter: 1 }, { first_counter: 4 }] });
   });
 
-  await t.test("nor are its reservations, until it is reopened", async (t) => {
+  await t.test("a closed month's reserved numbers aren't reused until it is reopened", async (t) => {
     world.configured("RES", { gapPolicy: "reuse" });
     world.entry([reserve("RES", 1000, OCTOBER), reserve("RES", 1000, OCTOBER), reserve("RES", 1000)]);
     const first = `RES~${world.index}-0`;
@@ -54,7 +54,7 @@ t.test("numbers of a closed month are not reused", async (t) => {
     t.same(next("RES", 3), [1, 2, 5]);
   });
 
-  await t.test("also when a site of the older service releases them", async (t) => {
+  await t.test("a closed month's numbers aren't reused when a legacy site releases them", async (t) => {
     world.configured("INVOICE", { gapPolicy: "reuse" });
     const scope = { ...NOWHERE, site: "a", partition: "p" };
     world.entry([

@@ -201,7 +201,7 @@ t.test("every bad input is refused by naming the field, and the backend sees not
   t.equal((await call(app, post(NEXT, { prefix: "SG" }))).body["counter"], 1, "the counter did not move");
 });
 
-t.test("an error says what would have been right", async (t) => {
+t.test("validation errors say what was expected", async (t) => {
   const { app } = await startTestServer(t);
   const { body } = await call(app, post(NEXT, { prefix: "S G" }));
   t.equal(
@@ -267,7 +267,7 @@ t.test("a URL that cannot be decoded or is too long is a 400 that does not repea
   }
 });
 
-t.test("what belongs in a header is told so where it is sent as a field", async (t) => {
+t.test("a header sent as a field gets an error that points to the header", async (t) => {
   const { app, backend } = await startTestServer(t);
   const cases = [
     [post(NEXT, { prefix: "SG", idempotency_key: "k-1" }), /header Idempotency-Key/],

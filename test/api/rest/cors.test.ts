@@ -26,7 +26,7 @@ const OWN: readonly Readonly<Record<string, string>>[] = [
   { referer: "no address" },
 ];
 
-t.test("a page of another site draws nothing and changes nothing, by whichever call", async (t) => {
+t.test("a cross-site page can't draw or change anything through any call", async (t) => {
   const { app, backend, administration } = await startTestServer(t);
   const calls = [
     { url: "/api/v1/next/SG" },
@@ -47,7 +47,7 @@ t.test("a page of another site draws nothing and changes nothing, by whichever c
   t.same([backend.commands, administration.changes], [[], []]);
 });
 
-t.test("pages of this node, the address bar and programs draw as before", async (t) => {
+t.test("same-origin pages, the address bar and non-browser clients can draw", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const page of OWN) {
     const headers = { host: HOST, ...page };
@@ -58,7 +58,7 @@ t.test("pages of this node, the address bar and programs draw as before", async 
   t.equal(backend.commands.length, 2 * OWN.length);
 });
 
-t.test("a link of another site may lead to what only reads", async (t) => {
+t.test("cross-site links to read-only routes are allowed", async (t) => {
   const { app } = await startTestServer(t);
   const headers = { host: HOST, "sec-fetch-site": "cross-site", "sec-fetch-mode": "navigate" };
   for (const url of ["/swagger/", "/health", "/api/v1/cluster"])
@@ -107,7 +107,7 @@ t.test("pages of allowed origins draw, and may read every response", async (t) =
   t.equal((await call(app, { url: "/api/v1/next/SG", headers: image })).status, 200);
 });
 
-t.test("origins beside the allowed ones stay shut out, and what has no route stays without", async (t) => {
+t.test("lookalike origins are rejected, and unknown routes get no CORS headers", async (t) => {
   const { app, backend } = await startTestServer(t, { allowedOrigins: [ALLOWED] });
   for (const origin of ["http://erp.example", "https://erp.example:444", "https://erp.example.evil.example", "null"]) {
     const drawn = await call(app, { url: "/api/v1/next/SG", headers: { origin } });

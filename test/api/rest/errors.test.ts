@@ -66,7 +66,7 @@ t.test("a broken invariant ends the process", async (t) => {
   t.equal(violations.length, 1);
 });
 
-t.test("an answer of another kind than asked for is a broken invariant", async (t) => {
+t.test("a result of the wrong kind is a broken invariant", async (t) => {
   const { app, backend, violations } = await startTestServer(t);
   backend.result = async () => ({ kind: "seeded" });
   t.equal((await call(app, NEXT)).status, 500);

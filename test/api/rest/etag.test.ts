@@ -4,7 +4,7 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const URL = "/api/v1/config/INV";
 
-t.test("If-None-Match: * makes a definition only where there is none", async (t) => {
+t.test("If-None-Match: * creates a definition only if none exists", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const make = (payload: object, condition: Record<string, string>) =>
     call(app, { method: "POST", url: URL, payload, headers: { ...ADMIN, ...condition } });
@@ -17,14 +17,14 @@ t.test("If-None-Match: * makes a definition only where there is none", async (t)
   t.match((await call(app, { url: URL })).body, { version: 1, description: "first" });
 });
 
-t.test("a sequence that came to life by a draw is a definition, too", async (t) => {
+t.test("an auto-created sequence counts as an existing definition", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   await call(app, { url: "/api/v1/next/INV" });
   const headers = { ...ADMIN, "if-none-match": "*" };
   t.equal((await call(app, { method: "POST", url: URL, headers, payload: { step: 5 } })).status, 412);
 });
 
-t.test("conditions that make no sense are refused by name", async (t) => {
+t.test("invalid preconditions are rejected by name", async (t) => {
   const { app, backend } = await startTestServer(t);
   const wrong: readonly (readonly [Record<string, string>, string])[] = [
     [{ "if-none-match": '"3"' }, "If-None-Match"],
@@ -54,7 +54,7 @@ t.test("a mismatch names the header that asked for another version", async (t) =
   t.match(body, { errors: [{ field: "If-Match" }] });
 });
 
-t.test("a reader that holds the version in force is told so without a body", async (t) => {
+t.test("a conditional GET for the current version returns no body", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   await call(app, { method: "POST", url: URL, headers: ADMIN, payload: {} });
   const get = (held: string) => call(app, { url: URL, headers: { "if-none-match": held } });
@@ -67,7 +67,7 @@ t.test("a reader that holds the version in force is told so without a body", asy
   for (const held of ['"2"', "1", '"10"', ""]) t.equal((await get(held)).status, 200, held);
 });
 
-t.test("a reader that goes on from a version learns that another one is in force", async (t) => {
+t.test("a conditional GET for an outdated version learns that the definition has changed", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   await call(app, { method: "POST", url: URL, headers: ADMIN, payload: {} });
   const get = (headers: Record<string, string>) => call(app, { url: URL, headers });
@@ -81,7 +81,7 @@ t.test("a reader that goes on from a version learns that another one is in force
   t.equal((await get({ "if-match": '"1"', "if-none-match": '"1"' })).status, 304);
 });
 
-t.test("If-Match takes a list, one of which must be in force, and * for whatever is (RFC 9110 §13.1.1)", async (t) => {
+t.test("If-Match accepts a list that includes the current version, or * (RFC 9110 §13.1.1)", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const change = (ifMatch: string) =>
     call(app, { method: "POST", url: URL, headers: { ...ADMIN, "if-match": ifMatch }, payload: { step: 1 } });

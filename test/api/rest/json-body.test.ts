@@ -5,7 +5,7 @@ import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
 const NEXT = "/api/v1/next";
 
-t.test("a field that stands twice is refused and named, however it is written", async (t) => {
+t.test("a duplicate field is rejected by name, however it is written", async (t) => {
   const { app, backend } = await startTestServer(t);
   const bodies: readonly (readonly [string, string])[] = [
     ['{"prefix":"SG","prefix":"INV"}', "prefix"],
@@ -25,7 +25,7 @@ t.test("a field that stands twice is refused and named, however it is written", 
   t.match(fine.body, { counter: 1 }, "quoted names are no fields, and a byte order mark is passed over");
 });
 
-t.test("the first name that repeats is found in any object, and none in one without", async (t) => {
+t.test("the first duplicate key is found in any object, with no false positives", async (t) => {
   const value = fc.oneof(fc.jsonValue({ maxDepth: 2 }), fc.string({ unit: "binary" }));
   const names = fc.constantFrom("", "a", "b", '"', "\\", ":", "{", "\u0000", "é");
   const space = fc.constantFrom("", " ", "\n\t");
@@ -64,7 +64,7 @@ t.test("a body that is not UTF-8 is refused instead of being stored with replace
   t.match(backend.commands, [{ provenance: { clientId: "Zürich 日本 🎉" } }]);
 });
 
-t.test("deep nesting and thousands of unknown fields cost an error and nothing else", async (t) => {
+t.test("deep nesting and thousands of unknown fields only cause an error", async (t) => {
   const { app, backend } = await startTestServer(t);
   const deep = `${"[".repeat(30_000)}${"]".repeat(30_000)}`;
   const many = Array.from({ length: 5000 }, (_, place) => `"k${place}":1`).join(",");
@@ -76,7 +76,7 @@ t.test("deep nesting and thousands of unknown fields cost an error and nothing e
   t.same(backend.commands, []);
 });
 
-t.test("a query that cannot be decoded is refused instead of being taken as it stands", async (t) => {
+t.test("a query that can't be decoded is rejected instead of being used as is", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const query of ["client_id=%ff", "client_id=a%", "client_id=%zz", "%c3%28=1", "client_id=ok&site=%e2%82"]) {
     const { status, body, headers } = await call(app, { url: `${NEXT}/SG?${query}` });
@@ -88,7 +88,7 @@ t.test("a query that cannot be decoded is refused instead of being taken as it s
   t.match(backend.commands, [{ provenance: { clientId: "100% café" }, scope: { site: "a b" } }]);
 });
 
-t.test("dates that do not exist, or that the domain does not know, name their field", async (t) => {
+t.test("nonexistent or out-of-range dates are rejected by field name", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const day of ["2026-02-30", "9999-12-31", "2100-02-29"]) {
     const draw = await call(app, { url: `${NEXT}/SG?document_date=${day}` });
@@ -99,7 +99,7 @@ t.test("dates that do not exist, or that the domain does not know, name their fi
   t.same([...backend.commands, ...backend.queries], []);
 });
 
-t.test("a reset needs a reason that says something", async (t) => {
+t.test("a reset needs a non-blank reason", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const reason of ["", " ", "   \u00a0 "]) {
     const payload = { new_value: 5, reason };

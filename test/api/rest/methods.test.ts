@@ -18,7 +18,7 @@ t.test("HEAD on a route that reads is its GET without a body", async (t) => {
   t.equal(backend.queries.length, 1);
 });
 
-t.test("a call to a wrong place names the one that was meant", async (t) => {
+t.test("a call to a wrong path suggests the right one", async (t) => {
   const { app, backend } = await startTestServer(t);
   const wrong = [
     ["POST", "/api/v1/next/INV", 405, "POST /api/v1/next with the prefix in its body"],

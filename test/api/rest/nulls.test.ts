@@ -85,7 +85,7 @@ t.test("null means absent, for every field that a body may leave out", async (t)
   }
 });
 
-t.test("null does not stand for what must be there, and hides no misspelt field", async (t) => {
+t.test("null is rejected for required fields and doesn't hide a misspelled field", async (t) => {
   const { app, backend } = await startTestServer(t);
   const missing = await call(app, postText("/api/v1/next", '{"prefix":null,"document_ref":null}'));
   t.match(missing.body, { detail: /^prefix is missing; it must be / });
@@ -94,7 +94,7 @@ t.test("null does not stand for what must be there, and hides no misspelt field"
   t.same(backend.commands, []);
 });
 
-t.test("a value of another type is told which type belongs there", async (t) => {
+t.test("the error for a wrong type names the expected type", async (t) => {
   const { app } = await startTestServer(t);
   const wrong: readonly (readonly [string, string, string])[] = [
     ["next", '{"prefix":"SG","document_ref":4711}', "document_ref must be text: at most 200 printable characters"],

@@ -44,7 +44,7 @@ function fieldsOf({ properties = {}, items }: Schema): readonly string[] {
   return items === undefined ? inner : [...inner, ...fieldsOf(items)];
 }
 
-t.test("the documentation says of every field of a request what it is for", async (t) => {
+t.test("the OpenAPI document describes every request field", async (t) => {
   const { app } = await startTestServer(t, { demo: DEMO });
   const named = new Set<string>();
   const owned = new Set<string>();
@@ -108,7 +108,7 @@ async function drawSome(app: RestApp): Promise<void> {
   await call(app, postText("/api/v1/sequence/next", JSON.stringify(site)));
 }
 
-t.test("what Swagger UI sends at a click on Try it out is answered", async (t) => {
+t.test("the examples that Swagger UI sends with Try it out work", async (t) => {
   let world = await domainBackend(t);
   const backend: Backend = {
     propose: (command) => world.propose(command),

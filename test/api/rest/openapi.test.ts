@@ -33,7 +33,7 @@ async function faultsOf(document: Document): Promise<string[]> {
   return problems.map(({ ruleId, location }) => `${ruleId} at ${location[0]?.pointer}`);
 }
 
-t.test("the OpenAPI document is one that generators of clients take", async (t) => {
+t.test("the OpenAPI document is valid for client generators", async (t) => {
   const document = await documentAt(t, "folio.internal:8080");
   t.same(await faultsOf(document), []);
   const [path = "", methods = {}] = Object.entries(document.paths).find(([path]) => path === "/api/v1/next") ?? [];
@@ -58,7 +58,7 @@ t.test("every response can be serialized, though its schema is compiled only on 
   t.ok(written > 30, `${written} answers`);
 });
 
-t.test("every call below /api has an example of what is sent and what is answered", async (t) => {
+t.test("every call under /api has a request and a response example", async (t) => {
   const { paths } = await documentAt(t, "folio.internal:8080");
   for (const [path, methods] of Object.entries(paths).filter(([path]) => path.startsWith("/api/"))) {
     for (const [method, { requestBody, responses }] of Object.entries(methods)) {
@@ -70,12 +70,12 @@ t.test("every call below /api has an example of what is sent and what is answere
   }
 });
 
-t.test("the document names the node that it was asked of, so that a saved copy still leads there", async (t) => {
+t.test("the OpenAPI document names the node that served it, so a saved copy still works", async (t) => {
   t.match(await documentAt(t, "folio.internal:8080"), { servers: [{ url: "http://folio.internal:8080" }] });
   t.match(await documentAt(t, "no host"), { servers: [{ url: "/" }] });
 });
 
-t.test("the OpenAPI document holds every route, and nothing that is not one", async (t) => {
+t.test("the OpenAPI document lists exactly the routes that exist", async (t) => {
   const { app } = await startTestServer(t);
   const { status, body } = await call(app, { url: "/openapi.json" });
   t.equal(status, 200);
@@ -118,7 +118,7 @@ t.test("the document avoids what breaks code generators", async (t) => {
   );
 });
 
-t.test("limits of the contract stand in the document", async (t) => {
+t.test("the OpenAPI document includes the contract's limits", async (t) => {
   const { app } = await startTestServer(t);
   const { text } = await call(app, { url: "/openapi.json" });
   t.match(text, /"maximum":1000000,/);

@@ -8,7 +8,7 @@ const POSTS: readonly (readonly [string, object])[] = [
   ["/api/v1/config/SG", { step: 2 }],
 ];
 
-t.test("a prefix in the path may stand in the body, or in a query that draws, as well", async (t) => {
+t.test("a prefix in the path may be repeated in the body or in a draw's query", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   for (const [url, fields] of POSTS) {
     const payload = { prefix: "SG", ...fields };
@@ -18,7 +18,7 @@ t.test("a prefix in the path may stand in the body, or in a query that draws, as
   t.match(await call(app, { url: "/api/v1/next/SG?prefix=SG" }), { status: 200, body: { prefix: "SG" } });
 });
 
-t.test("two prefixes in one request are refused, and nothing happens to either", async (t) => {
+t.test("conflicting prefixes in one request are rejected, and neither sequence changes", async (t) => {
   const { app, backend } = await startTestServer(t);
   const wrong = (answer: { readonly status: number; readonly body: unknown }, what: string) =>
     t.match(

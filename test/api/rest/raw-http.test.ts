@@ -33,7 +33,7 @@ function requestText(line: string, headers: readonly string[], body = ""): strin
 
 const JSON_TYPE = "Content-Type: application/json";
 
-t.test("what is no proper HTTP is a problem with a name of ours, and nothing is drawn", async (t) => {
+t.test("malformed HTTP gets a problem with a Folio code, and nothing is drawn", async (t) => {
   const { backend, send } = await listening(t);
   const post = (headers: readonly string[], body = "") => requestText("POST /api/v1/next", headers, body);
   const texts: readonly (readonly [string, string, number])[] = [
@@ -65,7 +65,7 @@ t.test("what is no proper HTTP is a problem with a name of ours, and nothing is 
   t.same(backend.commands, []);
 });
 
-t.test("a body announced as too large is refused before it comes", async (t) => {
+t.test("an oversized Content-Length is rejected before the body arrives", async (t) => {
   const { backend, send } = await listening(t);
   const answer = await send(requestText("POST /api/v1/next", [JSON_TYPE, "Content-Length: 1000000000"]));
   t.equal(answer.status, 413);
@@ -73,7 +73,7 @@ t.test("a body announced as too large is refused before it comes", async (t) => 
   t.same(backend.commands, []);
 });
 
-t.test("an Idempotency-Key that is sent twice is no key", async (t) => {
+t.test("a duplicate Idempotency-Key header is invalid", async (t) => {
   const { backend, send } = await listening(t);
   const body = '{"prefix":"SG"}';
   const draw = (keys: readonly string[]) =>
@@ -86,7 +86,7 @@ t.test("an Idempotency-Key that is sent twice is no key", async (t) => {
   t.match(backend.commands, [{ idempotencyKey: "a, b" }]);
 });
 
-t.test("headers and bodies that never end are ended: no limit of Node's swaps with another", async (t) => {
+t.test("header, request and socket timeouts are set, and are in the right order", async (t) => {
   const { app } = await startTestServer(t);
   const { headersTimeout, requestTimeout, timeout } = app.server;
   t.ok(headersTimeout > 0 && headersTimeout < requestTimeout, "Node swaps the two where headers may take longer");

@@ -10,7 +10,7 @@ t.test("a valid X-Request-ID is echoed and journalled", async (t) => {
   }
 });
 
-t.test("without one, every request gets its own, which is journalled, too", async (t) => {
+t.test("a request without X-Request-ID gets a generated id, which is journalled", async (t) => {
   const { app, backend } = await startTestServer(t);
   const ids = new Set<unknown>();
   for (let count = 0; count < 50; count++) {

@@ -38,7 +38,7 @@ t.test("each call is counted by its route, and each refusal by its reason", asyn
   ]);
 });
 
-t.test("one line a call, where it is asked for, however quiet the log is", async (t) => {
+t.test("request logging writes one line per call at any log level", async (t) => {
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
   const { app, backend } = await startTestServer(t, { logger, logRequests: true });
@@ -62,7 +62,7 @@ t.test("one line a call, where it is asked for, however quiet the log is", async
   t.equal(lines.length, 2);
 });
 
-t.test("ports for callers of older systems write a line a call, too", async (t) => {
+t.test("the legacy ports also log one line per call", async (t) => {
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
   const requests = { log: new RequestLog({ logger, logRequests: true }), edge: "stock" };
@@ -78,7 +78,7 @@ t.test("ports for callers of older systems write a line a call, too", async (t) 
   ]);
 });
 
-t.test("so do those for users, orders and who changed them, for refusals, too", async (t) => {
+t.test("the user, order and audit ports log one line per call, including refusals", async (t) => {
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
   const requests = { log: new RequestLog({ logger, logRequests: true }), edge: "services" };
@@ -96,7 +96,7 @@ t.test("so do those for users, orders and who changed them, for refusals, too", 
   ]);
 });
 
-t.test("who may not make a change has a line that says who, what and why; who may not read has none", async (t) => {
+t.test("a denied change is logged with who, what and why; a denied read isn't", async (t) => {
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "info" }, { write: (line) => lines.push(JSON.parse(line)) });
   const access = new ApiKeys({ clients: [{ name: "erp", key: "client-key" }], admins: ["admin-key"] });

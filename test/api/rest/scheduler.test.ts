@@ -2,7 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import t from "tap";
 import { yieldToEventLoop } from "../../../src/api/rest/scheduler.js";
 
-t.test("pieces of long work are done one at a time, in their order, and other work in between", async (t) => {
+t.test("slices of long work run one at a time, in order, with other work in between", async (t) => {
   const done: string[] = [];
   let isOver = false;
   const others = (async () => {

@@ -6,7 +6,7 @@ import { until } from "../../cluster/harness/wait.js";
 import { ADMIN, drawn, startTestServer } from "../harness/rest.js";
 
 t.test(
-  "closing ends when the last call is answered, however long its connection would be kept",
+  "close finishes after the last response, regardless of the keep-alive timeout",
   { timeout: 20_000 },
   async (t) => {
     const { app, backend } = await startTestServer(t);
@@ -79,7 +79,7 @@ t.test("closing waits for a busy client, and tells it in the next response", { t
   await letGo;
 });
 
-t.test("closing ends connections that never said anything", { timeout: 20_000 }, async (t) => {
+t.test("close drops connections that never sent anything", { timeout: 20_000 }, async (t) => {
   const { app } = await startTestServer(t);
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
   const socket = connect({ host: "127.0.0.1", port: Number(new URL(url).port) });
@@ -103,7 +103,7 @@ const PARTS = {
 } as const;
 
 for (const [what, text] of Object.entries(PARTS)) {
-  t.test(`closing ends a connection on which ${what} has come`, { timeout: 20_000 }, async (t) => {
+  t.test(`close drops a connection that has received ${what}`, { timeout: 20_000 }, async (t) => {
     const { app, backend } = await startTestServer(t);
     let read = () => 0;
     app.server.once("connection", (accepted) => {
@@ -120,7 +120,7 @@ for (const [what, text] of Object.entries(PARTS)) {
 }
 
 t.test(
-  "what has arrived whole is answered, what came behind it in part is not waited for",
+  "close answers complete requests and doesn't wait for a partial one behind them",
   { timeout: 20_000 },
   async (t) => {
     const { app, backend } = await startTestServer(t);
@@ -147,7 +147,7 @@ t.test(
 );
 
 t.test(
-  "who does not take its answer holds closing up no longer than draining may take",
+  "a client that doesn't read its response delays close only until the drain timeout",
   { timeout: 20_000 },
   async (t) => {
     const { app, administration } = await startTestServer(t, { drainMs: 1 });
@@ -180,7 +180,7 @@ t.test(
 );
 
 t.test(
-  "closing answers and ends what came to a further address of the host's name, too",
+  "close also answers and closes connections that were made to the host name's other addresses",
   { timeout: 20_000 },
   async (t) => {
     const { app, backend } = await startTestServer(t, { lookup: async () => ["192.0.2.1", "127.0.0.1", "127.0.0.2"] });

@@ -41,7 +41,7 @@ function closed(socket: Socket): Promise<void> {
   });
 }
 
-t.test("callers who trust the authority draw over TLS; without TLS they are told", async (t) => {
+t.test("clients that trust the CA can draw over TLS; plaintext clients get an error", async (t) => {
   const { port } = await listening(t);
   t.match(await draw(`https://127.0.0.1:${port}`, ca), { full_number: "SG000001" });
   await t.rejects(draw(`https://127.0.0.1:${port}`), {
@@ -53,7 +53,7 @@ t.test("callers who trust the authority draw over TLS; without TLS they are told
   t.match(await answer.text(), /https:\/\//);
 });
 
-t.test("probes that verify no certificate pass: Kubernetes', and the image's own with TLS and without", async (t) => {
+t.test("probes that skip certificate checks pass: Kubernetes', and the image's with or without TLS", async (t) => {
   const { port } = await listening(t);
   for (const path of ["/livez", "/ready"]) {
     const request = get({ port, path, rejectUnauthorized: false, agent: false });
@@ -71,7 +71,7 @@ t.test("probes that verify no certificate pass: Kubernetes', and the image's own
   }
 });
 
-t.test("while callers change over, the port speaks both", async (t) => {
+t.test("during a migration, the port accepts both TLS and plaintext", async (t) => {
   const { port } = await listening(t, true);
   t.match(await draw(`https://127.0.0.1:${port}`, ca), { full_number: "SG000001" });
   t.match(await draw(`http://127.0.0.1:${port}`), { full_number: "SG000002" });
@@ -102,7 +102,7 @@ t.test("a closing node answers a call over TLS that is under way", async (t) => 
 });
 
 t.test(
-  "who connects and says nothing, or stops in the middle of shaking hands, does not keep a node from closing",
+  "a client that connects and stays silent, or stalls in the TLS handshake, doesn't keep a node from closing",
   async (t) => {
     const { app, port } = await listening(t);
     const silent = connect(port, "127.0.0.1");
@@ -115,7 +115,7 @@ t.test(
   },
 );
 
-t.test("gRPC is spoken over TLS with those who agree on HTTP/2", async (t) => {
+t.test("gRPC works over TLS for clients that negotiate HTTP/2", async (t) => {
   const server = await startGrpcTestServer(t, { tls: await secured(t, false) });
   const client = new SequentialIDServiceClient(server.address, credentials.createSsl(Buffer.from(ca)));
   t.teardown(() => client.close());

@@ -20,7 +20,7 @@ function refusals(value: unknown): { readonly messages: readonly string[]; reado
   return { messages: errors.map(({ message }) => message), passed };
 }
 
-t.test("a field that was meant to be another one is refused with its name", async (t) => {
+t.test("a misspelled field is rejected by name", async (t) => {
   t.same(refusals({ store_id: "s1", StoreId: "s1", stroeId: "s1" }).messages, [
     "store_id is not a field of this request: did you mean storeId?",
     "StoreId is not a field of this request: did you mean storeId?",
@@ -34,7 +34,7 @@ t.test("a field that was meant to be another one is refused with its name", asyn
   ]);
 });
 
-t.test("any other field passes, and so does what comes back as it was read", async (t) => {
+t.test("other unknown fields are accepted, as are fields sent back unchanged", async (t) => {
   t.same(refusals({ id: 4, colour: "red", sage: 1, updates: [{ note: "a" }, { note: "b" }] }), {
     messages: [],
     passed: ["colour", "sage", "updates[].note"],
@@ -51,7 +51,7 @@ t.test("unknown fields have a limit, and so have the errors about them", async (
   t.match([errors.length, errors[0]], [10, { field: "field0", expected: "one of age" }]);
 });
 
-t.test("of a record that was sent back, only another value is refused", async (t) => {
+t.test("a record that is sent back is rejected only if a read-only value differs", async (t) => {
   const stored = { id: 4, tags: ["a"], name: "Ada" };
   t.same(lostChanges({ id: 4, tags: ["a"], name: "Eve" }, stored, ["id", "tags"]), []);
   t.match(lostChanges({ id: 5, tags: ["b"] }, stored, ["id", "tags"]), [{ field: "id" }, { field: "tags" }]);

@@ -13,7 +13,7 @@ function sums({ sequences }: Activity): Record<string, number> {
   return Object.fromEntries(sequences.map((one) => [one.prefix, one.drawn_by_hour.reduce((sum, each) => sum + each)]));
 }
 
-t.test("what was drawn before the first question and after it is counted once", async (t) => {
+t.test("draws before and after the first activity query are each counted once", async (t) => {
   const world = new World();
   const backend = await domainBackend(t, world);
   world.time = Date.now();
@@ -39,7 +39,7 @@ t.test("what was drawn before the first question and after it is counted once", 
   t.ok(Date.parse(fresh.since) < Date.now() - 24 * 3_600_000, "all of the day");
 });
 
-t.test("a list of sequences has their next numbers, where it is asked for", async (t) => {
+t.test("the list of sequences includes their next numbers on request", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   for (const prefix of ["A", "B"]) {
     await call(app, { method: "POST", url: "/api/v1/batch", payload: { prefix, count: 3 } });

@@ -39,7 +39,7 @@ t.test("a reset takes new_value or set_to, in the body or with the prefix in the
   t.match(backend.commands[0]?.provenance.principal, /^key:[0-9a-f]{8}$/);
 });
 
-t.test("only draws take a key: a change under one would happen twice where its caller relies on once", async (t) => {
+t.test("changes that can't honor an Idempotency-Key reject it", async (t) => {
   const { app, backend, administration } = await startTestServer(t);
   const headers = { ...ADMIN, "idempotency-key": "k-1" };
   const calls = [

@@ -62,7 +62,7 @@ t.test("gRPC, its client and the command line delete as REST does", async (t) =>
   t.match(JSON.parse(stdout), { version: 2, issued: 0 });
 });
 
-t.test("a later sequence of that name begins anew, with the next version and in the next epoch", async (t) => {
+t.test("a re-created sequence starts over, with the next version and the next epoch", async (t) => {
   const world = new World();
   const yearly = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", start: 500 } as const;
   world.configured("INV", yearly);

@@ -16,7 +16,7 @@ async function startServer(t: Test) {
 }
 
 t.test(
-  "a definition that could write another sequence's numbers is refused with one of them, unless it is meant",
+  "a definition that overlaps another sequence is rejected with an example number, unless the overlap is accepted",
   async (t) => {
     const { define, draw } = await startServer(t);
     t.equal((await define("C1", { format_template: "1{SEQ:8}" })).status, 200);

@@ -4,7 +4,7 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const PLAN = { method: "POST", url: "/api/v1/sequences/plan", headers: ADMIN } as const;
 
-t.test("a plan judges its definitions one after the other, and leaves no trace", async (t) => {
+t.test("a plan validates its definitions in order and changes nothing", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const sequences = [{ prefix: "A", time_zone: "Europe/Berlin" }, { prefix: "A", start: 5 }, { prefix: "A" }];
   for (const _ of ["first", "again"]) {
@@ -22,7 +22,7 @@ t.test("a plan judges its definitions one after the other, and leaves no trace",
 });
 
 t.test(
-  "a plan tells which definition could write the numbers of another, there or before it in the plan",
+  "a plan reports overlaps both with existing definitions and with definitions that come earlier in the plan",
   async (t) => {
     const { app } = await startTestServer(t, { backend: await domainBackend(t) });
     const configure = { method: "POST", headers: ADMIN, url: "/api/v1/config/C1" } as const;
@@ -46,7 +46,7 @@ t.test(
   },
 );
 
-t.test("a plan has room for a file of sequences, and names what is wrong in it", async (t) => {
+t.test("a plan accepts a whole file of sequences and reports its errors", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const description = "d".repeat(900);
   const many = Array.from({ length: 1000 }, (_, place) => ({ prefix: `P${place}`, description }));

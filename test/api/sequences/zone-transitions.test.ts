@@ -64,7 +64,7 @@ t.test("tables agree with the platform on both sides of every change, and ascend
   }
 });
 
-t.test("a zone that the platform does not know is an error on time_zone", async (t) => {
+t.test("an unknown time zone is an error on time_zone", async (t) => {
   for (const name of ["Mars/Olympus", "", "Berlin", "Europe/Berlin "]) {
     t.match(
       problemOf(() => expandZone(name)),

@@ -31,7 +31,7 @@ t.test("events prints one event a line, for people or for programs", async (t) =
   t.match(await folio("events --after 7-0", env), { code: 2, stderr: /VALIDATION_ERROR: after/ });
 });
 
-t.test("events --follow goes on at another node when one stops", async (t) => {
+t.test("events --follow resumes on another node when one stops", async (t) => {
   const [one, other] = [await journalNode(t), await journalNode(t)];
   const draw = () => [one, other].map(({ world }) => world.number("A"));
   draw();

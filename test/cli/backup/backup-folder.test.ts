@@ -38,7 +38,7 @@ async function rotate(t: Test, folder: string, state: State, keep: number) {
   return { left: names.filter((name) => name !== basename(file)), removed, stderr };
 }
 
-t.test("a folder keeps the newest backups, and files that are not its backups", async (t) => {
+t.test("pruning keeps the newest backups and any unrelated files", async (t) => {
   const folder = folderWith(t, { [named("20200101")]: "early", [named("20200102")]: "middle", "own.backup": "early" });
   writeFileSync(join(folder, named("20190101")), "unreadable");
   const { left, removed, stderr } = await rotate(t, folder, "late", 2);

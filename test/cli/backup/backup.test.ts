@@ -43,7 +43,7 @@ function halved(bytes: Buffer) {
   return { chunks, begun, goOn: () => events.emit("rest") };
 }
 
-t.test("backup writes the very file that the node sends, and says what is in it", async (t) => {
+t.test("backup saves exactly what the node sends, and summarizes the contents", async (t) => {
   const { folder, original, env, file } = await backedUp(t);
   const { code, stdout, stderr } = await folio(["backup", file], env);
   t.equal(code, 0, stderr);
@@ -54,7 +54,7 @@ t.test("backup writes the very file that the node sends, and says what is in it"
   t.same(partials(folder), []);
 });
 
-t.test("the cluster hears of a good backup; it is as good where nobody hears", async (t) => {
+t.test("a successful backup is reported to the cluster, and stays valid if that fails", async (t) => {
   const { backend, administration, original, env, file } = await backedUp(t);
   const { code, stdout } = await folio(["backup", file], env);
   const report = JSON.parse(stdout) as { readonly index: number; readonly bytes: number };
@@ -71,7 +71,7 @@ t.test("the cluster hears of a good backup; it is as good where nobody hears", a
   t.equal(backend.commands.length, 2, "nobody hears of half a backup");
 });
 
-t.test("- is no file: nothing is asked of a node, and the sentence says what streams", async (t) => {
+t.test("backup rejects - as a file name and points to the streaming route", async (t) => {
   const { administration, env, folder } = await backedUp(t);
   const asked: string[] = [];
   const { chunks } = administration;
@@ -88,7 +88,7 @@ t.test("- is no file: nothing is asked of a node, and the sentence says what str
   t.ok(existsSync(join(folder, "-")), "who wants a file of that name has it");
 });
 
-t.test("a file that is there is replaced with --force only", async (t) => {
+t.test("backup overwrites an existing file only with --force", async (t) => {
   const { original, env, file } = await backedUp(t);
   writeFileSync(file, "precious");
   const refused = await folio(["backup", file], env);
@@ -100,7 +100,7 @@ t.test("a file that is there is replaced with --force only", async (t) => {
   t.same(readFileSync(file), readFileSync(original));
 });
 
-t.test("what is damaged or cut off on its way leaves no file", async (t) => {
+t.test("a corrupt or truncated download leaves no file", async (t) => {
   const { folder, original, administration, env, file } = await backedUp(t);
   const bytes = readFileSync(original);
   administration.chunks = () =>
@@ -124,7 +124,7 @@ t.test("what is damaged or cut off on its way leaves no file", async (t) => {
   t.same(partials(folder), []);
 });
 
-t.test("a node that refuses or has no leave to is answered as any other call", async (t) => {
+t.test("a rejected or unauthorized backup is reported like any other call", async (t) => {
   const { administration, env, file } = await backedUp(t);
   const nobody = await folio(["backup", file], { FOLIO_SERVER: env.FOLIO_SERVER });
   t.equal(nobody.code, 5);
@@ -137,7 +137,7 @@ t.test("a node that refuses or has no leave to is answered as any other call", a
   t.notOk(existsSync(file));
 });
 
-t.test("what is not Folio, and a folder that is not there, are said in a sentence", async (t) => {
+t.test("backup reports a non-Folio server or a missing folder in one sentence", async (t) => {
   const { env, folder } = await backedUp(t);
   const server = createServer((_request, response) => response.end("hello"));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -153,7 +153,7 @@ t.test("what is not Folio, and a folder that is not there, are said in a sentenc
 });
 
 t.test(
-  "two runs into one file do not write into each other's: whoever is last replaces the other's whole",
+  "two concurrent backups to the same file don't interleave: the last one to finish replaces the whole file",
   async (t) => {
     const { folder, original, administration, env, file } = await backedUp(t);
     const other = join(folder, "other");
@@ -209,7 +209,7 @@ t.test("a run that is stopped by a signal leaves nothing behind", async (t) => {
   }
 });
 
-t.test("what stands against the file is said before anything is asked of the node", async (t) => {
+t.test("problems with the target file are reported before the node is contacted", async (t) => {
   const { folder, administration, env } = await backedUp(t);
   let asked = 0;
   administration.chunks = () => {
@@ -234,7 +234,7 @@ t.test("what stands against the file is said before anything is asked of the nod
   t.equal(asked, 0);
 });
 
-t.test("backups go on until they are stopped, and older ones stay while none succeeds", async (t) => {
+t.test("scheduled backups run until stopped, and old ones are kept while new ones fail", async (t) => {
   const { folder: above, env, administration } = await backedUp(t);
   const folder = join(above, "backups");
   mkdirSync(folder);

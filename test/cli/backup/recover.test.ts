@@ -40,7 +40,7 @@ t.test("recover makes the survivor the only member of a new cluster, having said
 });
 
 t.test(
-  "killed at any write, it leaves what no node starts on; another run skips all that the first was to",
+  "if recover is killed at any write, no node starts on the data, and a rerun skips the original safety distance",
   async (t) => {
     const dataDir = join(t.testdir(), "node-1");
     await leave(dataDir, { SG: 4 });
@@ -69,7 +69,7 @@ t.test(
   },
 );
 
-t.test("who recovers names the voters that it left, so that it notices should they be up after all", (t) => {
+t.test("recover's next steps keep the old voters in PEERS, so the node notices if they are up", (t) => {
   const others = [
     { id: 3, address: "c:7" },
     { id: 1, address: "a:7" },
@@ -80,7 +80,7 @@ t.test("who recovers names the voters that it left, so that it notices should th
   t.end();
 });
 
-t.test("a node that runs is not recovered under its feet", async (t) => {
+t.test("recover rejects a running node", async (t) => {
   const dataDir = join(t.testdir(), "node-1");
   const { node } = await soloNode(dataDir);
   const { code, stderr } = await folioProcess([
@@ -110,7 +110,7 @@ t.test("a folder without data, and one of another node, are refused", async (t) 
   t.match(foreign.stderr, /belongs to node 1, not to node 2/);
 });
 
-t.test("a node that was removed is refused before anybody is asked, and told who could be recovered", async (t) => {
+t.test("recover rejects a removed node before prompting, and names the nodes that can be recovered", async (t) => {
   const dataDir = join(t.testdir(), "node-1");
   await leave(dataDir, { SG: 1 });
   await loseMembership(dataDir);

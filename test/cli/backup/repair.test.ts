@@ -49,7 +49,7 @@ t.test("a voter rejoins with JOIN, or by hand where PEERS stay in its environmen
   t.notMatch(steps, "VOTER=false");
 });
 
-t.test("a learner stays one", async (t) => {
+t.test("a repaired learner remains a learner", async (t) => {
   const place = { nodeId: 4, dataDir: t.testdir(), join: [OTHER] };
   const learner = { ...lost, kind: "learner" } as const;
   const steps = await stepsOf(place, [voter, learner]);
@@ -66,7 +66,7 @@ t.test("a learner stays one", async (t) => {
   );
 });
 
-t.test("where the node was removed already nobody knows what it was, and that is said", async (t) => {
+t.test("repair says that the role is unknown if the node was already removed", async (t) => {
   const place = { nodeId: 4, dataDir: t.testdir(), join: [OTHER] };
   mkdirSync(`${place.dataDir}/set-aside-earlier`);
   const steps = await stepsOf(place, [voter]);
@@ -77,7 +77,7 @@ t.test("where the node was removed already nobody knows what it was, and that is
   t.match(steps, "folio members add 4 HOST:PEER_PORT --voter");
 });
 
-t.test("without anybody who answers nothing is changed, and the ways out without a majority are named", async (t) => {
+t.test("if no node answers, repair changes nothing and lists the options without a majority", async (t) => {
   const place = ["--data-dir", t.testdir(), "--node-id", "4", "--join", "127.0.0.1:1"];
   const { code, stderr } = await folio(["repair", "--rejoin", ...place]);
   t.equal(code, 6);

@@ -14,7 +14,7 @@ async function backupOf(t: Test, draws: Readonly<Record<string, number>>, caller
   return { folder, file, dataDir: join(folder, "new") };
 }
 
-t.test("restore makes a node of a new cluster that goes on where the backup ended", async (t) => {
+t.test("restore creates a node of a new cluster that continues where the backup ended", async (t) => {
   const { file, dataDir } = await backupOf(t, { SG: 5, INV: 2 });
   const line = ["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
   const { code, stdout, stderr } = await folio(line);
@@ -39,7 +39,7 @@ t.test("restore makes a node of a new cluster that goes on where the backup ende
   t.same(readdirSync(dataDir), ["state-1"], "without its log it hands out nothing, and keeps what it has");
 });
 
-t.test("a safety distance is skipped in every series, and said on the terminal with how to go on", async (t) => {
+t.test("restore skips a safety distance in every series and prints it with the next steps", async (t) => {
   const { file, dataDir } = await backupOf(t, { SG: 5 }, "erp");
   const place = ["--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
   const { code, stdout, stderr } = await folio(["restore", file, ...place, "--safety-distance", "100", "-o", "table"]);
@@ -84,7 +84,7 @@ t.test("a folder that is not empty is refused, and stays as it is", async (t) =>
   t.same(readdirSync(dataDir), before);
 });
 
-t.test("a disk that is full fails the restore, and the folder takes the next one", async (t) => {
+t.test("a full disk fails the restore, and a retry into the same folder works", async (t) => {
   const { file, folder, dataDir } = await backupOf(t, { SG: 5 });
   const line = ["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
   // Files of 512 bytes at most: what goes beyond fails as on a full disk.
@@ -119,7 +119,7 @@ t.test("a backup that is damaged or cut off is refused before anything is writte
   }
 });
 
-t.test("what the options take is said", async (t) => {
+t.test("invalid restore options say what is expected", async (t) => {
   const line = "restore x --data-dir d --node-id 1 --address a:1";
   for (const [wrong, complaint] of [
     [line.replace("--node-id 1", "--node-id 0"), /--node-id.*1 to 65535/],

@@ -3,7 +3,7 @@ import t from "tap";
 import { folio, restNode } from "../harness/command-line.js";
 import { folioProcess } from "../harness/subprocess.js";
 
-t.test("folio keys makes a key that a script can take, and changes its caller", async (t) => {
+t.test("folio keys creates a key that a script can capture, and updates its caller", async (t) => {
   const { backend, url } = await restNode(t);
   backend.result = async (command) => {
     t.equal(command.kind, "changeKey");
@@ -31,7 +31,7 @@ t.test("folio keys makes a key that a script can take, and changes its caller", 
   });
 });
 
-t.test("folio reads the key from standard input, so that no list of processes shows it", async (t) => {
+t.test("folio reads the key from stdin, so it doesn't appear in the process list", async (t) => {
   const { backend, url } = await restNode(t);
   backend.answer = async () => ({ kind: "keyHolders", holders: [] });
   const file = join(t.testdir({ key: "admin-key\n" }), "key");

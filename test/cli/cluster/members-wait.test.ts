@@ -8,10 +8,10 @@ function member(id: number, url: string): MemberView {
   return { id, kind: "voter", role: "follower", reachable: true, version: "", newestLevel: 2, ...log, ...addresses };
 }
 
-t.test("members --wait asks each member itself, however well the leader's list looks", async (t) => {
+t.test("members --wait checks each member directly, even if the leader's list looks healthy", async (t) => {
   const [leader, follower] = [await restNode(t), await restNode(t)];
   let gone = "";
-  await t.test("a third node ends", async (t) => {
+  await t.test("start and stop a third node to get an unreachable address", async (t) => {
     gone = (await restNode(t)).url;
   });
   const nodes = [member(1, leader.url), member(2, follower.url)];

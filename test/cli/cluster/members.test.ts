@@ -3,7 +3,7 @@ import { OperatingFailure } from "../../../src/lib/errors.js";
 import { lonelyNode } from "../../client/lonely-node.js";
 import { folio, restNode } from "../harness/command-line.js";
 
-t.test("members add, promote, remove and transfer ask for what they say", async (t) => {
+t.test("members add, promote, remove and transfer send the matching requests", async (t) => {
   const { administration, url } = await restNode(t);
   const env = { FOLIO_SERVER: url, FOLIO_API_KEY: "admin-key" };
   for (const line of [
@@ -37,7 +37,7 @@ t.test("a change prints what was done and who belongs to the cluster now", async
   t.match(JSON.parse(json.stdout), { leader_id: 3, members: [{ id: 1 }, { id: 4, kind: "learner" }] });
 });
 
-t.test("a refusal, a missing key and a cluster without leader have codes of their own", async (t) => {
+t.test("a refusal, a missing key and a leaderless cluster have distinct exit codes", async (t) => {
   const { administration, url } = await restNode(t);
   const env = { FOLIO_SERVER: url, FOLIO_API_KEY: "admin-key" };
   const nobody = await folio("members remove 4", { FOLIO_SERVER: url });
@@ -68,7 +68,7 @@ t.test("without a leader a change ends as certainly not executed, with the reaso
   }
 });
 
-t.test("a command that there is not is called that", async () => {
+t.test("an unknown subcommand is reported as unknown", async () => {
   for (const line of ["members frob", "cluster frob", "members frob 4 -o json"]) {
     const { code, stderr } = await folio(line);
     t.equal(code, 2);
@@ -79,7 +79,7 @@ t.test("a command that there is not is called that", async () => {
   t.match(excess.stderr, "too many arguments for 'list'");
 });
 
-t.test("ids and addresses that are none are not sent", async (t) => {
+t.test("invalid ids and addresses are not sent", async (t) => {
   const { administration, url } = await restNode(t);
   const env = { FOLIO_SERVER: url, FOLIO_API_KEY: "admin-key" };
   for (const line of ["members add 0 a:1", "members add x a:1", "members remove 65536", "members transfer -1"]) {

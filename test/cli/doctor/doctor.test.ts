@@ -43,7 +43,7 @@ function look(fields: object | undefined, rest: Partial<NodeReport> = {}): NodeR
 const problems = (looks: readonly NodeReport[]) =>
   diagnose(looks, NOW).map(({ about, problem }) => `${about}: ${problem}`);
 
-t.test("nothing is wrong with a cluster that is well", async (t) => {
+t.test("doctor finds no faults in a healthy cluster", async (t) => {
   t.same(diagnose([look(well), look({ ...well, node_id: 2 }, { address: "10.0.0.2:8080" })], NOW), []);
 });
 
@@ -99,7 +99,7 @@ t.test("each fault is named once, with what to do", async (t) => {
   }
 });
 
-t.test("what a fault refers to is in the runbook", async (t) => {
+t.test("every runbook section that a fault refers to exists", async (t) => {
   const runbook = readFileSync("docs/operations/alerts.md", "utf8");
   const named = readFileSync("src/admin/doctor/diagnose.ts", "utf8").matchAll(/alert(?:: | = )"(\w+)"/g);
   const alerts = [...named].map(([, alert]) => alert);
@@ -107,7 +107,7 @@ t.test("what a fault refers to is in the runbook", async (t) => {
   for (const alert of alerts) t.match(runbook, `## ${alert}\n`);
 });
 
-t.test("an expired certificate is renewed, whether the caller or the other nodes refuse it", async (t) => {
+t.test("doctor advises renewing an expired certificate, whether the caller or a peer rejects it", async (t) => {
   const renewal = /^run folio certs again/;
   const silent = look(undefined, { address: "10.0.0.3:8080", failure: "certificate has expired" });
   t.match(diagnose([silent], NOW), [{ problem: /certificate has expired$/, remedy: renewal }]);
@@ -118,7 +118,7 @@ t.test("an expired certificate is renewed, whether the caller or the other nodes
   t.match(diagnose([unknown], NOW), [{ remedy: /--ca$/ }]);
 });
 
-t.test("whether a cluster is safe is said in a line for each thing that is open", (t) => {
+t.test("doctor prints one line for each open security issue", (t) => {
   const open = { problem: "anyone can draw", remedy: "set API_KEYS", is_exposed: false };
   const peers = { problem: "the peer port is plain", remedy: "set PEER_TLS_DIR", is_exposed: true };
   const text = (...notes: readonly object[][]) =>
@@ -133,7 +133,7 @@ t.test("whether a cluster is safe is said in a line for each thing that is open"
   t.end();
 });
 
-t.test("of a node that is down it is said once, whether the others or the caller miss it", async (t) => {
+t.test("a node that is down is reported once, whether its peers or the caller can't reach it", async (t) => {
   const silent = look(undefined, { address: "10.0.0.3:8080", failure: "connect ECONNREFUSED" });
   const missed = { ...well, nodes: [member(1), member(2), member(3, { reachable: false })] };
   t.same(problems([look(missed), silent]), ["node 3 (10.0.0.3:7070): does not answer the other nodes"]);
@@ -141,7 +141,7 @@ t.test("of a node that is down it is said once, whether the others or the caller
   t.same(problems([look(well), { ...silent, isFound: true }]), [], "it may be out of the caller's reach alone");
 });
 
-t.test("samples are read with any text in their labels", async (t) => {
+t.test("metric samples are parsed with any text in their labels", async (t) => {
   const text = '# HELP a b\na{x="1, \\"}",y="z"} 2\na 3\nab 4\n';
   t.same(parseSamples(text, "a"), [
     { labels: { x: '1, \\"}', y: "z" }, value: 2 },
@@ -167,7 +167,7 @@ const peer: MemberView = {
   newestLevel: 3,
 };
 
-t.test("folio doctor tells by its lines and its code what is wrong", async (t) => {
+t.test("folio doctor reports faults in its output and exit code", async (t) => {
   const { backend, url } = await restNode(t);
   const lastBackup = { time: Date.now(), index: 1, bytes: 1 };
   const nodes = [1, 3, 4].map((id) => ({ ...peer, id, reachable: true, restAddress: new URL(url).host }));

@@ -20,7 +20,7 @@ t.test("an import proposes, and a person decides", async (t) => {
     t.same(await imported("N"), ["12..13"]);
   });
 
-  await t.test("all rows count", async (t) => {
+  await t.test("column detection looks at every row", async (t) => {
     await define("L", "{SEQ}");
     const orders = Array.from({ length: 300 }, (_, row) => `,${5000 + row}`).join("\n");
     t.match((await run("import", "L", file(`Folio,Pedido\n${orders}\n7,6000`))).stderr, /Folio \(7\) and Pedido/);
@@ -75,7 +75,7 @@ t.test("an import proposes, and a person decides", async (t) => {
     t.same(await imported("C"), ["C-1 2026-03-02"]);
   });
 
-  await t.test("after a restore, documents are taken or asked about", async (t) => {
+  await t.test("after a restore, documents are imported or prompt a question", async (t) => {
     await define("BAK", DASHED);
     world.number("BAK", { documentRef: "b1" });
     world.reset("BAK", 13, { mayBeIssued: true });

@@ -27,7 +27,7 @@ async function oldSystem(t: Test) {
 
 const WRITE = ["--write", "--reason", "from the old system"];
 
-t.test("a list is shown first, then taken over, and each period counts on", async (t) => {
+t.test("a list is previewed, then imported, and each period continues from it", async (t) => {
   const { app, takeOver, next, env } = await oldSystem(t);
   const rows = ["INV2025-0001;A", "INV2025-0002;B", "INV2025-0002;B", "INV2025-0004;", "INV2024-0017;C", ";sum"];
   const shown = await takeOver(rows, "-o", "table");
@@ -66,7 +66,7 @@ t.test("a list is shown first, then taken over, and each period counts on", asyn
   t.match(JSON.parse(reconciled.stdout).findings, absent);
 });
 
-t.test("a list that cannot be taken over as it is says why, and nothing is written", async (t) => {
+t.test("a list that can't be imported is rejected with the reason, and nothing is written", async (t) => {
   const { app, takeOver } = await oldSystem(t);
   const refused = async (rows: readonly string[], reason: RegExp, ...options: string[]) => {
     t.match(await takeOver(rows, ...WRITE, ...options), { code: 2, stderr: reason }, String(reason));
@@ -111,7 +111,7 @@ t.test("a dry run fails where the real run would, and says so without an adminis
   });
 });
 
-t.test("calls that import name the number that is wrong", async (t) => {
+t.test("import calls name the invalid number", async (t) => {
   const { app, next } = await oldSystem(t);
   const take = (numbers: readonly object[], headers: Record<string, string> = ADMIN) =>
     call(app, { method: "POST", url: "/api/v1/import/INV", payload: { numbers, reason: "old" }, headers });

@@ -4,7 +4,7 @@ import { readProductList } from "../../../src/shop/lists/product-list.js";
 import { workbook } from "../../admin/number-lists/workbook.js";
 import { listDesk, WRITE } from "../harness/import-fixture.js";
 
-t.test("lists as people have them", async (t) => {
+t.test("importing messy spreadsheets", async (t) => {
   const { world, folder, file, run, define, imported, voided } = await listDesk(t);
   const DASHED = "{PREFIX}-{SEQ}";
 
@@ -61,7 +61,7 @@ t.test("lists as people have them", async (t) => {
     }
   });
 
-  await t.test("a number stands in two columns", async (t) => {
+  await t.test("a number can be split across two columns", async (t) => {
     await define("TWO", "{PREFIX}/{SEQ:4}");
     const list = file("Serie,Folio\nTWO,1\nNC,7\nTWO,0002\nTWO,");
     await run("import", "TWO", list, "--number-column", "Serie", "--number-column", "Folio", ...WRITE);
@@ -128,7 +128,7 @@ t.test("lists as people have them", async (t) => {
     });
   });
 
-  await t.test("a time with a zone is of the sequence's day", async (t) => {
+  await t.test("a timestamp with a zone is converted to the sequence's date", async (t) => {
     await define("SG", "{PREFIX}{YYYY}{MM}-{SEQ}", { reset_rule: "monthly", time_zone: "Asia/Singapore" });
     const times = "1,2026-01-05T09:00:00Z\n1,2026-01-31T20:10:00Z\n2,2026-01-31 20:10\n1,2026-02-28 11:30:00.5-05";
     await run("import", "SG", file(`counter,created_at\n${times}`), ...WRITE);

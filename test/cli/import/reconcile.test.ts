@@ -6,7 +6,7 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
-t.test("a list that has what was handed out agrees, and each difference is told", async (t) => {
+t.test("reconcile accepts a list that matches the issued numbers, and reports each difference", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
   for (const document of ["order-1", "order-2", "order-3"]) {
@@ -52,7 +52,7 @@ t.test("a list that has what was handed out agrees, and each difference is told"
 });
 
 t.test(
-  "numbers that were reserved count once they are confirmed, and what was given up need not be there",
+  "reconcile expects reserved numbers only once they are confirmed, and doesn't expect abandoned ones at all",
   async (t) => {
     const { app } = await startTestServer(t, { backend: await domainBackend(t) });
     const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };

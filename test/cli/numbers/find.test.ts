@@ -3,7 +3,7 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
-t.test("preview and find tell numbers without drawing any", async (t) => {
+t.test("preview and find show numbers without drawing any", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
   t.equal((await folio("next INV --plain --document-ref order-7", env)).stdout, "INV000001\n");

@@ -3,7 +3,7 @@ import { tableLines, widthOf, wrapped } from "../../../src/cli/output/box-table.
 
 const emphasized = (text: string) => text.toUpperCase();
 
-t.test("a table's lines are equally wide, whatever is written in it", async (t) => {
+t.test("a table's lines have equal width, whatever its contents", async (t) => {
   const rows = [
     ["a", "文書番号"],
     ["long enough", "👍🏽"],
@@ -26,7 +26,7 @@ t.test("a table's lines are equally wide, whatever is written in it", async (t) 
   t.same([...tableLines([], { widths: [2], headings: ["id"], emphasized })], ["┌────┐", "│ ID │", "└────┘"]);
 });
 
-t.test("what is wrapped stays whole", async (t) => {
+t.test("wrapping loses no text", async (t) => {
   const text = "請求書 2026-0001, 2026-0002 👍🏽";
   const pieces = wrapped(text, 7);
   t.equal(pieces.join(""), text);

@@ -48,7 +48,7 @@ t.test("a mistyped prefix is questioned at a terminal, and reported everywhere e
   t.equal(await findings(), null, "each remedy works");
 });
 
-t.test("a first number of a yearly sequence says that it comes back, and how to use it once", async (t) => {
+t.test("setting a yearly sequence's first number warns that it recurs, and says how to use it once", async (t) => {
   const { script, world } = await person(t);
   const { stdout } = await script("config set RE --template RE{YYYY}-{SEQ} --reset-rule yearly --start 4712");
   const [, advice = ""] = /restarts yearly at 4712.*run: folio (.*)/.exec(JSON.parse(stdout).message) ?? [];
@@ -57,7 +57,7 @@ t.test("a first number of a yearly sequence says that it comes back, and how to 
   t.same([world.number("RE"), world.number("RE", { documentDate: "2027-01-01" })], ["RE2026-4712", "RE2027-1"]);
 });
 
-t.test("the first key says what it ends, and asks at a terminal", async (t) => {
+t.test("creating the first key warns that keyless calls will stop, and asks at a terminal", async (t) => {
   const { types, script, world, asked } = await person(t);
   world.time = Math.max(world.time, Date.now());
   const keyless = async () => (await asked("POST", "/next", { prefix: "INV" }, "")).status;

@@ -74,7 +74,7 @@ t.test("a list is as wide as its terminal: a table, or lines of text if that is 
   t.ok(lines.every(isShort), lines.join("\n"));
 });
 
-t.test("a node serves, and stops when told, though Ctrl-S holds its terminal", { skip }, async (t) => {
+t.test("a node keeps serving and can be stopped while Ctrl-S blocks its terminal", { skip }, async (t) => {
   const { terminal, origin, signal } = await nodeInTerminal(t);
   const exited = once(terminal, "exit");
   terminal.stdin?.write("\x13");
@@ -84,7 +84,7 @@ t.test("a node serves, and stops when told, though Ctrl-S holds its terminal", {
   t.same(await exited, [0, null]);
 });
 
-t.test("a node whose terminal is closed stops in order", { skip }, async (t) => {
+t.test("a node shuts down cleanly when its terminal is closed", { skip }, async (t) => {
   const { terminal, origin, signal } = await nodeInTerminal(t);
   const exited = once(terminal, "exit");
   await until(() => serves(origin));

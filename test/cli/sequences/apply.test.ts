@@ -26,7 +26,7 @@ const FILE = `sequences:
     description: 2026
 `;
 
-t.test("apply brings a cluster in line, shows it before, and does nothing the second time", async (t) => {
+t.test("apply previews its changes, updates the cluster, and does nothing the second time", async (t) => {
   const { app, apply, definition } = await cluster(t);
   t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000001");
   const preview = await apply(FILE, "--dry-run -o json");
@@ -76,7 +76,7 @@ t.test("apply brings a cluster in line, shows it before, and does nothing the se
   t.match(await definition("SG"), { version: 2 });
 });
 
-t.test("where the cluster refuses one, nothing changes, and the message names its line", async (t) => {
+t.test("if the cluster rejects one definition, nothing changes and the error names its line", async (t) => {
   const { app, file, apply, definition } = await cluster(t);
   for (let number = 1; number <= 5; number++) await call(app, { url: "/api/v1/next/SG" });
   const text = "sequences:\n  NEW: {}\n  SG:\n    maximum: 4\n";

@@ -37,7 +37,7 @@ t.test("a container keeps the identity that the Compose file gives it", async (t
   t.match(loadConfig(env), { nodeId: 2, peers: { length: 0 }, join: ["a:7070"] });
 });
 
-t.test("the variables that Kubernetes sets for other services are no settings", async (t) => {
+t.test("Kubernetes variables for other services aren't treated as settings", async (t) => {
   const address = "tcp://10.96.0.7:80";
   const names = ["ORDERS_PORT", "STORE_PORT", "GRPC_PORT", "FOLIO_PORT", "FOLIO_USERS_PORT"];
   const env = { ...Object.fromEntries(names.map((name) => [name, address])), USERS_PORT: "8081" };

@@ -10,7 +10,7 @@ function withData(t: Test, ...names: readonly string[]): (name: string) => strin
   return (name) => `${root}/${name}`;
 }
 
-t.test("a node goes on in the folder that an untidy DATA_DIR once made, repaired or not", (t) => {
+t.test("a node keeps using the folder that a malformed DATA_DIR created, even after it is fixed", (t) => {
   for (const former of ["d\r", "d ", 'd"']) {
     const at = withData(t, former);
     t.equal(findDataDir(at("d"), at(former)), at(former));
@@ -21,19 +21,19 @@ t.test("a node goes on in the folder that an untidy DATA_DIR once made, repaired
   t.end();
 });
 
-t.test("a folder that is named as it is stays, whatever lies beside it", (t) => {
+t.test("a folder that matches DATA_DIR exactly is used, even next to a similar one", (t) => {
   const at = withData(t, "d", "d\r");
   t.equal(findDataDir(at("d")), at("d"));
   t.end();
 });
 
-t.test("a node does not guess which of two folders it is to go on in", (t) => {
+t.test("a node doesn't guess between two candidate data folders", (t) => {
   const at = withData(t, "d", "d\r");
   t.throws(() => findDataDir(at("d"), at("d\r")), { variable: "DATA_DIR", message: /both .*d\\r" contain a node/ });
   t.end();
 });
 
-t.test("what only a shell replaces names no new folder, and an old one only where it has data", (t) => {
+t.test("unexpanded shell syntax in DATA_DIR is rejected unless that folder already has data", (t) => {
   for (const text of ["~/d", "$HOME/d", "%APPDATA%\\folio", "./d # numbers", '"./d', "./d\u200b"]) {
     t.throws(() => findDataDir(text), { variable: "DATA_DIR", message: /expected a plain path/ }, text);
   }

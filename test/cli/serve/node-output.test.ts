@@ -52,17 +52,17 @@ async function stopsWhenTold(t: Test, { child, origin }: Unread): Promise<void> 
   t.same(await exited, [0, null]);
 }
 
-t.test("a node serves, and stops when told, though its log's disk is full", async (t) => {
+t.test("a node keeps serving and can be stopped while its log's disk is full", async (t) => {
   await stopsWhenTold(t, await nodeInto(t, "/dev/full"));
 });
 
-t.test("a node serves, and stops when told, though nobody reads its log", async (t) => {
+t.test("a node keeps serving and can be stopped while its log isn't being read", async (t) => {
   const pipe = namedPipe(t);
   pipe.fill();
   await stopsWhenTold(t, await nodeInto(t, pipe.path));
 });
 
-t.test("why a node ended is on stderr where its log is not taken", async (t) => {
+t.test("a node prints its exit reason on stderr if its log can't be written", async (t) => {
   const taken = createServer().listen(0, HOST);
   t.teardown(() => taken.close());
   await once(taken, "listening");

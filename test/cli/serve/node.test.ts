@@ -51,7 +51,7 @@ async function takenPort(t: Test): Promise<AddressInfo> {
   return server.address() as AddressInfo;
 }
 
-t.test("the pages that a library brings beside its code are there in what the build makes of both", async (t) => {
+t.test("the built node serves Swagger UI's static files", async (t) => {
   const { rest } = (await freePorts(1, HOST))(1);
   await listening(t, { PORT: String(rest) });
   const page = await fetch(`http://${HOST}:${rest}/swagger/static/swagger-ui.css`);
@@ -61,7 +61,7 @@ t.test("the pages that a library brings beside its code are there in what the bu
 
 // The kernel raises most of these at the very instruction that failed, such as a read of a mapped table that the disk cannot
 // give. Where a listener takes them, the instruction runs again, for ever.
-t.test("a node ends by the signals that nothing can be done for, and by those that are not its own", async (t) => {
+t.test("a node dies on fatal signals and on signals that it doesn't handle", async (t) => {
   const { stdout } = await folio("node --help");
   for (const signal of ["SIGBUS", "SIGSEGV", "SIGILL", "SIGUSR2"] as const) {
     const node = await listening(t);
@@ -71,7 +71,7 @@ t.test("a node ends by the signals that nothing can be done for, and by those th
   }
 });
 
-t.test("the signals that its help names stop a node in order", async (t) => {
+t.test("the signals listed in the help shut a node down cleanly", async (t) => {
   const { stdout } = await folio("node --help");
   for (const signal of ["SIGTERM", "SIGINT"] as const) {
     const node = await listening(t);
@@ -100,7 +100,7 @@ t.test("DATA_DIR from a file with Windows line ends is one folder, whether it is
 });
 
 t.test(
-  "a node says at its start who needs a key, and which variable is probably misspelt, without values",
+  "at startup, a node reports who needs a key and which variables look misspelled, without printing values",
   async (t) => {
     const open = await listening(t, { API_KEY: "secret" });
     const needs = async (node: NodeProcess, sentence: string) => {

@@ -220,7 +220,7 @@ async function continueWithSurvivor(cluster: Cluster): Promise<void> {
 const reason = await skipReason();
 const skip = reason === undefined || process.env["FOLIO_TEST_ALL"] === "1" ? false : `left out: ${reason}`;
 
-t.test("Compose does what the page says", { skip }, async (t) => {
+t.test("the documented Compose steps work", { skip }, async (t) => {
   if (reason !== undefined) throw new Error(reason);
   const cluster = new Cluster(t);
   try {

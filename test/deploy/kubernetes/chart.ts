@@ -43,7 +43,7 @@ t.test("a wildcard host renders, and so does a restore of one file", { skip }, a
   t.match(found["Job folio-restore"]?.spec?.template?.spec.containers, [{ args }]);
 });
 
-t.test("five nodes, settings and another name reach all that they concern", { skip }, (t) => {
+t.test("five nodes, settings and a custom name are applied everywhere they are needed", { skip }, (t) => {
   const settings = {
     LOG_ENTRIES_MAX: 1_000_000,
     LOG_REQUESTS: true,
@@ -81,7 +81,7 @@ const podsOf = (resources: readonly Resource[]) =>
     spec?.template === undefined || kind === "Job" ? [] : [{ kind, spec, pod: spec.template }],
   );
 
-t.test("another setting restarts every node, and no upgrade changes how many learners there are", { skip }, (t) => {
+t.test("a changed setting restarts every node, and upgrades keep the learner count", { skip }, (t) => {
   const checksums = (values: object) =>
     podsOf(render({ learners: 5, ...values })).map(({ pod }) => pod.metadata.annotations?.["checksum/config"] ?? "");
   const [before, same, other] = [true, true, false].map((optional) =>
@@ -113,7 +113,7 @@ t.test("nodes and restores get the archive together with its secret", { skip }, 
   t.notMatch(JSON.stringify(job?.volumes), "folio-backups", "it needs no volume of backups");
 });
 
-t.test("probes speak as the port does", { skip }, (t) => {
+t.test("probes use the same protocol as the port", { skip }, (t) => {
   const schemes = (settings: object) =>
     podsOf(render({ tls: true, learners: 5, settings })).flatMap(({ pod }) => {
       const [node] = pod.spec.containers;

@@ -252,7 +252,7 @@ async function restoreFromArchive(release: Release): Promise<void> {
 const isNamed = Boolean(process.env["KUBECONFIG"]);
 const skip = isNamed || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: KUBECONFIG names no cluster";
 
-t.test("Kubernetes does what the page says", { skip }, async (t) => {
+t.test("the documented Kubernetes steps work", { skip }, async (t) => {
   // Otherwise kubectl would take the user's default cluster.
   if (!isNamed) throw new Error("KUBECONFIG names no cluster");
   const namespace = `folio-test-${randomBytes(4).toString("hex")}`;

@@ -21,7 +21,7 @@ const compose = read("docker-compose.yml") as {
 };
 const monitoring = Object.entries(compose.services).filter(([, { profiles }]) => profiles?.includes("monitoring"));
 
-t.test("what is mounted exists, images have a version, and ports are on loopback and free", async (t) => {
+t.test("mounted files exist, images are pinned, and ports are free and on loopback", async (t) => {
   t.equal(monitoring.length, 4);
   // Stores have their own environment, with other addresses for the nodes.
   const beside = Object.values(compose.services).filter(({ profiles }) => !profiles?.includes("stores"));
@@ -41,7 +41,7 @@ t.test("what is mounted exists, images have a version, and ports are on loopback
   }
 });
 
-t.test("Prometheus asks the founding nodes, and dashboards name sources that Grafana has", async (t) => {
+t.test("Prometheus scrapes the initial members, and dashboards use data sources that Grafana has", async (t) => {
   const prometheus = read("cluster/monitoring/prometheus.yml") as {
     readonly scrape_configs: readonly { readonly static_configs: readonly { readonly targets: readonly string[] }[] }[];
   };

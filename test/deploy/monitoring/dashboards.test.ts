@@ -83,7 +83,7 @@ const FIRST_VALUES: readonly string[] = [
   'http_requests_total{job="folio",method="POST",status="200",route="/api/v1/reset"}',
 ];
 
-t.test("who uses it shows what happened only once", { skip: noPrometheus }, async (t) => {
+t.test('the "who uses it" dashboard shows events that happened only once', { skip: noPrometheus }, async (t) => {
   const found = (await dashboards()).filter(({ title }) => title === "Folio: who uses it");
   const panels = queriesOf(found);
   t.equal(panels.length, FIRST_VALUES.length);
@@ -104,7 +104,7 @@ async function firing(prometheus: Prometheus): Promise<readonly string[]> {
   return alerts.map(({ metric }) => metric["alertname"] ?? "").sort();
 }
 
-t.test("every panel shows something, and alerts come when nodes are gone", { skip: noPrometheus }, async (t) => {
+t.test("every panel has data, and alerts fire when nodes are down", { skip: noPrometheus }, async (t) => {
   const cluster = await inProcessCluster(t);
   const stock = await measuredStock(t);
   const targets = [...cluster.ids.map((id) => new URL(cluster.rest(id)).host), stock.target];

@@ -55,7 +55,7 @@ t.test("days and civil dates agree with the platform's calendar from the year 1 
   t.end();
 });
 
-t.test("the day of the year and the ISO week agree with a count by hand", (t) => {
+t.test("the day of the year and the ISO week match a naive count", (t) => {
   holds(
     t,
     fc.property(fc.integer({ min: utcDay(1583, 1, 1), max: utcDay(3000, 1, 1) }), (day) => {
@@ -80,7 +80,7 @@ t.test("the first days of January may belong to the last week of the year before
   t.end();
 });
 
-t.test("a text that is no day of the calendar is no date", (t) => {
+t.test("text that isn't a calendar date doesn't parse as a date", (t) => {
   const texts = [
     "2026-02-29",
     "2026-13-01",
@@ -99,7 +99,7 @@ t.test("a text that is no day of the calendar is no date", (t) => {
   t.end();
 });
 
-t.test("a fiscal year has the name of the year in which it ends", (t) => {
+t.test("a fiscal year is named after the year in which it ends", (t) => {
   const from = (fiscalYearStart: number, fiscalYearStartDay = 1) => ({ fiscalYearStart, fiscalYearStartDay });
   t.equal(fiscalYear({ year: 2026, month: 3, day: 31 }, from(4)), 2026);
   t.equal(fiscalYear({ year: 2026, month: 4, day: 1 }, from(4)), 2027);

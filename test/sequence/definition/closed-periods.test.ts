@@ -10,7 +10,7 @@ import { closePeriod, confirm, DAY_MS, draw, NOBODY, reserve, reset, World } fro
 
 const ADMINISTRATOR = { ...NOBODY, isAdministrator: true };
 
-t.test("a period that is closed softly is open to administrators, one that is closed for good to nobody", async (t) => {
+t.test("a soft-closed period is open to administrators; a hard-closed one is closed to all", async (t) => {
   const world = new World();
   world.number("INV");
   const october = { documentDate: "2026-10-31" };
@@ -37,7 +37,7 @@ t.test("a period that is closed softly is open to administrators, one that is cl
   t.match(world.refused(september), { detail: /for good/ });
 });
 
-t.test("what repeats an earlier draw is answered, and nothing is drawn late or reserved in a closed period", (t) => {
+t.test("a closed period replays earlier draws, but rejects late draws and reservations", (t) => {
   const world = new World();
   t.equal(world.number("INV", { documentRef: "A" }), "INV000001");
   const ticket = world.apply(reserve("INV", DAY_MS, { late: true }));
@@ -50,7 +50,7 @@ t.test("what repeats an earlier draw is answered, and nothing is drawn late or r
   t.end();
 });
 
-t.test("the counter of a period that is closed for good stays where it is", (t) => {
+t.test("a hard-closed period's counter can't be moved", (t) => {
   const world = new World();
   world.configured("INV", { template: "{YYYY}-{SEQ}", resetRule: "yearly" });
   world.apply(closePeriod("INV", "2025-11", "hard"));
@@ -61,7 +61,7 @@ t.test("the counter of a period that is closed for good stays where it is", (t) 
   t.end();
 });
 
-t.test("a year is the fiscal year of the sequence, whatever begins anew", (t) => {
+t.test("closing a year closes the sequence's fiscal year, whatever its reset rule", (t) => {
   const world = new World();
   world.configured("INV", { fiscalYearStart: 4, fiscalYearStartDay: 6 });
   t.match(world.apply(closePeriod("INV", "2026", "soft")), { firstDay: "2025-04-06", lastDay: "2026-04-05" });
@@ -74,7 +74,7 @@ t.test("a year is the fiscal year of the sequence, whatever begins anew", (t) =>
   t.end();
 });
 
-t.test("a sequence has a limited number of closings, and they end with it", (t) => {
+t.test("a sequence has a limited number of closings, which are deleted with it", (t) => {
   const world = new World();
   world.number("INV");
   const day = daysFromCivil({ year: 2020, month: 1, day: 1 });
@@ -90,7 +90,7 @@ t.test("a sequence has a limited number of closings, and they end with it", (t) 
   t.end();
 });
 
-t.test("closings say of every day what a calendar with a note on each day does", (t) => {
+t.test("closings agree with a naive per-day calendar on every day", (t) => {
   const DAYS = 60;
   const change = fc.record({
     first: fc.nat(DAYS - 1),

@@ -18,7 +18,7 @@ const noPause = async () => undefined;
 const remove = (prefix: string) =>
   ({ kind: "delete", provenance: NOBODY, prefix, reason: "a slip", force: true }) as const;
 
-t.test("what was defined, changed, deleted or installed since the first question counts", async (t) => {
+t.test("the index reflects definitions created, changed, deleted or installed since the first query", async (t) => {
   const world = new World();
   t.equal(await sharedBy(world), undefined);
   world.configured("C10", { template: "10{SEQ:7}" });
@@ -35,7 +35,7 @@ t.test("what was defined, changed, deleted or installed since the first question
   t.equal(await sharedBy(world), undefined);
 });
 
-t.test("what changes while the definitions are being read counts as well", async (t) => {
+t.test("the index reflects changes made while definitions are being loaded", async (t) => {
   const world = new World();
   for (let place = 0; place < 150; place++) world.configured(`S${place}`, {});
   world.configured("ENDS", { template: "12{SEQ:7}" });
@@ -55,7 +55,7 @@ t.test("what changes while the definitions are being read counts as well", async
   t.equal(await sharedBy(world), undefined);
 });
 
-t.test("a list of definitions is judged as if they were defined one after the other", async (t) => {
+t.test("a list of definitions is checked as if they were created in order", async (t) => {
   const world = new World();
   world.configured("OLD", { template: "15{SEQ:7}" });
   const definitions = [
@@ -68,7 +68,7 @@ t.test("a list of definitions is judged as if they were defined one after the ot
   t.match(answer, { shared: [undefined, undefined, { prefix: "NEW" }, undefined] }, "the last one looks as before");
 });
 
-t.test("a definition is held against thousands of others in pieces", async (t) => {
+t.test("a definition is checked against thousands of others in slices", async (t) => {
   const numbers = new NumbersInUse();
   for (let place = 0; place < 2000; place++) numbers.add(defaultDefinition(`C${place}-`, 0));
   numbers.add({ ...defaultDefinition("LAST", 0), template: "C{SEQ:8}" });
@@ -80,7 +80,7 @@ t.test("a definition is held against thousands of others in pieces", async (t) =
   t.ok(pauses > 1, "others are served meanwhile");
 });
 
-t.test("a node that has heard of every change says the same as one that reads all definitions anew", async (t) => {
+t.test("an incrementally updated index agrees with one rebuilt from all definitions", async (t) => {
   const prefix = fc.constantFrom("A", "B", "C", "A1", "B1");
   const template = fc.constantFrom("", "{SEQ:3}", "A{SEQ:3}", "A1{SEQ:2}", "{YY}-{SEQ:3}", "{SITE}-{SEQ:3}", "B{SEQ}");
   const change = fc.oneof(

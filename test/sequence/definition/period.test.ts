@@ -70,7 +70,7 @@ function walked(
   }
 }
 
-t.test("periods are those that one finds by walking through a calendar", (t) => {
+t.test("periods match a naive walk through the calendar", (t) => {
   holds(
     t,
     fc.property(rules, days, (rule, day) => {
@@ -98,7 +98,7 @@ t.test("periods of one rule sort as their days do", (t) => {
   t.end();
 });
 
-t.test("two days are of one period exactly if their periods begin on the same day", (t) => {
+t.test("two days share a period if and only if their periods start on the same day", (t) => {
   holds(
     t,
     fc.property(rules, days, fc.integer({ min: 0, max: 800 }), (rule, day, distance) => {
@@ -113,7 +113,7 @@ t.test("two days are of one period exactly if their periods begin on the same da
   t.end();
 });
 
-t.test("a period names a day of its own, and begins on its own first day", (t) => {
+t.test("a period resolves to a day inside it, and starts on its own first day", (t) => {
   holds(
     t,
     fc.property(rules, days, (rule, day) => {
@@ -133,7 +133,7 @@ t.test("a period names a day of its own, and begins on its own first day", (t) =
   t.end();
 });
 
-t.test("a text of another rule names no period", (t) => {
+t.test("a period name from another reset rule is invalid", (t) => {
   const calendar = { fiscalYearStart: 1, fiscalYearStartDay: 1 };
   const monthly = { resetRule: "monthly", ...calendar } as const;
   for (const text of ["2026", "2026-13", "2026-11-20", "", "2026-1", "next", "2026-W11", "2026-Q4"])
@@ -152,7 +152,7 @@ t.test("a text of another rule names no period", (t) => {
   t.end();
 });
 
-t.test("the zone's table says which day it is", (t) => {
+t.test("the time zone table determines the current day", (t) => {
   const berlin = [
     { from: 0, offsetSeconds: 3600 },
     { from: Date.UTC(2026, 2, 29, 1), offsetSeconds: 7200 },
@@ -165,7 +165,7 @@ t.test("the zone's table says which day it is", (t) => {
   t.end();
 });
 
-t.test("the last transition at or before a time is the one that counts, and before the first it is UTC", (t) => {
+t.test("the latest transition at or before a time applies, and UTC applies before the first", (t) => {
   const table = fc
     .uniqueArray(fc.integer({ min: 0, max: 50 }), { maxLength: 8 })
     .map((froms) =>
@@ -184,7 +184,7 @@ t.test("the last transition at or before a time is the one that counts, and befo
   t.end();
 });
 
-t.test("a table out of order or with an offset of more than a day is none", (t) => {
+t.test("a zone table is invalid if it is out of order or has an offset of more than a day", (t) => {
   const problem = (...given: Parameters<typeof transitionsProblem>) => {
     const message = transitionsProblem(...given);
     return message && renderMessage(MESSAGES, message);

@@ -91,7 +91,7 @@ const REFUSED: readonly (readonly [ProfileName, string, DefinitionChange])[] = [
   ["chained", "resetRule", { template: "{YYYY}/{SEQ}", resetRule: "yearly" }],
 ];
 
-t.test("each profile takes the numbers that its places take, and refuses those that they refuse", (t) => {
+t.test("each profile accepts and rejects the same numbers as its jurisdictions", (t) => {
   for (const [profile, number, change] of TAKEN) {
     const world = new World();
     world.configured("INV", { ...change, profile });
@@ -107,7 +107,7 @@ t.test("each profile takes the numbers that its places take, and refuses those t
   t.end();
 });
 
-t.test("numbers that grow out of what a place takes are never drawn", (t) => {
+t.test("numbers that outgrow a profile's limits are never drawn", (t) => {
   const world = new World();
   world.configured("INV", { template: "INV/2026/{SEQ:6}", start: 9_999_998, profile: "india" });
   t.match(world.refused(batch("INV", 3)), { code: "CONFLICT", detail: /allow the number "INV\/2026\/10000000"/ });
@@ -120,7 +120,7 @@ t.test("numbers that grow out of what a place takes are never drawn", (t) => {
   t.end();
 });
 
-t.test("where there may be no gap, nothing is passed over, reserved early, repeated or put back", (t) => {
+t.test("gap-free profiles don't allow skipping, early reservation, repeating or reusing numbers", (t) => {
   const world = new World();
   world.configured("F", { profile: "france", ...DATED });
   t.match(world.apply(reset("F", 12)), { kind: "reset" }, "it goes on behind the numbers of the system before");
@@ -138,7 +138,7 @@ t.test("where there may be no gap, nothing is passed over, reserved early, repea
 });
 
 t.test(
-  "a granted range ends with its last number and with its last day, and the next one begins where it says",
+  "a granted range ends at its last number or on its last day, and the next range starts where it is defined to",
   (t) => {
     const world = new World();
     world.configured("CL", { template: "{SEQ}", ...GRANT, maximum: 502, validFrom: "2026-07-01", profile: "granted" });
@@ -165,7 +165,7 @@ t.test(
   },
 );
 
-t.test("a profile from before there were any means nothing", (t) => {
+t.test("a profile stored before profiles were supported has no effect", (t) => {
   const world = new World();
   world.level = 2;
   world.configured("INV", { profile: "atlantis" });
@@ -176,7 +176,7 @@ t.test("a profile from before there were any means nothing", (t) => {
   t.end();
 });
 
-t.test("whatever is asked for, each number of a series without gaps is the last one plus one", (t) => {
+t.test("in a gap-free series, each number is the previous one plus one, whatever is requested", (t) => {
   const date = fc.constantFrom("", "", "2026-11-19", "2026-11-20", "2026-12-31", "2027-01-01", "2027-04-01");
   const command = fc.oneof(
     { weight: 6, arbitrary: fc.tuple(date, fc.integer({ min: 1, max: 4 })) },
@@ -223,7 +223,7 @@ t.test("whatever is asked for, each number of a series without gaps is the last 
   t.end();
 });
 
-t.test("numbers that were not used in Brazil are declared until the 10th of the next month", (t) => {
+t.test("Brazil's unused numbers must be declared by the 10th of the next month", (t) => {
   const brazil = { ...defaultDefinition("NFE", 0), profile: "brazil" };
   t.equal(declareUnusedBy(brazil, Date.UTC(2026, 10, 30)), "2026-12-10");
   t.equal(declareUnusedBy(brazil, Date.UTC(2026, 11, 31)), "2027-01-10");

@@ -28,7 +28,7 @@ async function skipped(world: World): Promise<number> {
   return answer.series.reduce((count, { states }) => count + states.skipped, 0);
 }
 
-t.test("numbers that were counted under the rule before are no gaps of the new one", async (t) => {
+t.test("numbers drawn under the previous rule aren't gaps under the new one", async (t) => {
   const template = "{YYYY}{MM}{DD}-{IYYY}{WW}-{SITE}-{SEQ:4}";
   const rules: readonly DefinitionChange[] = [
     { resetRule: "yearly" },
@@ -55,7 +55,7 @@ t.test("numbers that were counted under the rule before are no gaps of the new o
   }
 });
 
-t.test("another start or step makes no gap of what nobody was to draw", async (t) => {
+t.test("changing the start or step doesn't report never-due numbers as gaps", async (t) => {
   const world = new World();
   world.configured("P", { start: 100 });
   world.drawn(batch("P", 2));
@@ -66,7 +66,7 @@ t.test("another start or step makes no gap of what nobody was to draw", async (t
   t.equal(await skipped(world), 0);
 });
 
-t.test("what a reset passed over stays a gap, before a change of rule and behind it", async (t) => {
+t.test("numbers skipped by a reset remain a gap, before and after a rule change", async (t) => {
   const world = new World();
   world.configured("P", { template: "{YYYY}-{SEQ:4}" });
   world.drawn(draw("P"));
@@ -83,7 +83,7 @@ t.test("what a reset passed over stays a gap, before a change of rule and behind
   t.same(await gaps(world), [": 2 to 4, a lost pad", "2026: 1 to 3, in the second round"]);
 });
 
-t.test("a calendar year begins at its first number where a fiscal year of its name has some", async (t) => {
+t.test("a calendar year starts at its first number even if a fiscal year of that name has numbers", async (t) => {
   const world = new World();
   world.time = Date.UTC(2026, 11, 20);
   world.configured("P", { template: "{YYYY}{MM}-{SEQ:4}", resetRule: "yearly", fiscalYearStart: 4 });
@@ -104,7 +104,7 @@ t.test("a calendar year begins at its first number where a fiscal year of its na
   t.match(found, { numbers: [{ period: "2027-FY01", counter: 1 }] });
 });
 
-t.test("a fiscal year that comes back goes on where it was", (t) => {
+t.test("switching back to a fiscal year resumes its counter", (t) => {
   const world = new World();
   world.configured("P", { template: "{YYYY}{MM}-{SEQ:4}", resetRule: "yearly", fiscalYearStart: 4 });
   world.drawn(batch("P", 3));
@@ -117,7 +117,7 @@ t.test("a fiscal year that comes back goes on where it was", (t) => {
   t.end();
 });
 
-t.test("before level 4 years of one name are one series", (t) => {
+t.test("below level 4, years with the same name share one series", (t) => {
   const world = new World();
   world.level = 3;
   world.time = Date.UTC(2026, 11, 20);

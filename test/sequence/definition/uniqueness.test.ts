@@ -26,7 +26,7 @@ t.test("another width just goes on", (t) => {
   t.end();
 });
 
-t.test("a template that could repeat a number is refused while such numbers are out", (t) => {
+t.test("a template that could repeat already issued numbers is rejected", (t) => {
   const world = new World();
   world.configured("A", { template: "%s%04d" });
   world.configured("A", { template: "%s%d%04d", resetRule: "yearly" });
@@ -46,7 +46,7 @@ t.test("a template that could repeat a number is refused while such numbers are 
   t.end();
 });
 
-t.test("how far a form has counted decides what could repeat it", (t) => {
+t.test("whether a format can be repeated depends on how far its counter got", (t) => {
   const world = new World();
   world.configured("A", { template: "A{SEQ:4}" });
   world.number("A");
@@ -56,7 +56,7 @@ t.test("how far a form has counted decides what could repeat it", (t) => {
   t.end();
 });
 
-t.test("with the same template and other series, numbering goes on behind what was issued for those days", (t) => {
+t.test("with the same template and new series, numbering continues after those days' numbers", (t) => {
   const world = new World();
   world.configured("INV", { template: "%s%d-%04d" });
   world.drawn(batch("INV", 1200));
@@ -70,7 +70,7 @@ t.test("with the same template and other series, numbering goes on behind what w
   t.end();
 });
 
-t.test("a change of series that is undone before anybody drew leaves no trace in what comes next", (t) => {
+t.test("a series change that is undone before any draw doesn't affect later numbers", (t) => {
   const world = new World();
   world.configured("FX", { template: "{PREFIX}{YYYY}{MM}-{SEQ:4}", resetRule: "yearly", maximum: 100 });
   world.drawn(batch("FX", 100, { documentDate: "2025-05-05" }));
@@ -94,7 +94,7 @@ t.test("a floor that was needed once is needed again when both kinds of series h
   t.end();
 });
 
-t.test("a floor holds for resets, too, unless they are forced", (t) => {
+t.test("resets respect the floor unless they are forced", (t) => {
   const world = new World();
   world.configured("INV", { template: "%s%d-%04d" });
   world.drawn(batch("INV", 100));
@@ -106,7 +106,7 @@ t.test("a floor holds for resets, too, unless they are forced", (t) => {
 });
 
 t.test(
-  "what a reset passes over that may be issued elsewhere counts as issued: for later resets, and for other series",
+  "numbers that a reset marks as possibly issued count as issued, both for later resets and for other series",
   (t) => {
     const world = new World();
     world.configured("INV", { template: "%s%d-%04d" });
@@ -122,7 +122,7 @@ t.test(
   },
 );
 
-t.test("what may be issued in a period is of that period", (t) => {
+t.test("possibly issued numbers affect only their own period", (t) => {
   const world = new World();
   world.configured("INV", { template: "{PREFIX}{YYYY}{MM}{DD}-{SEQ:4}", resetRule: "monthly" });
   world.reset("INV", 1000, { mayBeIssued: true, period: "2026-11" });
@@ -132,7 +132,7 @@ t.test("what may be issued in a period is of that period", (t) => {
   t.end();
 });
 
-t.test("a sequence that nobody drew from, as far as is known, keeps what may be issued in its form", (t) => {
+t.test("a sequence with no known draws still protects possibly issued numbers in its format", (t) => {
   const world = new World();
   world.configured("A", { template: "%s%04d" });
   world.reset("A", 500, { mayBeIssued: true });
@@ -141,7 +141,7 @@ t.test("a sequence that nobody drew from, as far as is known, keeps what may be 
   t.end();
 });
 
-t.test("a fiscal year that begins elsewhere cannot keep its template", (t) => {
+t.test("changing the start of the fiscal year requires a new template", (t) => {
   const world = new World();
   world.configured("F", { template: "{FY}-{SEQ}", resetRule: "yearly" });
   world.number("F");
@@ -151,7 +151,7 @@ t.test("a fiscal year that begins elsewhere cannot keep its template", (t) => {
   t.end();
 });
 
-t.test("a sequence takes so many forms and no more", (t) => {
+t.test("a sequence has a limited number of formats", (t) => {
   const world = new World();
   for (let form = 0; form <= 32; form++) {
     world.configured("P", { template: `${String.fromCharCode(65 + form)}-{SEQ}` });
@@ -239,7 +239,7 @@ const steps = fc.array(fc.tuple(commands, fc.constantFrom(0, 0, 0, 1, 20, 120)),
   size: "max",
 });
 
-t.test("whatever is configured, reset without force and drawn on whatever days, no full number comes twice", (t) => {
+t.test("no full number is issued twice, for any mix of changes, unforced resets and dated draws", (t) => {
   let drawnNumbers = 0;
   let changes = 0;
   let floors = 0;

@@ -20,7 +20,7 @@ function refusedField(change: DefinitionChange, current?: Definition): string {
   return code === "VALIDATION_ERROR" ? field : code;
 }
 
-t.test("a sequence that nobody configured has the documented defaults", (t) => {
+t.test("an unconfigured sequence has the documented defaults", (t) => {
   t.match(defaultDefinition("SG", 7), {
     template: "",
     padding: 6,
@@ -41,7 +41,7 @@ t.test("a sequence that nobody configured has the documented defaults", (t) => {
   t.end();
 });
 
-t.test("a change sets what it names, keeps the rest, and makes the next version", (t) => {
+t.test("an update sets the given fields, keeps the rest, and increments the version", (t) => {
   const first = changed({ template: "%s%d-%04d", resetRule: "yearly", description: "Invoices" });
   t.match(first, { version: 1, explicit: true, padding: 4, createdAt: 1000, isActive: true });
   const second = changeDefinition("INV", first, { isActive: false }, 2000);
@@ -57,7 +57,7 @@ t.test("a change sets what it names, keeps the rest, and makes the next version"
   t.end();
 });
 
-t.test("a change that changes nothing makes no version, save that it makes a default one explicit", (t) => {
+t.test("a no-op update creates no version, unless it makes a default definition explicit", (t) => {
   const first = changed({ template: "%s%06d" });
   t.equal(changeDefinition("INV", first, { template: "%s%06d", padding: 6, step: 1 }, 2000), first);
   t.match(changed({}, defaultDefinition("INV", 0)), { version: 2, explicit: true });
@@ -77,7 +77,7 @@ t.test("padding always equals the width of the template's counter", (t) => {
   t.end();
 });
 
-t.test("what is wrong is named by its field", (t) => {
+t.test("definition errors name the field", (t) => {
   const cases: readonly [DefinitionChange, string][] = [
     [{ padding: -1 }, "padding"],
     [{ padding: 17 }, "padding"],

@@ -6,7 +6,7 @@ import { configure, DAY_MS, draw, World } from "../world.js";
 
 // The world's day is 2026-11-20, a Friday.
 
-t.test("series begin anew each week, each quarter, and with a fiscal year from 6 April", (t) => {
+t.test("series restart weekly, quarterly, and with a fiscal year from 6 April", (t) => {
   const world = new World();
   world.configured("W", { template: "{IYYY}-W{WW}-{SEQ}", resetRule: "weekly" });
   t.equal(world.number("W", { documentDate: "2026-12-31" }), "2026-W53-1");
@@ -63,7 +63,7 @@ t.test("a chronological sequence refuses a document dated before its last one, a
   t.equal(world.number("INV", { documentDate: "2026-11-19" }), "2026-5", "the order goes on from the last one");
 });
 
-t.test("of numbers from before, the day on which they were drawn counts", (t) => {
+t.test("for numbers drawn below level 3, the chronological check uses the day of the draw", (t) => {
   const world = new World();
   world.level = 2;
   world.number("INV", { documentDate: "2026-11-01" });

@@ -17,7 +17,7 @@ t.test("a document whose date changed keeps its number, across a year's end too"
   t.equal(world.number("INV", { documentDate: "2026-12-11" }), "INV2026-0002");
 });
 
-t.test("a document that is asked for otherwise is refused with the number that it has", async (t) => {
+t.test("a different request for a numbered document is rejected with its existing number", async (t) => {
   const world = new World();
   world.configured("BX", { template: "{PREFIX}-{SITE}-{SEQ:4}", scope: "site" });
   world.number("BX", { documentRef: "7", scope: { ...NOWHERE, site: "HQ" } });
@@ -27,7 +27,7 @@ t.test("a document that is asked for otherwise is refused with the number that i
   t.match(more, { detail: /has BX-HQ-0001 already/ });
 });
 
-t.test("a reset that was forced to repeat numbers ends what documents and keys remember of them", async (t) => {
+t.test("a forced reset clears the document and key records of the numbers it repeats", async (t) => {
   const world = new World();
   t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000001");
   world.apply(reset("T1", 0, { force: true }));
@@ -40,7 +40,7 @@ t.test("a reset that was forced to repeat numbers ends what documents and keys r
 });
 
 t.test(
-  "a reset of one series forgets nothing of the others, and one that repeats nothing forgets nothing",
+  "resetting one series keeps the replay records of the others, and a reset that repeats nothing keeps them all",
   async (t) => {
     const world = new World();
     world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
@@ -55,7 +55,7 @@ t.test(
   },
 );
 
-t.test("until all members know better, documents answer by the old rule", async (t) => {
+t.test("documents follow the old replay rule until all members are upgraded", async (t) => {
   const world = new World();
   world.level = 1;
   world.number("T1", { documentRef: "7", documentDate: "2026-11-10" });
@@ -68,7 +68,7 @@ t.test("until all members know better, documents answer by the old rule", async 
   t.equal(world.number("T1", { documentRef: "7", documentDate: "2026-11-10" }), "T1000002");
 });
 
-t.test("where documents must be named, a draw that names none takes no number, from level 5 on", (t) => {
+t.test("from level 5 on, a draw without a required document takes no number", (t) => {
   const world = new World();
   world.configured("INV", { documentRequired: true });
   t.match(world.refused(draw("INV")), {

@@ -15,7 +15,7 @@ t.test("an unknown prefix comes to life with the defaults", (t) => {
   t.end();
 });
 
-t.test("without auto-creation an unknown prefix is not found, and configuring it helps", (t) => {
+t.test("without auto-creation, an unknown prefix is not found until it is configured", (t) => {
   const world = new World();
   world.apply(seed({ autoCreate: false }));
   t.match(world.refused(draw("SG")), { code: "NOT_FOUND", field: "prefix" });
@@ -36,7 +36,7 @@ t.test("only the first seed of the settings counts", (t) => {
   t.end();
 });
 
-t.test("a prefix, a count or a date that is none is refused by name, and the counter does not move", (t) => {
+t.test("an invalid prefix, count or date is rejected by name, and the counter doesn't move", (t) => {
   const world = new World();
   for (const prefix of ["", ".a", "a b", "a/b", "ä", "x".repeat(51), "a\n"]) {
     t.match(world.refused(draw(prefix)), { code: "VALIDATION_ERROR", field: "prefix" }, prefix);
@@ -86,7 +86,7 @@ t.test("numbers go up to the last safe integer and not past it", (t) => {
   t.end();
 });
 
-t.test("a sequence that is not active draws nothing, and nothing is lost by that", (t) => {
+t.test("an inactive sequence rejects draws without losing any number", (t) => {
   const world = new World();
   world.number("SG");
   world.configured("SG", { isActive: false });
@@ -110,7 +110,7 @@ t.test("a new year is a new series, and the old one goes on for documents of the
   t.end();
 });
 
-t.test("the day begins when it begins in the sequence's time zone", (t) => {
+t.test("the day starts at midnight in the sequence's time zone", (t) => {
   const world = new World();
   const zoneTransitions = [{ from: 0, offsetSeconds: 9 * 3600 }];
   world.configured("D", {
@@ -126,7 +126,7 @@ t.test("the day begins when it begins in the sequence's time zone", (t) => {
   t.end();
 });
 
-t.test("months and fiscal years number by themselves", (t) => {
+t.test("months and fiscal years have their own counters", (t) => {
   const world = new World();
   world.configured("M", { template: "{YY}{MM}-{SEQ}", resetRule: "monthly" });
   world.configured("F", { template: "{FY}-{SEQ}", resetRule: "yearly", fiscalYearStart: 4 });
@@ -147,7 +147,7 @@ t.test("a two-digit year names the years 1970 to 2069 only", (t) => {
   t.end();
 });
 
-t.test("sites number by themselves, and must be named", (t) => {
+t.test("each site has its own counter, and a draw must name the site", (t) => {
   const world = new World();
   world.configured("S", { template: "{SITE}-{TYPE}/{SEQ:3}", scope: "site" });
   const scope = { ...SITE, documentType: "CN" };
@@ -165,14 +165,14 @@ t.test("sites number by themselves, and must be named", (t) => {
   t.end();
 });
 
-t.test("what is given and not asked for is journalled and changes nothing", (t) => {
+t.test("fields that the sequence doesn't use are journalled but have no effect", (t) => {
   const world = new World();
   t.equal(world.number("SG", { scope: SITE }), "SG000001");
   t.equal(world.number("SG", { scope: { ...SITE, site: "BR" } }), "SG000002");
   t.end();
 });
 
-t.test("a change of step goes on from the last number; a change of start concerns new series only", (t) => {
+t.test("a new step continues from the last number; a new start affects only new series", (t) => {
   const world = new World();
   world.configured("INV", { template: "%s%d-%d", resetRule: "yearly" });
   world.number("INV");
@@ -208,7 +208,7 @@ t.test("a definition changes only from the version that the caller saw", (t) => 
   t.end();
 });
 
-t.test("a sample definition never overrides one that is there", (t) => {
+t.test("a sample definition never overrides an existing one", (t) => {
   const world = new World();
   t.match(world.apply(configure("P", { step: 2 }, { ifAbsent: true })), { created: true });
   t.match(world.apply(configure("P", { step: 3 }, { ifAbsent: true })), {
@@ -244,7 +244,7 @@ t.test("a reset moves the counter of one series, and the next number is one step
   t.end();
 });
 
-t.test("a reset that cannot be is refused by name", (t) => {
+t.test("an invalid reset is rejected by field name", (t) => {
   const world = new World();
   world.configured("S", { template: "{SITE}/{YYYY}/{SEQ}", scope: "site", resetRule: "yearly", maximum: 100 });
   const scope = SITE;

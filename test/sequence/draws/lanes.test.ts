@@ -8,7 +8,7 @@ function key(lane: number, turn: number, nonce = "nonce-01"): { readonly idempot
   return { idempotencyKey: `~Jd83kd0aLq2fXw7b.${lane}~${turn}~${nonce}` };
 }
 
-t.test("a late copy draws nothing once its lane has moved on or its number was released", (t) => {
+t.test("a delayed duplicate draws nothing once its lane has advanced or its number was released", (t) => {
   const world = new World();
   const first = world.drawn(draw("SG", key(1, 1)));
   t.same(world.drawn(draw("SG", key(1, 1))), { ...first, replayed: true, created: false });

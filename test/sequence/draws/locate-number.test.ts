@@ -7,7 +7,7 @@ import { numberRenderer } from "../../../src/sequence/format/render.js";
 
 const NOWHERE = { site: "", partition: "", documentType: "" };
 
-t.test("a full number tells the last day that it can be of, by which it is written again", (t) => {
+t.test("a full number yields its latest possible date, which renders the same number again", (t) => {
   for (const [template, settings, day, last] of [
     ["N-{SEQ:3}", {}, "2025-03-05", ""],
     ["N{YYYY}-{SEQ:3}", { resetRule: "yearly" }, "2025-03-05", "2025-12-31"],
@@ -38,7 +38,7 @@ t.test("a full number tells the last day that it can be of, by which it is writt
   t.end();
 });
 
-t.test("each site's numbers are its own, one behind the other", (t) => {
+t.test("each site has its own consecutive numbers", (t) => {
   const read = placeReader({ ...defaultDefinition("D", 0), template: "D-{SITE}-{SEQ:2}", scope: "site" });
   const places = ["D-A-01", "D-B-01", "D-A-02", "D-A-B-03"].map((text) => read(text));
   t.match(places, [

@@ -33,7 +33,7 @@ t.test("one site has one counter, however it is spelled", async (t) => {
   t.match(world.refused(draw("BX", at(" "))), { field: "site" }, "blanks alone are no site");
 });
 
-t.test("what older data hold under other spellings goes on: no number comes twice", async (t) => {
+t.test("series stored under older spellings continue, and no number is repeated", async (t) => {
   const world = worldOfSites(1);
   t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0001`);
   for (const counter of [1, 2, 3]) t.equal(world.number("BX", at(DECOMPOSED)), `BX-${DECOMPOSED}-000${counter}`);
@@ -56,7 +56,7 @@ t.test("one document has one number, however it is spelled", async (t) => {
   t.equal(world.number("INV", { documentRef: "order-10" }), "INV000003");
 });
 
-t.test("documents and keys from before are found under the spelling that they had", async (t) => {
+t.test("older documents and keys are found under their original spelling", async (t) => {
   const world = worldOfSites(1);
   const first = world.number("BX", { ...at(DECOMPOSED), documentRef: "order-9 ", idempotencyKey: "k" });
   const several = world.drawn(batch("BX", 2, { ...at(DECOMPOSED), documentRef: DECOMPOSED }));

@@ -18,7 +18,7 @@ t.test("the same key and request give the same answer, and draw nothing", (t) =>
   t.end();
 });
 
-t.test("a repeat is the same to the byte, whatever became of the definition", (t) => {
+t.test("a replay is byte-identical, even after the definition changed", (t) => {
   const world = new World();
   world.apply(seed({ retentionMs: 366 * DAY_MS }));
   world.configured("INV", { template: "%s%d-%04d", resetRule: "yearly" });
@@ -33,7 +33,7 @@ t.test("a repeat is the same to the byte, whatever became of the definition", (t
   t.end();
 });
 
-t.test("the same key with another request is refused; who asks and on whose behalf is no part of a request", (t) => {
+t.test("a key reused for another request is rejected; the requester's identity isn't compared", (t) => {
   const world = new World();
   const key = { idempotencyKey: "k" };
   world.number("SG", key);
@@ -62,7 +62,7 @@ t.test("the same key with another request is refused; who asks and on whose beha
   t.end();
 });
 
-t.test("a key stands for one call of its caller to a sequence, whatever it asks for", (t) => {
+t.test("a key identifies one call by its caller to a sequence, whatever the operation", (t) => {
   const world = new World();
   const key = { idempotencyKey: "k" };
   const mismatch = { code: "IDEMPOTENCY_MISMATCH", field: "idempotencyKey" };
@@ -76,7 +76,7 @@ t.test("a key stands for one call of its caller to a sequence, whatever it asks 
   t.end();
 });
 
-t.test("a key is free again once the numbers that it was answered with are nobody's", (t) => {
+t.test("a key can be reused once its numbers no longer belong to anyone", (t) => {
   const world = new World();
   const key = { idempotencyKey: "k" };
   world.number("A", key);
@@ -86,7 +86,7 @@ t.test("a key is free again once the numbers that it was answered with are nobod
   t.end();
 });
 
-t.test("before level 4 a key belongs to an operation and a prefix, and what was drawn under it then goes on", (t) => {
+t.test("below level 4, a key is scoped to an operation and a prefix, and its draws still replay later", (t) => {
   const world = new World();
   const key = { idempotencyKey: "k" };
   world.level = 3;
@@ -110,7 +110,7 @@ t.test("before level 4 a key belongs to an operation and a prefix, and what was 
   t.end();
 });
 
-t.test("a reservation under a key is one reservation for as long as it runs", (t) => {
+t.test("a keyed reservation is replayed for as long as it is active", (t) => {
   const world = new World();
   const asked = reserve("A", HOUR_MS, { idempotencyKey: "k" });
   const first = world.apply(asked);
@@ -141,7 +141,7 @@ t.test("a release under a key frees a number once, though its caller has drawn i
   t.end();
 });
 
-t.test("keys may hold anything, and none is taken for another", (t) => {
+t.test("keys may contain any characters and never collide", (t) => {
   const keys = [
     "a",
     "a/b",
@@ -166,7 +166,7 @@ t.test("keys may hold anything, and none is taken for another", (t) => {
   t.end();
 });
 
-t.test("a key in quotes, as a structured field has it, is the same key", (t) => {
+t.test("a key quoted as a structured field is the same key", (t) => {
   const world = new World();
   const number = (idempotencyKey: string) => world.number("A", { idempotencyKey });
   const spellings = [
@@ -185,7 +185,7 @@ t.test("a key in quotes, as a structured field has it, is the same key", (t) => 
   t.end();
 });
 
-t.test("until all members know better, a key in quotes is another one; what was drawn under it then goes on", (t) => {
+t.test("a quoted key is a different key until all members are upgraded; its draws still replay later", (t) => {
   const world = new World();
   const number = (idempotencyKey: string) => world.number("A", { idempotencyKey });
   world.level = 1;
@@ -200,7 +200,7 @@ t.test("until all members know better, a key in quotes is another one; what was 
   t.end();
 });
 
-t.test("a key counts as absent from the end of its retention on, whether its row is still there or not", async (t) => {
+t.test("a key expires at the end of its retention, whether or not its row was deleted", async (t) => {
   const world = new World();
   world.apply(seed({ retentionMs: 1000 }));
   const key = { idempotencyKey: "k" };
@@ -224,7 +224,7 @@ t.test("a refusal is not remembered: the same key may try again", (t) => {
   t.end();
 });
 
-t.test("at the cap new keys are refused, repeats still answer, and a whole hour makes room at once", (t) => {
+t.test("at the key cap, new keys are rejected, replays work, and an expiring hour frees room at once", (t) => {
   const world = new World();
   world.apply(seed({ keysMax: 2, retentionMs: HOUR_MS }));
   world.number("A", { idempotencyKey: "1" });
@@ -245,7 +245,7 @@ t.test("at the cap new keys are refused, repeats still answer, and a whole hour 
   t.end();
 });
 
-t.test("a document has one number for ever, whoever asks and however", (t) => {
+t.test("a document keeps its number forever, whoever asks and however", (t) => {
   const world = new World();
   const first = world.drawn(draw("INV", { documentRef: "SO-1" }));
   world.time += 1000 * DAY_MS;
@@ -276,7 +276,7 @@ t.test("a key used for a document that has its number belongs to that request", 
   t.end();
 });
 
-t.test("where the keys are full, a document still gets its own number again", (t) => {
+t.test("a document's number is still replayed when the key table is full", (t) => {
   const world = new World();
   world.apply(seed({ keysMax: 1 }));
   world.number("INV", { documentRef: "SO-1", idempotencyKey: "a" });
@@ -285,7 +285,7 @@ t.test("where the keys are full, a document still gets its own number again", (t
   t.end();
 });
 
-t.test("whatever is repeated in whatever order, a key has one answer within its retention", (t) => {
+t.test("a key always gets the same response within its retention, in any order of retries", (t) => {
   const request = fc.record({
     idempotencyKey: fc.constantFrom("", "a", "b", "c"),
     documentRef: fc.constantFrom("", "", "d"),
@@ -326,7 +326,7 @@ t.test("whatever is repeated in whatever order, a key has one answer within its 
   t.end();
 });
 
-t.test("a caller finds under its key what it drew when it was called otherwise", (t) => {
+t.test("a renamed caller's keys still replay its earlier draws", (t) => {
   const world = new World();
   const key = { idempotencyKey: "k" };
   const by = (principal: string, ...earlierPrincipals: string[]): Partial<Draw> => ({
@@ -345,7 +345,7 @@ t.test("a caller finds under its key what it drew when it was called otherwise",
   t.end();
 });
 
-t.test("before level 3 a key belongs to the API key that it came with", (t) => {
+t.test("below level 3, an idempotency key is scoped to the API key that sent it", (t) => {
   const world = new World();
   world.level = 2;
   const key = { idempotencyKey: "k" };

@@ -67,7 +67,7 @@ t.test("nothing overflows at the end of the safe integers", (t) => {
   t.end();
 });
 
-t.test("before its first number, a series stands one step before it", (t) => {
+t.test("before its first number, a series is one step below its start", (t) => {
   t.equal(currentCounter({ start: 1, step: 1, maximum: LAST }, undefined, NO_FLOOR), 0);
   t.equal(currentCounter({ start: 1, step: 10, maximum: LAST }, undefined, NO_FLOOR), -9);
   t.equal(currentCounter({ start: 1, step: 10, maximum: LAST }, undefined, 25), 21);
@@ -112,7 +112,7 @@ function stateIn({ series, sealed }: Run, counter: number): string {
   return runOf({ sealedSegment, fills: { of: () => [] } }, series, counter) === undefined ? "skipped" : "issued";
 }
 
-t.test("a reset forward skips what lies between, and says so", (t) => {
+t.test("a forward reset skips the numbers in between and reports them", (t) => {
   const run = new Run();
   run.draw(3);
   t.same(run.reset(10, false), { oldValue: 3, newEpoch: false, skipped: { first: 4, last: 10 } });
@@ -124,7 +124,7 @@ t.test("a reset forward skips what lies between, and says so", (t) => {
   t.end();
 });
 
-t.test("a reset to where the series stands skips nothing and breaks no run", (t) => {
+t.test("a reset to the current value skips nothing and doesn't break the run", (t) => {
   const run = new Run();
   run.draw(3);
   t.same(run.reset(3, false), { oldValue: 3, newEpoch: false, skipped: undefined });
@@ -133,7 +133,7 @@ t.test("a reset to where the series stands skips nothing and breaks no run", (t)
   t.end();
 });
 
-t.test("a reset that was too far forward can be taken back as long as nothing was drawn after it", (t) => {
+t.test("a reset that went too far can be undone if nothing was drawn since", (t) => {
   const run = new Run();
   run.draw(3);
   run.reset(1000, false);
@@ -154,7 +154,7 @@ t.test("a reset below what was drawn needs force, and then begins an epoch", (t)
   t.end();
 });
 
-t.test("force where none is needed begins no epoch", (t) => {
+t.test("an unnecessary force doesn't start a new epoch", (t) => {
   const run = new Run();
   run.draw(2);
   t.match(run.reset(2, true), { newEpoch: false });
@@ -162,7 +162,7 @@ t.test("force where none is needed begins no epoch", (t) => {
   t.end();
 });
 
-t.test("another step goes on from the last number and begins a run", (t) => {
+t.test("a new step continues from the last number and starts a new run", (t) => {
   const run = new Run();
   run.draw(2);
   run.slots.step = 10;
@@ -172,7 +172,7 @@ t.test("another step goes on from the last number and begins a run", (t) => {
   t.end();
 });
 
-t.test("a series that took up a floor guards it", (t) => {
+t.test("a series that adopted a floor enforces it", (t) => {
   const series = newSeries("P", "", "");
   applyFloor(series, 100, 1);
   t.match(

@@ -3,7 +3,7 @@ import { configure, draw, seed, World } from "../world.js";
 
 // What is most often a slip of a key is refused, and says what to do where it is meant.
 
-t.test("a draw founds no sequence that differs from another one in the case of letters only", async (t) => {
+t.test("a draw doesn't create a sequence that differs from another only in letter case", async (t) => {
   const world = new World();
   world.configured("INV", {});
   world.number("Mixed-Case.1");
@@ -21,7 +21,7 @@ t.test("a draw founds no sequence that differs from another one in the case of l
   t.equal(world.number("INVOICE"), "INVOICE000001");
 });
 
-t.test("sequences from before are found, too, and both go on where both exist", async (t) => {
+t.test("the case check finds older sequences too, and both keep working if both exist", async (t) => {
   const world = new World();
   world.level = 1;
   for (const prefix of ["SG", "sg", "po"]) world.number(prefix);
@@ -54,7 +54,7 @@ t.test("a document dated years from today is refused, unless its sequence takes 
   t.equal(world.number("OLD", { documentDate: "1926-11-20" }), "OLD000001");
 });
 
-t.test("until all members know better, dates and letter case are nobody's business", async (t) => {
+t.test("date and letter case checks are off until all members are upgraded", async (t) => {
   const world = new World();
   world.level = 1;
   world.configured("INV", { anyDate: true });

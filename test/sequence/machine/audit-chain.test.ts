@@ -34,7 +34,7 @@ function toldIn(world: World): Map<string, string[]>[] {
   });
 }
 
-t.test("every prefix has a chain over exactly what its audit trail tells", async (t) => {
+t.test("each prefix's hash chain covers exactly the records in its audit trail", async (t) => {
   let long = 0;
   const property = fc.asyncProperty(fc.array(arbitraryEntry, { maxLength: 25, size: "max" }), async (entries) => {
     const world = new World();
@@ -74,7 +74,7 @@ t.test("every prefix has a chain over exactly what its audit trail tells", async
   t.ok(long > 30, "chains had links");
 });
 
-t.test("below level 3 there are no chains, and they begin with the first entry of it", async (t) => {
+t.test("hash chains start with the first entry at level 3", async (t) => {
   const world = new World();
   world.level = 2;
   world.entry([draw("SG"), batch("SG", 3), draw("INV")]);
@@ -91,7 +91,7 @@ t.test("below level 3 there are no chains, and they begin with the first entry o
   t.match(await kept(), [{}, {}, {}, { key: "m1/a/SG/0000000000000003", value: /^0a20/ }, { key: "m1/h/SG" }]);
 });
 
-t.test("a record is written as it always was: chains would break", (t) => {
+t.test("a record's serialization never changes, because that would break the chains", (t) => {
   const world = new World();
   const provenance = { ...NOBODY, principal: "key:erp", clientId: 'a "till"' };
   const zone = { timeZone: "Etc/GMT-1", zoneTransitions: [{ from: 0, offsetSeconds: 3600 }] };
@@ -115,7 +115,7 @@ t.test("a record is written as it always was: chains would break", (t) => {
   t.end();
 });
 
-t.test("settings are called as callers call them", (t) => {
+t.test("audit records use the public names of settings", (t) => {
   const told = { messageId: "1-0", kind: "configured", prefix: "A", provenance: NOBODY } as const;
   for (const name of SETTING_NAMES) {
     const { change } = JSON.parse(

@@ -123,7 +123,7 @@ t.test("time bounds hold in both orders, also where the cluster's clock was set 
   }
 });
 
-t.test("a time far down a long journal is found at once", async (t) => {
+t.test("a time deep in a long journal is found without a full scan", async (t) => {
   const world = new World();
   const start = world.time;
   for (let entry = 0; entry < 3000; entry++) {
@@ -138,7 +138,7 @@ t.test("a time far down a long journal is found at once", async (t) => {
   }
 });
 
-t.test("a document is found at once in a long journal, in one sequence and in all", async (t) => {
+t.test("a document in a long journal is found without a full scan, in one sequence or in all", async (t) => {
   const world = new World();
   world.number("A", { documentRef: "order-1" });
   world.number("B", { documentRef: "order-1" });
@@ -197,7 +197,7 @@ t.test("a document shows what it drew, lost and had confirmed", async (t) => {
   t.same(idsOf((await all(world, { filter, newestFirst: true })).records), ["5-0", "3-0", "1-0"]);
 });
 
-t.test("who follows the journal always has a place to go on from, and gets each record once", async (t) => {
+t.test("a journal follower always gets a resume offset, and each record once", async (t) => {
   const world = new World();
   t.match(await events(world), { records: [], next: "0-0", isMore: false, appliedIndex: 0 });
   t.match(await events(world, { after: "latest" }), { records: [], next: "0-0" });
@@ -213,7 +213,7 @@ t.test("who follows the journal always has a place to go on from, and gets each 
   t.match(await events(world, { after: "2-1", prefix: "LATER" }), { records: [{ messageId: "3-0" }], next: "3-0" });
 });
 
-t.test("a follower's place holds over an installed snapshot, and over a restart", async (t) => {
+t.test("a follower's offset survives a snapshot install and a restart", async (t) => {
   const [behind, ahead] = [new World(), new World()];
   for (let entry = 0; entry < 200; entry++) {
     const commands = [draw("A"), draw("B")];
@@ -240,7 +240,7 @@ t.test("a follower's place holds over an installed snapshot, and over a restart"
   t.same(seen, idsOf((await all(ahead, { limit: 1000 })).records));
 });
 
-t.test("every number that was handed out is named once, from wherever the reader goes on", async (t) => {
+t.test("every issued number is reported once, wherever the reader resumes", async (t) => {
   const world = new World();
   world.configured("S", { template: "{PREFIX}{YYYY}-{SEQ}{CHECK:luhn}", step: 5, gapPolicy: "reuse" });
   const expected: string[] = [];

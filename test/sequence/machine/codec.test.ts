@@ -194,7 +194,7 @@ function withNormalForms(one: Command): Command {
   return composed === undefined || decomposed === undefined ? one : { ...one, composed, decomposed };
 }
 
-t.test("a command comes back from its bytes as it was", (t) => {
+t.test("a command round-trips through its encoding", (t) => {
   holds(
     t,
     fc.property(command, (one) => {
@@ -213,7 +213,7 @@ t.test("the prefix is found without decoding the rest", (t) => {
   t.end();
 });
 
-t.test("every kind of command has a name of its own for its results: records are told apart by it", (t) => {
+t.test("every command kind has its own result name, which distinguishes its records", (t) => {
   const results = Object.values(COMMANDS).map(({ result }) => result);
   t.equal(new Set(results).size, results.length);
   t.end();
@@ -226,7 +226,7 @@ t.test("empty fields cost nothing", (t) => {
   t.end();
 });
 
-t.test("a number that is no safe integer from 0 on never gets into a log", (t) => {
+t.test("negative and unsafe integers never get into the log", (t) => {
   for (const count of [-1, 1.5, Number.NaN, 2 ** 53]) {
     t.throws(() => encodeCommand(batch("SG", count)), /safe integer/);
     t.throws(() => encodeCommand(reset("SG", count)), /safe integer/);
@@ -236,13 +236,13 @@ t.test("a number that is no safe integer from 0 on never gets into a log", (t) =
   t.end();
 });
 
-t.test("bytes that are no command are a broken invariant", (t) => {
+t.test("undecodable command bytes are a broken invariant", (t) => {
   t.throws(() => decodeCommand(new Uint8Array(0)), /a kind that this node knows/);
   t.equal(prefixOfCommand(new Uint8Array(0)), undefined);
   t.end();
 });
 
-t.test("a record tells what the journal needs, and is never empty", (t) => {
+t.test("a record has what the journal needs, and is never empty", (t) => {
   const world = new World();
   const kept = (one: Command) => decodeResult(world.entry([one]).records[0] ?? new Uint8Array(0));
   t.match(kept(seed()), { $case: "seeded" });

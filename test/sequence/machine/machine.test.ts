@@ -116,7 +116,7 @@ interface Row {
   value: number;
 }
 
-t.test("a table keeps what was not flushed, however many rows pass through it", (t) => {
+t.test("a table keeps unflushed rows, however many rows pass through it", (t) => {
   holds(
     t,
     fc.property(
@@ -150,7 +150,7 @@ t.test("a table keeps what was not flushed, however many rows pass through it", 
   t.end();
 });
 
-t.test("an hour that a refusal saw pass is remembered over a restart", async (t) => {
+t.test("an hour that elapsed at a refused entry is remembered across a restart", async (t) => {
   const steady = new World();
   const shaken = new World();
   for (const world of [steady, shaken]) {

@@ -7,7 +7,7 @@ async function find(world: World, fullNumber: string, prefix?: string) {
   return answer.numbers.map(({ counter, draw }) => ({ prefix: draw.prefix, counter, messageId: draw.messageId }));
 }
 
-t.test("a full number tells its draw: who, when, for which document", async (t) => {
+t.test("a full number leads to its draw: who, when, and for which document", async (t) => {
   const world = new World();
   world.configured("RE", { template: "%s-%04d-%05d", resetRule: "yearly" });
   world.drawn(batch("RE", 16));
@@ -40,7 +40,7 @@ t.test("numbers are found among many draws in one entry, after a restart, and wh
   t.same(await find(world, "P000024"), [], "it lies between two numbers");
 });
 
-t.test("where two sequences write the same text, both are told, and the prefix chooses", async (t) => {
+t.test("if two sequences write the same text, both are returned unless a prefix is given", async (t) => {
   const world = new World();
   world.configured("1", { template: "1{SEQ:8}" });
   world.configured("10", { template: "10{SEQ:7}" });

@@ -16,7 +16,7 @@ function outcomesOf(world: World, index: number): unknown[] {
   );
 }
 
-t.test("the journal tells the very result of every command, whatever came later", async (t) => {
+t.test("the journal returns each command's original result, whatever happened later", async (t) => {
   const kinds = new Map<string, number>();
   const history = fc.array(fc.tuple(arbitraryEntry, fc.constantFrom("go on", "go on", "restart", "reload")), {
     minLength: 1,
@@ -46,7 +46,7 @@ t.test("the journal tells the very result of every command, whatever came later"
   }
 });
 
-t.test("a number is told in the form that it was given, not in that of today", async (t) => {
+t.test("a number is reported in the format it was issued in, not the current one", async (t) => {
   const world = new World();
   world.configured("INV", { template: "%s%d-%04d", resetRule: "yearly" });
   const first = world.drawn(batch("INV", 3, { idempotencyKey: "k" }));

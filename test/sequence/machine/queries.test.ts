@@ -25,7 +25,7 @@ function audit(world: World, prefix: string, more: { after?: string; limit?: num
   return ask(world, { kind: "audit", prefix, after: "", limit: 100, filter: {}, ...more });
 }
 
-t.test("a prefix that was never used is absent, for every question", async (t) => {
+t.test("every query reports an unused prefix as absent", async (t) => {
   const world = new World();
   t.same(await world.query({ kind: "status", prefix: "SG", scope: NOWHERE }), { kind: "absent" });
   t.same(await world.query({ kind: "definition", prefix: "SG" }), { kind: "absent" });
@@ -33,7 +33,7 @@ t.test("a prefix that was never used is absent, for every question", async (t) =
   t.same(await world.query({ kind: "audit", prefix: "SG", after: "", limit: 1, filter: {} }), { kind: "absent" });
 });
 
-t.test("a status shows where the series of today stands, and the total of all", async (t) => {
+t.test("a status shows the current series' position and the total across all series", async (t) => {
   const world = new World();
   world.configured("INV", { template: "%s%d-%04d", resetRule: "yearly", step: 2 });
   t.match(await status(world, "INV"), {
@@ -107,7 +107,7 @@ t.test("definitions come in pages by prefix, the newest state of each", async (t
   t.match(await ask(world, { kind: "definition", prefix: "A0" }), { definition: { version: 2, explicit: true } });
 });
 
-t.test("the audit trail tells who did what, in order, and leaves out what had no effect", async (t) => {
+t.test("the audit trail lists who did what, in order, and omits commands that had no effect", async (t) => {
   const world = new World();
   world.entry([
     configure("INV", {
@@ -219,7 +219,7 @@ t.test("pages of the audit trail join without a gap or a repeat, across checkpoi
   }
 });
 
-t.test("filters let through what fits, and a filter that lets nothing through still comes to an end", async (t) => {
+t.test("filters return matching records, and a filter that matches nothing still terminates", async (t) => {
   const world = new World();
   const start = world.time;
   for (let entry = 0; entry < 600; entry++) {
@@ -246,13 +246,13 @@ t.test("filters let through what fits, and a filter that lets nothing through st
   t.same((await audit(world, "P", { filter: { clientId: "c2" }, after: "598-0" })).records, []);
 });
 
-t.test("a cursor that is no message id gives an empty page", async (t) => {
+t.test("a cursor that isn't a message id gives an empty page", async (t) => {
   const world = new World();
   world.number("P");
   t.same(await audit(world, "P", { after: "soon" }), { kind: "audit", records: [], next: undefined });
 });
 
-t.test("audit pages are read one at a time, and in slices: whoever asks, the node can do other work", async (t) => {
+t.test("audit pages are read one at a time and in slices, so the node can do other work", async (t) => {
   const world = new World();
   for (let block = 0; block < 40; block++) world.entry(Array.from({ length: 20 }, () => draw("SG")));
   let running = 0;

@@ -27,7 +27,7 @@ async function worldOf(sequences: number): Promise<World> {
   return world;
 }
 
-t.test("a number is looked for in the sequences that may have written it, however many there are", async (t) => {
+t.test("a number search reads only sequences that could have written it, however many there are", async (t) => {
   const question: Query = { kind: "number", fullNumber: "C7-0001", prefix: undefined };
   const [few, many] = [await readsFor(await worldOf(10), question), await readsFor(await worldOf(500), question)];
   t.match(few.answer, { numbers: [{ fullNumber: "C7-0001" }] });
@@ -35,7 +35,7 @@ t.test("a number is looked for in the sequences that may have written it, howeve
   t.equal(many.keys.length, few.keys.length);
 });
 
-t.test("the first new definition after a start is held against its neighbours only", async (t) => {
+t.test("the first new definition after a start is checked only against its neighbours", async (t) => {
   const definitions = [{ ...defaultDefinition("C7-0", 0), template: "{PREFIX}{SEQ:3}" }];
   const { keys, answer } = await readsFor(await worldOf(500), { kind: "sharedNumbers", definitions });
   t.match(answer, { shared: [{ prefix: "C7-" }] });
@@ -65,7 +65,7 @@ t.test("a page of gaps reads each entry of the journal once", async (t) => {
   );
 });
 
-t.test("numbers that are named at the same time are looked up together, in one reading of their entry", async (t) => {
+t.test("concurrent number lookups share one read of their entry", async (t) => {
   const world = new World();
   world.entry(Array.from({ length: 100 }, () => draw("P")));
   await world.restart();
@@ -101,7 +101,7 @@ t.test("numbers that are named at the same time are looked up together, in one r
   t.ok(pauses <= 200, "none waits for those before it");
 });
 
-t.test("who has a number now is told without all who had it before", async (t) => {
+t.test("a number's current holder is found without reading all earlier holders", async (t) => {
   const world = new World();
   world.configured("P", { gapPolicy: "reuse" });
   for (let hands = 0; hands < 50; hands++) {
@@ -120,7 +120,7 @@ t.test("who has a number now is told without all who had it before", async (t) =
   t.match(numbersIn(await readsFor(world, { ...question, drawsMost: 2 })), [{}, { draw: { documentRef: "last" } }]);
 });
 
-t.test("whoever draws released numbers passes over reserved ones once", async (t) => {
+t.test("drawing released numbers skips reserved ones only once", async (t) => {
   const world = new World();
   world.configured("P", { gapPolicy: "reuse" });
   world.entry(Array.from({ length: 1000 }, (_, place) => reserve("P", DAY_MS + place)));
@@ -158,7 +158,7 @@ t.test("whoever draws released numbers passes over reserved ones once", async (t
   t.equal(world.number("P"), "P000001");
 });
 
-t.test("a reading ends with its caller, and those who wait behind it go on", async (t) => {
+t.test("a read is cancelled when its caller leaves, and queued reads proceed", async (t) => {
   const world = new World();
   world.entry(Array.from({ length: 200 }, () => draw("P")));
   world.entry(Array.from({ length: 200 }, (_, place) => voided("P", place + 1)));
@@ -182,7 +182,7 @@ t.test("a reading ends with its caller, and those who wait behind it go on", asy
   t.ok(pauses > 4, "the node does other things in between");
 });
 
-t.test("a page of an export ends where it becomes long, and the next one goes on", async (t) => {
+t.test("an export page is cut when it grows too large, and the next page continues from there", async (t) => {
   const world = new World();
   const provenance = { principal: "a", clientId: "x".repeat(200), generatedBy: "", correlationId: "", requestId: "" };
   for (let entry = 0; entry < 20; entry++) world.entry(Array.from({ length: 100 }, () => draw("P", { provenance })));
@@ -200,7 +200,7 @@ t.test("a page of an export ends where it becomes long, and the next one goes on
   t.ok(lengths.length > 2 && Math.max(...lengths) < 400_000, lengths.join(" "));
 });
 
-t.test("a preview names what is drawn then: released numbers first, and none where a draw is refused", async (t) => {
+t.test("a preview matches the next draw: released numbers first, and none if it would be rejected", async (t) => {
   const world = new World();
   world.configured("P", { gapPolicy: "reuse", maximum: 7 });
   for (let count = 0; count < 5; count++) world.number("P");

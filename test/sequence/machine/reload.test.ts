@@ -5,7 +5,7 @@ import type { AuditRecord } from "../../../src/sequence/query.js";
 import { arbitraryEntry } from "../arbitrary-entries.js";
 import { batch, DAY_MS, draw, NOWHERE, seed, World } from "../world.js";
 
-t.test("after a snapshot was installed nothing is left of what was in memory", async (t) => {
+t.test("installing a snapshot discards all in-memory state", async (t) => {
   const world = new World();
   const other = new World();
   for (const each of [world, other]) each.configured("SG", { padding: 4 });
@@ -27,7 +27,7 @@ t.test("after a snapshot was installed nothing is left of what was in memory", a
   });
 });
 
-t.test("a machine that installed another's rows goes on as that one does", async (t) => {
+t.test("a machine that installed another's snapshot behaves identically", async (t) => {
   const entries = fc.array(arbitraryEntry, { maxLength: 12, size: "max" });
   const property = fc.asyncProperty(entries, entries, entries, async (behind, ahead, later) => {
     const one = new World();
@@ -50,7 +50,7 @@ t.test("a machine that installed another's rows goes on as that one does", async
 });
 
 t.test(
-  "a page of the audit trail that was being read goes on over an installed snapshot, and tells nothing wrong",
+  "reading a page of the audit trail continues, and stays correct, when a snapshot is installed midway",
   async (t) => {
     const world = new World();
     const other = new World();
@@ -102,7 +102,7 @@ t.test("status, preview and definitions are those of the installed snapshot at o
   });
 });
 
-t.test("a sweep that was under way deletes nothing that lives in the installed snapshot", async (t) => {
+t.test("a sweep in progress deletes nothing that is live in the installed snapshot", async (t) => {
   const world = new World();
   const other = new World();
   for (const each of [world, other]) {

@@ -4,7 +4,7 @@ import { draw, takeOver, World } from "../world.js";
 const YEARLY = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" } as const;
 const LAST_YEAR = { documentDate: "2025-12-31" };
 
-t.test("a series counts on behind the numbers that it took over, and knows their documents", async (t) => {
+t.test("a series continues after its imported numbers, and knows their documents", async (t) => {
   const world = new World();
   world.configured("INV", YEARLY);
   t.match(world.apply(takeOver("INV", 1, { ...LAST_YEAR, count: 3 })), { kind: "takenOver", repeated: false });
@@ -27,7 +27,7 @@ t.test("a series counts on behind the numbers that it took over, and knows their
   });
 });
 
-t.test("what was taken over before changes nothing when it is sent again", (t) => {
+t.test("importing the same numbers again changes nothing", (t) => {
   const world = new World();
   world.configured("INV", YEARLY);
   const commands = [
@@ -50,7 +50,7 @@ t.test("what was taken over before changes nothing when it is sent again", (t) =
   t.end();
 });
 
-t.test("no number is taken over that would leave a gap, be there twice or be of the far future", (t) => {
+t.test("an import rejects numbers that would leave a gap, be duplicates or be dated far in the future", (t) => {
   const world = new World();
   t.match(world.refused(takeOver("INV", 1)), { code: "NOT_FOUND" });
   world.configured("INV", YEARLY);
@@ -68,7 +68,7 @@ t.test("no number is taken over that would leave a gap, be there twice or be of 
   t.end();
 });
 
-t.test("old numbers of any date do not hold up documents that are numbered in the order of their dates", (t) => {
+t.test("imported numbers of any date don't block chronological draws", (t) => {
   const world = new World();
   world.configured("INV", { template: "{PREFIX}{SEQ:4}", chronological: true });
   world.apply(takeOver("INV", 1, { documentDate: "2026-11-19" }));

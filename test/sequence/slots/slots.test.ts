@@ -46,7 +46,7 @@ t.test("the lowest released number is handed out first under `reuse`, and stays 
   t.end();
 });
 
-t.test("a contiguous batch passes released numbers by; another one begins with them", (t) => {
+t.test("a contiguous batch skips released numbers; a non-contiguous one uses them first", (t) => {
   const world = reusing();
   world.drawn(batch("INV", 3));
   world.apply(release({ prefix: "INV", counter: 2 }));
@@ -55,7 +55,7 @@ t.test("a contiguous batch passes released numbers by; another one begins with t
   t.end();
 });
 
-t.test("release ends what documents and keys answer: the same request draws anew", (t) => {
+t.test("a release clears document and key replays, so the same request draws again", (t) => {
   const world = reusing();
   const request = draw("INV", { documentRef: "SO-1", idempotencyKey: "k" });
   t.same(fullNumbers(world.drawn(request)), ["INV000001"]);
@@ -67,7 +67,7 @@ t.test("release ends what documents and keys answer: the same request draws anew
   t.end();
 });
 
-t.test("a batch of which a part was released is no answer any more, and says which part", (t) => {
+t.test("a partly released batch is no longer replayed, and the error names the released part", (t) => {
   const world = reusing();
   const request = batch("INV", 3, { documentRef: "SO-1", idempotencyKey: "k", contiguous: false });
   world.drawn(request);
@@ -79,7 +79,7 @@ t.test("a batch of which a part was released is no answer any more, and says whi
   t.end();
 });
 
-t.test("who releases a number by its draw does not touch what others have by now", (t) => {
+t.test("releasing a number by its draw doesn't affect a later holder", (t) => {
   const world = reusing();
   const first = world.drawn(draw("INV"));
   const mine = release({ prefix: "INV", counter: 1, messageId: first.messageId });
@@ -104,7 +104,7 @@ t.test("void is final, and a confirmed number is never released", (t) => {
   t.end();
 });
 
-t.test("what was never drawn, or was passed over, is nobody's to settle", (t) => {
+t.test("numbers that were skipped or never drawn can't be settled", (t) => {
   const world = reusing();
   world.drawn(draw("INV"));
   world.reset("INV", 5);
@@ -115,7 +115,7 @@ t.test("what was never drawn, or was passed over, is nobody's to settle", (t) =>
   t.end();
 });
 
-t.test("a reservation that runs out gives its numbers back by the next draw, whatever a node sweeps", (t) => {
+t.test("an expired reservation returns its numbers by the next draw, regardless of sweeps", (t) => {
   const world = reusing();
   const { messageId, expiresAt } = reserved(world, 1000, { count: 2 });
   t.equal(expiresAt, world.time + 1000);
@@ -132,7 +132,7 @@ t.test("a reservation that runs out gives its numbers back by the next draw, wha
   t.end();
 });
 
-t.test("the cluster's time set back brings no reservation to life again", (t) => {
+t.test("setting the cluster's clock back doesn't revive an expired reservation", (t) => {
   const world = reusing();
   const { messageId } = reserved(world, 60_000);
   world.time += 60_000;
@@ -191,7 +191,7 @@ t.test("late numbers are gap-free and chronological, though some documents are a
   t.end();
 });
 
-t.test("numbers of another period come back to that period only", (t) => {
+t.test("numbers released from another period are reused only in that period", (t) => {
   const world = new World();
   world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", gapPolicy: "reuse" });
   world.drawn(batch("INV", 3, { documentDate: "2026-05-01" }));
@@ -202,7 +202,7 @@ t.test("numbers of another period come back to that period only", (t) => {
   t.end();
 });
 
-t.test("after a recovery no released number comes back: it may have been drawn again in what was lost", (t) => {
+t.test("released numbers aren't reused after a recovery, as lost entries may have redrawn them", (t) => {
   const world = reusing();
   world.drawn(batch("INV", 5));
   t.same(reserved(world, 1000).ranges, [{ first: 6, last: 6 }]);
@@ -243,7 +243,7 @@ t.test("bad reservations name the field and what was expected", (t) => {
   t.end();
 });
 
-t.test("until all members know these commands, nobody may give them", (t) => {
+t.test("settle commands are rejected until all members support them", (t) => {
   const world = reusing();
   world.drawn(batch("INV", 3));
   world.level = 2;

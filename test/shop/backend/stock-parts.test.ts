@@ -42,7 +42,7 @@ t.test("a long list goes into the log in parts, and each item has its outcome", 
   );
 });
 
-t.test("where a part fails, those before it stay done, and nothing is claimed of the others", async (t) => {
+t.test("if a part fails, earlier parts stay applied and no outcome is claimed for the rest", async (t) => {
   const { stock } = shelf(2);
   const outcomes = await stock.change(creation);
   const refusals = outcomes.map(({ refusal }) => refusal);

@@ -10,7 +10,7 @@ function left(centre: LoneReplica): number {
 }
 
 t.test(
-  "a store that is cut off sells its share and no more, restarts with what it sold, and settles once",
+  "a disconnected store sells no more than its share, keeps its sales across a restart, and settles them once",
   async (t) => {
     const centre = await centralNodeWith(4);
     const directory = t.testdir();
@@ -53,7 +53,7 @@ t.test(
   },
 );
 
-t.test("a sale whose answer is lost with the line is made once", async (t) => {
+t.test("a sale whose response is lost with the connection is made once", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -68,7 +68,7 @@ t.test("a sale whose answer is lost with the line is made once", async (t) => {
   await store.stop();
 });
 
-t.test("while nobody knows what became of a sale, no answer says that it was not made", async (t) => {
+t.test("a sale with an unknown outcome is never reported as not made", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -83,7 +83,7 @@ t.test("while nobody knows what became of a sale, no answer says that it was not
   await store.stop();
 });
 
-t.test("without a share a store that is cut off shows what it last heard, and sells nothing", async (t) => {
+t.test("a disconnected store without a share shows its last known stock and sells nothing", async (t) => {
   const centre = await centralNodeWith(0);
   const store = await openStore(t, centre, t.testdir());
   await until(async () => (await store.call("GET", "/health")).status === 200);
@@ -99,7 +99,7 @@ t.test("without a share a store that is cut off shows what it last heard, and se
   await store.stop();
 });
 
-t.test("two nodes are not one store while it has a share", async (t) => {
+t.test("two nodes can't act as the same store while it has a share", async (t) => {
   const centre = await centralNodeWith(4);
   const directory = t.testdir();
   const one = await openStore(t, centre, join(directory, "one"));
@@ -130,7 +130,7 @@ t.test("what a store sells is settled in another cluster, too, where its journal
   }
 });
 
-t.test("a sale that is repeated while it is written is not confirmed before it is on the disk", async (t) => {
+t.test("a sale retried during its write isn't confirmed until it is on disk", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));

@@ -10,7 +10,7 @@ import { centralNodeWith, openStore } from "./lone-store.js";
 
 const TAKEN = { status: 409, body: { errorType: "invalid_idempotency_key", errorMessage: /take a new key/ } };
 
-t.test("at a store a key stands for one sale, whether the line is whole, broken or mended", async (t) => {
+t.test("at a store, a key identifies one sale, whether connected, disconnected or reconnected", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -39,7 +39,7 @@ t.test("at a store a key stands for one sale, whether the line is whole, broken 
   await store.stop();
 });
 
-t.test("while nobody knows what became of a sale, another one under its key is not made either", async (t) => {
+t.test("while a sale's outcome is unknown, another sale with its key isn't made", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -76,7 +76,7 @@ t.test("a sale whose answer was lost stays in doubt until the cluster has answer
   await store.stop();
 });
 
-t.test("pages of other sites sell nothing at a store's page", async (t) => {
+t.test("cross-site pages can't make sales through a store's page", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "a", numberSequence: "INV" };
@@ -92,7 +92,7 @@ t.test("pages of other sites sell nothing at a store's page", async (t) => {
   await store.stop();
 });
 
-t.test("the key that is built in ends with the cluster's first key, and a store takes that one", async (t) => {
+t.test("the cluster's first key disables the built-in key, and a store accepts the new one", async (t) => {
   const centre = await centralNodeWith(4);
   let ring = new KeyRing([], false);
   const held = new ReplicatedKeys(

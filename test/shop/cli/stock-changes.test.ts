@@ -75,7 +75,7 @@ t.test("a list that was exported can be changed and read again, as CSV, xlsx and
   t.match((await readFile(join(folder, "stock.csv"), "utf8")).split("\r\n")[1], /^'=0012,/);
 });
 
-t.test("what a list may mean in two ways is refused with its line", async (t) => {
+t.test("an ambiguous list is rejected with the line number", async (t) => {
   const { load, write } = await start(t);
   for (const [list, message] of [
     ["sku,price\nA,1.234\n", /line 2: product A: price: expected two decimals.*found 1.234/],

@@ -36,7 +36,7 @@ t.test("the old system's file is read, and written again as it was", async (t) =
   t.match(await folio([...read, "admin-demo"]), { code: 2, stderr: /product X: available/ });
 });
 
-t.test("whoever asks a node's REST port for stock is told which port has it", async (t) => {
+t.test("a stock command sent to a node's REST port is told which port to use", async (t) => {
   const { app } = await startTestServer(t);
   const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   const refused = { code: 2, stderr: /is a node's REST port.*INVENTORY_PORT=8090 npm start/s };
@@ -44,7 +44,7 @@ t.test("whoever asks a node's REST port for stock is told which port has it", as
   t.match(await folio(`stock import --samples --server ${server} --api-key admin-demo`), refused);
 });
 
-t.test("a hundred samples are there for the asking", async (t) => {
+t.test("stock import --samples loads 100 sample products", async (t) => {
   const server = await stockAt(t);
   t.match(await folio(`stock import --samples --api-key admin-demo --server ${server}`), { stdout: /^100 of 100/ });
   const { stdout } = await folio(`stock export --server ${server}`);

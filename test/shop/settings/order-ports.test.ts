@@ -1,7 +1,7 @@
 import t from "tap";
 import { loadConfig } from "../../../src/node/config/config.js";
 
-t.test("users and orders have ports of their own, with limits under the old names", (t) => {
+t.test("users and orders have their own ports, with limits under the legacy names", (t) => {
   const { orders } = loadConfig({
     USERS_PORT: "8081",
     ORDERS_PORT: "8082",
@@ -29,7 +29,7 @@ t.test("users and orders have ports of their own, with limits under the old name
   t.end();
 });
 
-t.test("callers log in where both secrets are set, and never with a secret that everybody knows", (t) => {
+t.test("login is enabled when both secrets are set, and never with a well-known secret", (t) => {
   const secrets = { AUTH_JWT_SECRET: "0123456789abcdef0123456789abcdef", AUTH_CLIENT_SECRET: "s" };
   const { login } = loadConfig({ ...secrets, AUTH_CLIENT_ROLES: "admin, user" }).orders;
   t.match(login, { clientId: "admin", clientRoles: ["admin", "user"], lifetimeMinutes: 60, serviceRoles: ["service"] });

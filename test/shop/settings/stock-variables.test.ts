@@ -2,7 +2,7 @@ import t from "tap";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { fault } from "../../node/config/config-fault.js";
 
-t.test("a port for stock brings its limits, by the names that they had", async (t) => {
+t.test("the stock port's limits are set by their legacy variable names", async (t) => {
   const preset = {
     port: 8081,
     metricsPort: undefined,
@@ -38,7 +38,7 @@ t.test("a store has a port, and a page if it is given one", async (t) => {
   t.equal(fault({ STORE_ID: "a store" }).variable, "STORE_ID");
 });
 
-t.test("what cannot be read, or is taken, is named", async (t) => {
+t.test("an invalid value or a port conflict names the variable", async (t) => {
   for (const [name, value] of [
     ["INVENTORY_PORT", "x"],
     ["INVENTORY_PORT", "65536"],

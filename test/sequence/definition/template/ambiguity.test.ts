@@ -92,7 +92,7 @@ t.test("with a template that can be read back, different values never write the 
   t.end();
 });
 
-t.test("what a template of one width writes with one counter, it writes with no other counter at any width", (t) => {
+t.test("a template never writes the same number for two counters, whatever the counter width", (t) => {
   holds(
     t,
     fc.property(items, fc.array(values, { minLength: 100, maxLength: 100 }), (template, many) => {
@@ -156,7 +156,7 @@ t.test("two templates that cannot coincide write no number in common", (t) => {
   t.end();
 });
 
-t.test("templates coincide where a number can be found that both write", (t) => {
+t.test("templates are reported as overlapping if both can write the same number", (t) => {
   const plain = (...parts: TemplateItem[]): Writings => ({ items: parts, digits: { least: 1, most: 16 } });
   const number: TemplateItem = { kind: "counter", width: 0 };
   const year: TemplateItem = { kind: "date", token: "YYYY" };

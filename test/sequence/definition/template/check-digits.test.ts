@@ -13,7 +13,7 @@ t.test("check digits are those of the published examples", (t) => {
   t.end();
 });
 
-t.test("characters that an algorithm does not know are passed over", (t) => {
+t.test("check digit algorithms skip characters that they don't support", (t) => {
   t.equal(checkDigits("luhn", "INV-7992/739871"), checkDigits("luhn", "7992739871"));
   t.equal(checkDigits("damm", "ö5-7 2"), "4");
   t.equal(checkDigits("mod97", "gb-1"), checkDigits("mod97", "GB1"));
@@ -22,7 +22,7 @@ t.test("characters that an algorithm does not know are passed over", (t) => {
   t.end();
 });
 
-t.test("one wrong digit never goes unnoticed", (t) => {
+t.test("a single wrong digit is always detected", (t) => {
   const digits = fc.stringMatching(/^\d{1,16}$/);
   holds(
     t,
@@ -42,7 +42,7 @@ t.test("one wrong digit never goes unnoticed", (t) => {
   t.end();
 });
 
-t.test("two neighbours swapped never go unnoticed with Damm and MOD 97-10", (t) => {
+t.test("Damm and MOD 97-10 detect every swap of adjacent digits", (t) => {
   holds(
     t,
     fc.property(

@@ -77,7 +77,7 @@ const start = fc.constantFrom(
 const FIRST_DAY = daysFromCivil({ year: 1972, month: 1, day: 1 });
 const LAST_DAY = daysFromCivil({ year: 2067, month: 12, day: 31 });
 
-t.test("tokens that are accepted for a reset rule write no two of its periods alike", (t) => {
+t.test("tokens accepted for a reset rule give each of its periods a distinct text", (t) => {
   let accepted = 0;
   let rejected = 0;
   holds(
@@ -153,7 +153,7 @@ t.test("numbers with these tokens are read back to their series", (t) => {
   t.end();
 });
 
-t.test("the years of two digits are those of one hundred", (t) => {
+t.test("two-digit years cover a single 100-year window", (t) => {
   const date = (year: number): CivilDate => ({ year, month: 4, day: 5 });
   const problem = (token: DateToken, year: number) => {
     const message = dateTextProblem(new Set([token]), date(year), APRIL_6);

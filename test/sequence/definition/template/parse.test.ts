@@ -37,7 +37,7 @@ t.test("fiscal years, sites and days are read from the number", (t) => {
   t.end();
 });
 
-t.test("a wrong check digit is no number", (t) => {
+t.test("a number with a wrong check digit doesn't parse", (t) => {
   const world = new World();
   world.configured("C", { template: "C{SEQ:4}{CHECK:luhn}" });
   const number = world.number("C");
@@ -81,7 +81,7 @@ const definition = fc.record({
 });
 const texts = fc.constantFrom("1", "a", "é", "12b", "a-b", "x/y", "𝄞");
 
-t.test("whatever a sequence writes is read back to where it was drawn", (t) => {
+t.test("every number that a sequence writes parses back to its series and counter", (t) => {
   let accepted = 0;
   const day = fc.constantFrom("1999-12-31", "2024-02-29", "2026-04-01", "2026-03-31", "2026-12-31");
   holds(

@@ -39,7 +39,7 @@ t.test("both notations write the same numbers", (t) => {
   t.end();
 });
 
-t.test("every token shows what it stands for", (t) => {
+t.test("every token renders its value", (t) => {
   t.equal(written("{YYYY}|{YY}|{MM}|{DD}|{DOY}|{WW}|{Q}|{FY}|{SEQ:3}", 5), "2026|26|11|20|324|47|4|2026|005");
   t.equal(written("{FY}-{SEQ}", 5, { fiscalYearStart: 4 }), "2027-5");
   t.equal(written("{SITE}/{PARTITION}/{TYPE}/{SEQ}", 5), "HQ/EU/CN/5");
@@ -47,7 +47,7 @@ t.test("every token shows what it stands for", (t) => {
   t.end();
 });
 
-t.test("the calendar year and the ISO week stand side by side, also where they belong to different years", (t) => {
+t.test("the calendar year and the ISO week can be combined, even when their years differ", (t) => {
   const render = numberRenderer(
     defined("W", { template: "{YYYY}-{WW}-{SEQ}" }),
     { year: 2027, month: 1, day: 1 },
@@ -73,7 +73,7 @@ t.test("a counter grows past its width, up to the last safe integer", (t) => {
   t.end();
 });
 
-t.test("without a template, the separator stands between prefix and counter", (t) => {
+t.test("without a template, the separator goes between the prefix and the counter", (t) => {
   t.equal(numberRenderer(defined("SG", {}), NOVEMBER_20, NOWHERE)(1), "SG000001");
   t.equal(numberRenderer(defined("SG", { separator: "-", padding: 3 }), NOVEMBER_20, NOWHERE)(1), "SG-001");
   t.equal(numberRenderer(defined("SG", { padding: 0 }), NOVEMBER_20, NOWHERE)(1), "SG1");
@@ -135,7 +135,7 @@ t.test("a template whose numbers cannot be read back is refused", (t) => {
   t.end();
 });
 
-t.test("the renderer that remembers writes what the plain one writes", (t) => {
+t.test("the caching renderer matches the plain one", (t) => {
   const renderers = new NumberRenderers();
   const definitions = ["{SITE}-{SEQ}", "{YYYY}{MM}-{SEQ:3}", "%s%05d", "{SEQ}{CHECK:luhn}"].map((template) =>
     defined("P", { template }),

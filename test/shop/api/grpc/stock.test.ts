@@ -29,7 +29,7 @@ function change(productId: string, delta: bigint, version: bigint, idempotencyKe
   return { change: { productId, delta, version, idempotencyKey }, storeId: "s1", numberSequence: "" };
 }
 
-t.test("stock changes over gRPC as it does on its port, and a number comes with it", async (t) => {
+t.test("stock changes work over gRPC as on the stock port, and can draw a number", async (t) => {
   const client = await stockClient(t);
   const wanted = { ...change("A", -2n, 1n, "k1"), numberSequence: "DN" };
   const changed = await responseOf((done) => client.changeStock(wanted, done));
@@ -52,7 +52,7 @@ t.test("stock changes over gRPC as it does on its port, and a number comes with 
   });
 });
 
-t.test("a key that is held to sequences changes stock together with a number only", async (t) => {
+t.test("a key restricted to sequences can change stock only together with a number", async (t) => {
   const limits = { prefixes: ["DN"], sites: [], callsPerMinute: 0 };
   const holder = { name: "shop", role: "operator", formerNames: [], limits };
   const find = (digest: string) => ({ id: digest.slice(0, 16), holder, key: { digest } });
@@ -78,7 +78,7 @@ t.test("a key that is held to sequences changes stock together with a number onl
   t.match(judged, { details: /has ended/ }, "with a number the log decides, which knows no such key here");
 });
 
-t.test("after the first key nobody changes stock without one, also where a node does not know of it yet", async (t) => {
+t.test("after the first key, stock changes need a key, even on a node that doesn't know of it yet", async (t) => {
   const replica = new LoneReplica(NEWEST_LEVEL);
   const { address } = await startTestServer(t, { plugins: [stockService(stockOf(replica))] });
   const client = new StockServiceClient(address, credentials.createInsecure());
@@ -132,7 +132,7 @@ t.test("refusals are statuses, and bad input names its field", async (t) => {
   });
 });
 
-t.test("every change is watched, from whichever offset on", async (t) => {
+t.test("a watch delivers every change, from any offset", async (t) => {
   const client = await stockClient(t);
   const stream = client.watchStock({ offset: 1n });
   stream.on("error", () => undefined);
@@ -147,7 +147,7 @@ t.test("every change is watched, from whichever offset on", async (t) => {
   t.match(refused, { code: status.FAILED_PRECONDITION, details: /next event, which is 3/ });
 });
 
-t.test("a key and a version count over gRPC, too", async (t) => {
+t.test("idempotency keys and versions work over gRPC too", async (t) => {
   const client = await stockClient(t);
   await responseOf((done) => client.changeStock(change("A", -1n, 1n, "k1"), done));
   const other = await errorOf((done) => client.changeStock(change("B", -1n, 1n, "k1"), done));

@@ -74,7 +74,7 @@ t.test("stock is topped up, counted and moved between stores, and its history te
   t.match((await ask("GET", "stock/changes?from=2027-01-01T00:00:00Z")).body, { data: [] });
 });
 
-t.test("whoever waits is not cut off as one who says nothing", async (t) => {
+t.test("a long poll isn't cut off by the idle socket timeout", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["A", 1]);
   const { app } = edge;
@@ -86,7 +86,7 @@ t.test("whoever waits is not cut off as one who says nothing", async (t) => {
   t.match(await answer.json(), { success: true, data: [] });
 });
 
-t.test("what cannot be meant is refused, and says what was expected", async (t) => {
+t.test("invalid stock changes are rejected with what was expected", async (t) => {
   const ask = await start(t);
   await ask("POST", "products", LAMP);
   for (const [body, message] of [
@@ -110,7 +110,7 @@ t.test("what cannot be meant is refused, and says what was expected", async (t) 
   }
 });
 
-t.test("until the cluster has reached level 5 stock is not counted, and products are made as before", async (t) => {
+t.test("below level 5, stock counts are unavailable and products are created as before", async (t) => {
   const ask = await start(t, 4);
   t.match(await ask("POST", "products", LAMP), { status: 201 });
   t.match(await ask("POST", "stock/changes", { product_id: "SKU-1", counted: 1 }), { status: 503 });

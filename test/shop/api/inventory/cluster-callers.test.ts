@@ -50,7 +50,7 @@ const UPDATES = "/v1/inventory/updates";
 const lamp = { products: [{ productId: "A", name: "Lamp", available: 5, price: 1 }] };
 const one = (version: number) => ({ productId: "A", delta: -1, version, idempotencyKey: `k${version}` });
 
-t.test("tokens and keys of the cluster count at the port for stock, with their roles and limits", async (t) => {
+t.test("cluster tokens and keys work on the stock port, with their roles and limits", async (t) => {
   const { asked, lines } = await start(t);
   const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
   const create = "/v1/admin/products/create";
@@ -95,7 +95,7 @@ t.test("tokens and keys of the cluster count at the port for stock, with their r
   ]);
 });
 
-t.test("a key that ends while its change is on its way has a line, too", async (t) => {
+t.test("a change whose key is revoked in flight is logged as refused", async (t) => {
   const { asked, lines, replica } = await start(t);
   replica.sequence.tables.putKeyRing(new KeyRing([], true));
   const refused = await asked("POST", UPDATES, { "x-api-key": "erp" }, one(1));

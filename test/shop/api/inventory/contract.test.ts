@@ -8,7 +8,7 @@ import { create, startStockServer } from "./stock-edge.js";
 const UPDATES = "/v1/inventory/updates";
 const TIME = "2026-11-20T08:00:00.000Z";
 
-t.test("a single update answers with what is not empty, in compact JSON that ends a line", async (t) => {
+t.test("a single update returns its non-empty fields as compact JSON with a trailing newline", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["SKU-001", 5]);
   const update = { storeId: "s1", productId: "SKU-001", delta: -2, version: 1, idempotencyKey: "a", unknown: true };
@@ -56,7 +56,7 @@ t.test("refusals say why by errorType; the status depends on the version that wa
   }
 });
 
-t.test("of many updates that name one version, one is applied, and the others hear the present one", async (t) => {
+t.test("of concurrent updates to one version, one is applied and the rest get the current version", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["SKU-002", 5]);
   const answers = await Promise.all(
@@ -68,7 +68,7 @@ t.test("of many updates that name one version, one is applied, and the others he
   t.equal(answers.filter(({ status, body }) => status === 409 && body["newVersion"] === 2).length, 9);
 });
 
-t.test("the old system's load script meets what it hoped for", async (t) => {
+t.test("the legacy load script gets the results it expects", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["SKU-001", 5], ["SKU-002", 5], ["SKU-003", 5]);
   const times = (count: number, call: (place: number) => object) =>
@@ -97,7 +97,7 @@ t.test("the old system's load script meets what it hoped for", async (t) => {
   );
 });
 
-t.test("items of a batch are each on their own, and all their fields are there", async (t) => {
+t.test("batch items are independent, and each result has all its fields", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["A", 1]);
   const updates = [
@@ -113,7 +113,7 @@ t.test("items of a batch are each on their own, and all their fields are there",
   ]);
 });
 
-t.test("products come by id, page by page, and bad values of a query fall back", async (t) => {
+t.test("products are paged by id, and invalid query values fall back to defaults", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ...Array.from({ length: 60 }, (_, place) => [`P${100 - place}`, place] as const));
   const first = (await edge.call("GET", "/v1/inventory?offset=-3&limit=x")).body;
@@ -126,7 +126,7 @@ t.test("products come by id, page by page, and bad values of a query fall back",
   t.match(await edge.call("GET", UPDATES), { status: 404, body: { code: "not_found", message: /updates/ } });
 });
 
-t.test("events have consecutive offsets, and whoever has seen all waits for the next", async (t) => {
+t.test("events have consecutive offsets, and a caught-up reader waits for the next one", async (t) => {
   const edge = await startStockServer(t);
   const events = async (query: string) => (await edge.call("GET", `/v1/inventory/events?${query}`)).body;
   t.match(await edge.call("GET", "/v1/inventory/events"), { status: 400, body: { code: "EVENTS_ERROR" } });
@@ -284,7 +284,7 @@ t.test("keys of callers and of administrators are told apart", async (t) => {
   t.throws(() => preset.administrator("demo"), { code: "FORBIDDEN" });
 });
 
-t.test("what is no call is refused in plain words, or none", async (t) => {
+t.test("an unknown path is a plain-text 404, and a wrong method is an empty 405", async (t) => {
   const edge = await startStockServer(t);
   t.match(await edge.call("GET", "/v2"), { status: 404, headers: { "content-type": /text\/plain/ } });
   for (const [method, url] of [
@@ -299,7 +299,7 @@ t.test("what is no call is refused in plain words, or none", async (t) => {
   t.equal((await edge.call("GET", "/swagger/")).status, 200);
 });
 
-t.test("ordinary calls, administrators' and those without a right key are counted apart", async (t) => {
+t.test("ordinary, administrator and unauthenticated calls are counted separately", async (t) => {
   let now = Date.UTC(2026, 10, 20);
   const limit = new CallLimit({ type: "ip", calls: 3, administratorCalls: 2, windowMinutes: 1, now: () => now });
   const edge = await startStockServer(t, { limit });
@@ -333,7 +333,7 @@ t.test("ordinary calls, administrators' and those without a right key are counte
   t.equal((await status()).status, 200);
 });
 
-t.test("an update that names a number sequence leaves with a number, or not at all", async (t) => {
+t.test("an update that names a sequence either gets a number or isn't applied", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["A", 3]);
   const update = async (more: object) =>
@@ -354,7 +354,7 @@ t.test("an update that names a number sequence leaves with a number, or not at a
   t.match(body["events"], [{ documentNumber: "DN000001" }, { documentNumber: "DN000002" }]);
 });
 
-t.test("where nothing was decided, callers hear names that they know", async (t) => {
+t.test("undecided updates are reported with the legacy error types", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["A", 3]);
   const update = { productId: "A", delta: -2, version: 1, idempotencyKey: "1" };
@@ -370,7 +370,7 @@ t.test("where nothing was decided, callers hear names that they know", async (t)
   });
 });
 
-t.test("an administrator's call is one however its address is written", async (t) => {
+t.test("an administrator call is recognized however its URL is written", async (t) => {
   const limit = new CallLimit({ type: "ip", calls: 100, administratorCalls: 7, windowMinutes: 1, now: () => 0 });
   const edge = await startStockServer(t, { limit });
   const body = { products: [{ productId: "A", name: "A", available: 1, price: 1 }] };

@@ -3,7 +3,7 @@ import t from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { LoneReplica, startStockServer, stockOf } from "./stock-edge.js";
 
-t.test("a long list has all its answers, in its order, and other calls go before it", async (t) => {
+t.test("a long list returns all results in order, and other calls can overtake it", async (t) => {
   const edge = await startStockServer(t);
   const product = { productId: "A", name: "A", available: 2000, price: 1 };
   await edge.call("POST", "/v1/admin/products/create", { products: [product] }, "admin-demo");

@@ -5,7 +5,7 @@ const UPDATES = "/v1/inventory/updates";
 const SET = "/v1/admin/products/set";
 const CREATE = "/v1/admin/products/create";
 
-t.test("a key that comes with another request is refused, and the advice is to take a new one", async (t) => {
+t.test("a key reused for another request is rejected with advice to use a new one", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["MUG", 5], ["CUP", 5]);
   const first = { storeId: "s1", productId: "MUG", delta: -1, version: 1, idempotencyKey: "7" };
@@ -27,7 +27,7 @@ t.test("a key that comes with another request is refused, and the advice is to t
   t.match((await edge.call("GET", "/v1/inventory/CUP")).body, { available: 5 });
 });
 
-t.test("a stock count does not overwrite a sale that came between", async (t) => {
+t.test("a stock count doesn't overwrite a concurrent sale", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   await edge.call("POST", UPDATES, { productId: "MUG", delta: -1, version: 1, idempotencyKey: "1" });
@@ -39,7 +39,7 @@ t.test("a stock count does not overwrite a sale that came between", async (t) =>
   t.match(await count({ productId: "MUG", available: 6 }), [{ success: true }], "nobody has to send one");
 });
 
-t.test("a field that would be lost is refused with the one that was probably meant", async (t) => {
+t.test("a field that would be ignored is rejected with a suggestion", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   const one = { productId: "MUG", version: 1, idempotencyKey: "1" };
@@ -69,7 +69,7 @@ t.test("a field that would be lost is refused with the one that was probably mea
   t.equal((await edge.call("GET", "/v1/inventory/A")).status, 404);
 });
 
-t.test("a product comes back as it was read, with one change, to whichever call", async (t) => {
+t.test("a product can be sent back as it was read, with one change, to any call", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   const allotments = [{ storeId: "s1", productId: "MUG", quantity: 2 }];
@@ -98,7 +98,7 @@ t.test("a list may name its store in each update, if all name the same", async (
   t.match((await edge.call("GET", "/api/v1/stock/changes")).body, { data: [{ store_id: "s1" }, { store_id: "s1" }] });
 });
 
-t.test("pages of other sites change nothing", async (t) => {
+t.test("cross-site pages can't change stock", async (t) => {
   const edge = await startStockServer(t, { allowedOrigins: ["https://erp.example"] });
   await create(edge, ["MUG", 5]);
   const sell = async (headers: object, idempotencyKey: string) => {

@@ -57,7 +57,7 @@ const HELD: ClusterKeys = {
 };
 
 t.test(
-  "an order's life at the node's own port: number and stock go with it, and come back with a reason",
+  "on the node's own port, an order takes a number and stock, and cancelling it returns both with a reason",
   async (t) => {
     const { client, administrator, replica, numbers } = await start(t);
     t.match(await administrator("POST", "products", LAMP), { status: 201, body: { data: LAMP } });
@@ -81,7 +81,7 @@ t.test(
   },
 );
 
-t.test("callers need the node's keys, and are refused in the words of these calls", async (t) => {
+t.test("order calls need the node's keys, and are rejected in the order API's error format", async (t) => {
   const { nobody, client, log } = await start(t);
   const refused = { success: false, error: { code: "UNAUTHORIZED", message: String } };
   t.match(await nobody("GET", "orders"), { status: 401, body: refused });
@@ -106,7 +106,7 @@ t.test("callers need the node's keys, and are refused in the words of these call
   );
 });
 
-t.test("programs speak to it by the package's client", async (t) => {
+t.test("the package's client can call the order API", async (t) => {
   const { app } = await start(t);
   const servers = [`127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`];
   const shop = new FolioOrders({ servers, apiKey: "a" });
@@ -140,7 +140,7 @@ t.test("programs speak to it by the package's client", async (t) => {
   t.match(await shop.restoreUser(userId), { id: userId });
 });
 
-t.test("whose key may not draw invoices places no order", async (t) => {
+t.test("a key that can't draw invoice numbers can't place orders", async (t) => {
   const { client, backend, replica } = await start(t);
   await client("POST", "users", USER);
   const order = { userId: 1, productId: "P", quantity: 1, totalPrice: 5, reference: "r" };
@@ -150,7 +150,7 @@ t.test("whose key may not draw invoices places no order", async (t) => {
   t.equal(replica.orders.tables.orderCount, 0);
 });
 
-t.test("a key that is held to sequences changes neither users nor stock, nor orders that are there", async (t) => {
+t.test("a key restricted to sequences can't change users, stock or existing orders", async (t) => {
   const { held, client, replica } = await start(t);
   await client("POST", "users", USER);
   await client("POST", "orders", ORDER);
@@ -175,7 +175,7 @@ t.test("a key that is held to sequences changes neither users nor stock, nor ord
   t.equal(replica.orders.tables.order(1)?.status, "pending");
 });
 
-t.test("where users live in another service, this node has none that could be taken for one of them", async (t) => {
+t.test("with a remote user service, the node has no local users to confuse with remote ones", async (t) => {
   const directory = {
     circuit: 0 as const,
     find: async () => ({ kind: "unreachable" }) as const,
@@ -186,13 +186,13 @@ t.test("where users live in another service, this node has none that could be ta
   t.match(await client("GET", "cluster"), { body: { serves_orders: true, users_elsewhere: true } });
 });
 
-t.test("without users and orders there are no such calls", async (t) => {
+t.test("user and order routes don't exist when the feature is off", async (t) => {
   const { app } = await startTestServer(t);
   t.match(await call(app, { url: "/api/v1/orders" }), { status: 404, body: { code: "NOT_FOUND" } });
   t.match(await call(app, { url: "/api/v1/cluster" }), { body: { serves_orders: false } });
 });
 
-t.test("the node's OpenAPI document has them, too", async (t) => {
+t.test("the node's OpenAPI document includes the user and order routes", async (t) => {
   const { app, administrator } = await start(t);
   t.match(await administrator("GET", "cluster"), { body: { serves_orders: true } });
   const { body } = await call(app, { url: "/openapi.json", headers: { host: "folio.internal:8080" } });
@@ -206,7 +206,7 @@ t.test("the node's OpenAPI document has them, too", async (t) => {
 });
 
 t.test(
-  "what a node took without a key is not carried out once all need one, and neither is what an ended key sent",
+  "a call that a node accepted isn't executed if keys became mandatory or its key was revoked in the meantime",
   async (t) => {
     const { backend, replica } = await startServices(t);
     const add = (name: string, author: object) =>

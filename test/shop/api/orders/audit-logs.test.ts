@@ -36,7 +36,7 @@ t.test("each change of a user or an order is listed, as the journal has it", asy
   t.match((await audits("GET", "/metrics")).text, /audit_log_service_requests_total\{/);
 });
 
-t.test("with tokens they name who logged in", async (t) => {
+t.test("with tokens, audit logs name the logged-in caller", async (t) => {
   const settings = { secret: "0123456789abcdef0123456789abcdef", issuer: "i", audience: "a", lifetimeMinutes: 5 };
   const client = { clientId: "erp", clientSecret: "s", clientRoles: ["admin"], serviceSubject: "s", serviceRoles: [] };
   const { users, audits } = await startServices(t, { tokens: new LoginTokens({ ...settings, ...client }, Date.now) });

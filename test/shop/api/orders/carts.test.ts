@@ -46,7 +46,7 @@ t.test("a cart is one order with one number, and takes all of its pieces or none
   t.match(await orders("GET", "/api/v1/orders?product_id=TEAPOT"), { body: { meta: { total_count: 1 } } });
 });
 
-t.test("what the lines come to is computed, and held against what the caller says", async (t) => {
+t.test("line totals are computed and checked against the caller's total", async (t) => {
   const { orders } = await start(t);
   for (const [change, message] of [
     [{ total_price: 99.81 }, "total_price: expected 99.8, which is what the lines come to, or nothing"],
@@ -76,7 +76,7 @@ t.test("what the lines come to is computed, and held against what the caller say
   });
 });
 
-t.test("an invoice stays as it was, whoever is renamed, deleted or types markup", async (t) => {
+t.test("an invoice is unaffected by renamed or deleted users and by markup in their text", async (t) => {
   const { orders, users } = await start(t);
   await users("PUT", "/api/v1/users/1", { name: "<b>Ada</b>" });
   await orders("POST", "/api/v1/orders", { ...CART, billing_address: "</p><script>1</script>" });
@@ -208,7 +208,7 @@ t.test("unpaid orders hold their pieces for a while, and leave no gap", async (t
   t.match(gaps, { gaps: [] });
 });
 
-t.test("orders are found by invoice, time and total, and deleted customers come back", async (t) => {
+t.test("orders are found by invoice, time and total, and deleted customers can be restored", async (t) => {
   const { orders, users, replica } = await start(t, { LAMP: 50 });
   for (const total of [5, 10, 20]) {
     replica.time += 60_000;
@@ -232,7 +232,7 @@ t.test("orders are found by invoice, time and total, and deleted customers come 
   t.equal((await users("POST", "/api/v1/users/9/restore")).status, 404);
 });
 
-t.test("until all members know carts, none is taken, and orders are as they were", async (t) => {
+t.test("carts are rejected until all members support them, and orders work as before", async (t) => {
   const { orders, users, replica } = await startServices(t, { level: 4 });
   await users("POST", "/api/v1/users", USER);
   t.equal((await orders("POST", "/api/v1/orders", CART)).status, 503);

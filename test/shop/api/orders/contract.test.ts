@@ -14,7 +14,7 @@ async function available({ replica }: Services, productId: string): Promise<numb
   return replica.inventory.tables.product(productId)?.available;
 }
 
-t.test("a user's life", async (t) => {
+t.test("a user's lifecycle", async (t) => {
   const { users } = await startServices(t);
   const times = { created_at: TIME, updated_at: TIME };
   const created = await users("POST", "/api/v1/users", USER);
@@ -39,7 +39,7 @@ t.test("a user's life", async (t) => {
   t.equal((await users("POST", "/api/v1/users", USER)).status, 409, "the address stays taken");
 });
 
-t.test("a whole flow uses the ids that the answers name, and who asks too often is told so", async (t) => {
+t.test("a full flow works with the returned ids, and excess calls are rate limited", async (t) => {
   const limit = serviceLimiter(100, () => 0);
   const { users, orders } = await startServices(t, { limit });
   const idIn = ({ body }: { readonly body: { readonly data?: unknown } }) => (body.data as { readonly id: number }).id;
@@ -62,7 +62,7 @@ t.test("a whole flow uses the ids that the answers name, and who asks too often 
   t.same([...statuses].sort(), [200, 429]);
 });
 
-t.test("what is wrong is a 400 that names the field and what was expected", async (t) => {
+t.test("invalid input is a 400 that names the field and what was expected", async (t) => {
   const { users, orders } = await startServices(t);
   for (const [call, method, url, body, message] of [
     [users, "POST", "/api/v1/users", { ...USER, email: "ada" }, "email: expected an e-mail address"],
@@ -82,7 +82,7 @@ t.test("what is wrong is a 400 that names the field and what was expected", asyn
   t.match(await users("POST", "/api/v1/users", "{"), { status: 400, body: { error: { code: "BAD_REQUEST" } } });
 });
 
-t.test("what a page may post without asking for leave first places no order", async (t) => {
+t.test("a cross-site POST that needs no preflight can't place an order", async (t) => {
   const { users, apps } = await startServices(t);
   await users("POST", "/api/v1/users", USER);
   for (const type of ["text/plain", "application/x-www-form-urlencoded", "multipart/form-data", undefined]) {
@@ -93,7 +93,7 @@ t.test("what a page may post without asking for leave first places no order", as
   }
 });
 
-t.test("null is as good as nothing, where nothing will do", async (t) => {
+t.test("null means absent for optional fields", async (t) => {
   const { users, orders } = await startServices(t);
   t.match(await users("POST", "/api/v1/users", { ...USER, active: null }), { status: 201 });
   const changed = await users("PUT", "/api/v1/users/1", { name: null, age: 37, active: null });
@@ -106,7 +106,7 @@ t.test("null is as good as nothing, where nothing will do", async (t) => {
   t.match(await orders("PUT", "/api/v1/orders/1", { status: "shipped", reason: null }), { status: 200 });
 });
 
-t.test("lists come newest first, page by page, with what they are asked for", async (t) => {
+t.test("lists are newest first, paged and filtered", async (t) => {
   const { users, orders } = await startServices(t);
   t.strictSame((await users("GET", "/api/v1/users")).body, {
     success: true,
@@ -202,7 +202,7 @@ t.test("an order with a key is placed once, whatever else happens", async (t) =>
   t.equal(await available(services, "PROD-001"), 5);
 });
 
-t.test("a number that a forced reset gave to another order stays that one's", async (t) => {
+t.test("a number that a forced reset gave to another order stays with that order", async (t) => {
   const { users, orders, numbers, replica } = await startServices(t);
   await users("POST", "/api/v1/users", USER);
   await orders("POST", "/api/v1/orders", ORDER, { "idempotency-key": "cart" });
@@ -228,7 +228,7 @@ t.test("an order for an unknown user, and one for a product that stock does not 
   });
 });
 
-t.test("two orders of one request id are two orders", async (t) => {
+t.test("two orders with the same request id are separate orders", async (t) => {
   const services = await startServices(t);
   const { users, orders } = services;
   await users("POST", "/api/v1/users", USER);
@@ -249,7 +249,7 @@ t.test("many buy the last pieces at once: each piece is sold once", async (t) =>
   t.equal(await available(services, "PROD-001"), 0);
 });
 
-t.test("headers, health, metrics and unknown paths are the old services'", async (t) => {
+t.test("headers, health, metrics and unknown paths match the legacy services", async (t) => {
   const { users, orders } = await startServices(t);
   const health = await users("GET", "/health", undefined, { "x-request-id": "r 1" });
   t.strictSame(health.body, { status: "healthy", service: "user-service" });
@@ -264,14 +264,14 @@ t.test("headers, health, metrics and unknown paths are the old services'", async
   t.match(text, 'order_service_errors_total{type="client_error"} 2');
 });
 
-t.test("metrics are for those who watch, where they have keys", async (t) => {
+t.test("metrics need a monitoring key if any are configured", async (t) => {
   const { orders } = await startServices(t, { monitors: new ApiKeys({ clients: ["watch"], admins: [] }) });
   t.equal((await orders("GET", "/metrics")).status, 401);
   t.equal((await orders("GET", "/metrics", undefined, { authorization: "Bearer watch" })).status, 200);
   t.equal((await orders("GET", "/health")).status, 200);
 });
 
-t.test("an address has so many calls a second, and twice as many at once", async (t) => {
+t.test("each address has a per-second rate limit, with a burst of twice that", async (t) => {
   let now = 0;
   const { users } = await startServices(t, { limit: serviceLimiter(5, () => now) });
   const statuses = async (calls: number) => {

@@ -17,7 +17,7 @@ const refused = (message: RegExp) => ({
   body: { success: false, error: { code: "VALIDATION_ERROR", message } },
 });
 
-t.test("a field that a call would lose is refused with what was probably meant", async (t) => {
+t.test("a field that a call would ignore is rejected with a suggestion", async (t) => {
   const { users, orders } = await start(t);
   for (const [call, method, url, body, message] of [
     [orders, "PUT", "/api/v1/orders/1", { quantity: 1 }, /quantity cannot be changed/],
@@ -47,7 +47,7 @@ t.test("a field that a call would lose is refused with what was probably meant",
 });
 
 t.test(
-  "a record that is sent back as it was read, with one change, is changed, also when it is older by now",
+  "a record that is sent back as it was read, with one change, is updated even if the copy is now stale",
   async (t) => {
     const { users, orders } = await start(t);
     const { data: order } = (await orders("GET", "/api/v1/orders/1")).body;
@@ -63,7 +63,7 @@ t.test(
   },
 );
 
-t.test("fields that nobody knows pass, and a new record's empty ones", async (t) => {
+t.test("unknown fields are accepted, as are the empty fields of a new record", async (t) => {
   const { users, orders } = await start(t);
   const empty = { id: 0, status: "", invoice_number: "", created_at: "0001-01-01T00:00:00Z", colour: "red" };
   t.match(await orders("POST", "/api/v1/orders", { ...ORDER, ...empty }), { status: 201 });
@@ -76,7 +76,7 @@ t.test("fields that nobody knows pass, and a new record's empty ones", async (t)
   t.match(await users("PUT", "/api/v1/users/1", { active: false, reason: "moved", state: "CA" }), { status: 200 });
 });
 
-t.test("where callers log in, an order's status is the record's, and order_status says how it stands", async (t) => {
+t.test("with login enabled, status is the record's status and order_status is the order's state", async (t) => {
   const tokens = new LoginTokens(
     {
       secret: "0123456789abcdef0123456789abcdef",

@@ -46,7 +46,7 @@ t.test("a credit note and its invoice lead to each other", async (t) => {
   t.match((await orders("GET", `${NOTES}/2`, undefined, HTML)).text, `<a href="${INVOICE}">INV000001</a>`);
 });
 
-t.test("what browsers repeat on each printed page names the invoice, and has no total", async (t) => {
+t.test("the part that repeats on each printed page names the invoice and has no total", async (t) => {
   const { orders, place } = await openShop(t);
   await place();
   const { text } = await orders("GET", INVOICE, undefined, HTML);

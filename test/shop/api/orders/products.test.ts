@@ -18,7 +18,7 @@ async function remove({ replica }: Services, ...productIds: string[]): Promise<v
   await stockOf(replica).change({ author: undefined, body: { $case: "delete", value: { productIds } } });
 }
 
-t.test("an order takes from stock whatever it is spelled like: case, blanks and hyphens do not matter", async (t) => {
+t.test("an order matches products regardless of case, spaces and hyphens", async (t) => {
   const { order, orders, left } = await startShop(t);
   for (const written of ["mug-1", "MUG-1 ", "MUG\u20111", "Mug\u00a01", "mug1"]) {
     t.match(await order(written, 50), { status: 409, body: { error: { message: /insufficient/ } } }, written);
@@ -29,7 +29,7 @@ t.test("an order takes from stock whatever it is spelled like: case, blanks and 
   t.match(await order("SAUCER", 50), { status: 201 }, "what stock does not know is sold without");
 });
 
-t.test("the exact id comes first, and of several others none is guessed", async (t) => {
+t.test("an exact product id wins, and an ambiguous match is never guessed", async (t) => {
   const shop = await startShop(t);
   await stockUp(shop, { cup: 5 });
   t.match(await shop.order("cup"), { status: 201, body: { data: { product_id: "cup" } } });
@@ -37,7 +37,7 @@ t.test("the exact id comes first, and of several others none is guessed", async 
   t.same([shop.left("CUP"), shop.left("cup")], [5, 3]);
 });
 
-t.test("a deleted product is not sold, unless there is one again", async (t) => {
+t.test("a deleted product isn't sold unless it is re-created", async (t) => {
   const shop = await startShop(t);
   const { data } = (await shop.order("PLATE")).body;
   await shop.orders("PUT", "/api/v1/orders/1", { status: "cancelled" });
@@ -53,7 +53,7 @@ t.test("a deleted product is not sold, unless there is one again", async (t) => 
   t.equal(shop.left("PLATE"), 1);
 });
 
-t.test("a repeat is answered by what its caller wrote, whatever became of the product", async (t) => {
+t.test("a retry is matched by what the caller sent, whatever happened to the product", async (t) => {
   const shop = await startShop(t);
   const key = { "idempotency-key": "cart" };
   const first = await shop.order("plate", 2, key);
@@ -63,7 +63,7 @@ t.test("a repeat is answered by what its caller wrote, whatever became of the pr
   t.equal(shop.left("CUP"), 5);
 });
 
-t.test("an order that was sold without stock takes its pieces once it is taken up again", async (t) => {
+t.test("an order sold without stock takes its pieces when it is reopened", async (t) => {
   const shop = await startShop(t);
   await shop.order("saucer");
   await shop.orders("PUT", "/api/v1/orders/1", { status: "cancelled" });
@@ -74,7 +74,7 @@ t.test("an order that was sold without stock takes its pieces once it is taken u
   t.equal(shop.left("SAUCER"), 5);
 });
 
-t.test("a shop may sell only what stock knows", async (t) => {
+t.test("a shop can be limited to products that exist in stock", async (t) => {
   const { order } = await startShop(t, { sellsStockOnly: true });
   t.match(await order("SAUCER"), { status: 409, body: { error: { message: "stock has no product SAUCER" } } });
   t.match(await order("cup"), { status: 201 });

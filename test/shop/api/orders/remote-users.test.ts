@@ -66,7 +66,7 @@ for (const level of [4, 5]) {
   );
 }
 
-t.test("an order that has left the house stays, whoever turns out not to have ordered it", async (t) => {
+t.test("a shipped order is kept even if its user turns out to be invalid", async (t) => {
   const { service, url } = await userService(t);
   const directory = new RemoteUsers(url, { intervalMs: 60_000, openMs: 1 });
   const services = await startServices(t, { directory });
@@ -129,7 +129,7 @@ t.test("each outage is noticed after three calls, however long the last one was"
   }
 });
 
-t.test("the circuit closes once the service has answered as often as it must", async (t) => {
+t.test("the circuit closes after the required number of successful calls", async (t) => {
   const { service, url } = await userService(t);
   const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50, trials: 3 });
   t.teardown(() => users.close());
@@ -161,7 +161,7 @@ t.test("a slow service holds up the first orders only", async (t) => {
 });
 
 t.test(
-  "a service that comes and goes is left alone once half of the calls failed, and after each trial that fails",
+  "a flapping service opens the circuit once half of the calls have failed, and again after each failed trial",
   async (t) => {
     const { service, url } = await userService(t);
     const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });

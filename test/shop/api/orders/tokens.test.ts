@@ -43,7 +43,7 @@ function withToken({ users, orders }: { readonly users: Call; readonly orders: C
   return { users: over(users), orders: over(orders) };
 }
 
-t.test("callers log in with a name and a secret, for some of the roles that there are", async (t) => {
+t.test("callers log in with a name and a secret, for a subset of the valid roles", async (t) => {
   const { users, clock, as } = await start(t);
   const login = (body: object) => users("POST", "/api/v1/auth/token", body);
   t.match(await login(CREDENTIALS), {
@@ -62,7 +62,7 @@ t.test("callers log in with a name and a secret, for some of the roles that ther
   t.match(await admin.users("GET", "/api/v1/users"), wrong, "an hour later it counts no more");
 });
 
-t.test("tokens of the node's other ports count beside those of a login", async (t) => {
+t.test("tokens from the node's other ports are accepted alongside login tokens", async (t) => {
   const theirs = {
     areNeeded: true,
     bearer: async (token: string) =>
@@ -119,7 +119,7 @@ t.test("each call needs a token with a role that may make it", async (t) => {
   }
 });
 
-t.test("records have the newer fields, and tell who made them", async (t) => {
+t.test("records have the newer fields, and show who created them", async (t) => {
   const { as } = await start(t);
   const { users, orders } = await as();
   const told = { created_by: "admin", updated_by: "admin", created_at: TIME, updated_at: TIME };

@@ -17,7 +17,7 @@ async function start(t: Test, options: Parameters<typeof startServices>[1] = {})
 
 const only = (etag: unknown) => ({ "if-match": String(etag) });
 
-t.test("an order changes only as its caller saw it, where the caller says so", async (t) => {
+t.test("a conditional order update applies only to the version the caller saw", async (t) => {
   const { orders } = await start(t);
   const { headers } = await orders("POST", "/api/v1/orders", ORDER);
   t.equal(headers["etag"], '"1"');
@@ -37,7 +37,7 @@ t.test("an order changes only as its caller saw it, where the caller says so", a
   t.match(await orders("DELETE", "/api/v1/orders/1", undefined, only('"4"')), { status: 404 });
 });
 
-t.test("so does a user", async (t) => {
+t.test("a conditional user update applies only to the version the caller saw", async (t) => {
   const { users } = await start(t);
   const { headers } = await users("GET", "/api/v1/users/1");
   const first = headers["etag"];
@@ -53,7 +53,7 @@ t.test("so does a user", async (t) => {
 });
 
 t.test(
-  "users whom an earlier level stored have versions, too, and are not changed on a condition below level 4",
+  "users stored at an earlier level have versions too, and conditional updates are rejected below level 4",
   async (t) => {
     const { users } = await start(t, { level: 3 });
     const { headers } = await users("GET", "/api/v1/users/1");
@@ -63,7 +63,7 @@ t.test(
   },
 );
 
-t.test("what a caller relies on is not passed over by calls that do not take it", async (t) => {
+t.test("calls reject preconditions that they don't support instead of ignoring them", async (t) => {
   const { users, orders } = await start(t);
   const key = { "idempotency-key": "k" };
   for (const answer of [
@@ -77,7 +77,7 @@ t.test("what a caller relies on is not passed over by calls that do not take it"
   t.match((await users("GET", "/api/v1/users")).body, { data: [{ age: 36 }], meta: { total_count: 1 } });
 });
 
-t.test("an order's key may stand in its body", async (t) => {
+t.test("an order's idempotency key can be sent in its body", async (t) => {
   const { orders } = await start(t);
   const written = { ...ORDER, idempotency_key: "cart" };
   const { body } = await orders("POST", "/api/v1/orders", written);

@@ -90,7 +90,7 @@ function requestOf(asked: Step, number: number): Request {
   return { command: plain({ delta }), isOrder: false, moves: () => [["", productId, delta]] };
 }
 
-t.test("stock is what was delivered and returned, less what was sold, with counts' differences", async (t) => {
+t.test("stock equals deliveries plus returns minus sales, adjusted by counts", async (t) => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 60, size: "max" }), async (steps) => {
       let world = new World();
@@ -137,7 +137,7 @@ t.test("stock is what was delivered and returned, less what was sold, with count
   t.pass("in 150 histories");
 });
 
-t.test("the history tells who, for what and why, newest first, by product and time, a page at a time", async (t) => {
+t.test("the history shows who, what and why, newest first, paged and filtered by product and time", async (t) => {
   const world = new World();
   world.create("A", 5);
   world.create("B", 5);
@@ -167,7 +167,7 @@ t.test("the history tells who, for what and why, newest first, by product and ti
   t.match(await pageOf({ from: begin + 2000, to: begin + 4000 }), { orders: ["order 3", "order 2"], next: undefined });
 });
 
-t.test("an event tells once when a product comes down to its reorder level", async (t) => {
+t.test("one event is emitted when a product drops to its reorder level", async (t) => {
   const world = new World();
   const lamp = { ...LAMP, reorderLevel: 3 };
   world.run({ author: undefined, body: { $case: "create", value: { products: [lamp] } } });
@@ -180,7 +180,7 @@ t.test("an event tells once when a product comes down to its reorder level", asy
   t.match(world.restarted().machine.tables.product("A"), { details: { reorderLevel: 3, supplier: "" } });
 });
 
-t.test("what is moved to stores stays a number that can be read back", async (t) => {
+t.test("quantities moved to stores stay within the range that can be read back", async (t) => {
   const world = new World();
   const most = Number.MAX_SAFE_INTEGER;
   world.create("A", most);
@@ -193,7 +193,7 @@ t.test("what is moved to stores stays a number that can be read back", async (t)
   t.match(world.restarted().machine.tables.product("A"), { available: 1, setAside: most });
 });
 
-t.test("before level 5 nothing more is kept of a change than before", async (t) => {
+t.test("below level 5, no extra details of a change are stored", async (t) => {
   const world = new World(undefined, undefined, 4);
   const told = { author: { principal: "till", storeId: "", requestId: "" }, reference: "order 1" };
   world.run({ ...told, body: { $case: "create", value: { products: [LAMP] } } });

@@ -22,7 +22,7 @@ function world(level?: number): World {
   return made;
 }
 
-t.test("a key stands for one request, and whatever else comes with it is refused and changes nothing", async (t) => {
+t.test("a key identifies one request; any other request with it is rejected and changes nothing", async (t) => {
   const stock = world();
   t.match(stock.update(taking({}), { storeId: "s1" }), { refusal: "", quantity: 4 });
   for (const [change, storeId, differs] of [
@@ -39,7 +39,7 @@ t.test("a key stands for one request, and whatever else comes with it is refused
   t.match(stock.machine.tables.product("CUP"), { available: 5 });
 });
 
-t.test("another version alone is a repeat for two minutes, and the same request is one for a day", async (t) => {
+t.test("a request differing only in version replays for two minutes, an identical one for a day", async (t) => {
   const stock = world();
   stock.update(taking({}));
   stock.time += 2 * MINUTE_MS - 1;
@@ -73,7 +73,7 @@ t.test("a number that is refused takes nothing from the request that has the key
   t.match(stock.run(command(taking({}))), [{ refusal: "", quantity: 4 }]);
 });
 
-t.test("before level 4 whatever comes with a key is a repeat, also of what was kept then", async (t) => {
+t.test("below level 4, any request with a known key is a replay, as it is for keys stored then", async (t) => {
   const stock = world(3);
   stock.update(taking({}));
   t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4 });

@@ -235,7 +235,7 @@ const body: fc.Arbitrary<StockCommand["body"]> = fc.oneof(
   { weight: 1, arbitrary: some(productId).map((productIds) => ({ $case: "delete" as const, value: { productIds } })) },
 );
 
-t.test("whatever is asked for, stock, versions, keys and events are those of a naive model", async (t) => {
+t.test("stock, versions, keys and events match a naive model for any requests", async (t) => {
   const waitMs = fc.constantFrom(0, 0, 10, 400, 1100, TWO_MINUTES_MS, DAY_MS);
   const step = fc.record({ storeId, body, waitMs, restarts: fc.boolean() });
   await fc.assert(
@@ -275,7 +275,7 @@ t.test("whatever is asked for, stock, versions, keys and events are those of a n
 });
 
 t.test(
-  "keys are forgotten once their time has passed, and as many rows stay as there are keys that live",
+  "idempotency keys are deleted once they have expired, which leaves exactly one row for each live key",
   async (t) => {
     const world = new World();
     world.create("A", 1000);
@@ -288,7 +288,7 @@ t.test(
   },
 );
 
-t.test("of a sale for which too little is left, what is there is taken, and the rest is told", async (t) => {
+t.test("a sale with insufficient stock takes what is left and reports the shortfall", async (t) => {
   const world = new World();
   world.create("A", 6);
   const allot = (quantity: number) => {
@@ -308,7 +308,7 @@ t.test("of a sale for which too little is left, what is there is taken, and the 
   t.match(again, { refusal: "", version: 5 }, "its customer has it: it is not sold again");
 });
 
-t.test("what is set aside and versions stay numbers that can be read back", async (t) => {
+t.test("allotments and versions stay within the range that can be read back", async (t) => {
   const most = Number.MAX_SAFE_INTEGER;
   let world = new World();
   world.create("A", most);

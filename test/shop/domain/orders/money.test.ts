@@ -52,7 +52,7 @@ t.test("an invoice adds up to the smallest unit, and each tax is right to half a
   t.end();
 });
 
-t.test("credit notes for any pieces, in any order, come to the invoice and never beyond", (t) => {
+t.test("credit notes for any pieces, in any order, add up to the invoice and never exceed it", (t) => {
   const credits = fc.array(fc.record({ line: fc.nat(7), quantity: fc.integer({ min: 1, max: 700 }) }), {
     maxLength: 12,
   });
@@ -79,7 +79,7 @@ t.test("credit notes for any pieces, in any order, come to the invoice and never
   t.end();
 });
 
-t.test("an amount of up to 15 digits goes through JSON and back unharmed, and nothing finer is taken", (t) => {
+t.test("an amount of up to 15 digits round-trips through JSON, and finer amounts are rejected", (t) => {
   const run = (amount: number, of: string) => {
     const sent = JSON.stringify(decimalOf(amount, of));
     deepEqual(amountOf(JSON.parse(sent), of), amount);
