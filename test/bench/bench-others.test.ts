@@ -9,7 +9,7 @@ import { parseRedisBenchmark } from "../../bench/systems/redis.js";
 
 const latencyMs = { p50: 1, p95: 2, p99: 3, max: 4 };
 
-t.test("redis-benchmark's row is read, with a comma in the command's name, too", (t) => {
+t.test("redis-benchmark's row is parsed, even with a comma in the command name", (t) => {
   const output = `"test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms","max_latency_ms"
 "incr A,B","5000.00","0.912","0.056","0.175","4.983","10.479","35.231"
 `;
@@ -48,7 +48,7 @@ const results: Results = {
   kills: [],
 };
 
-t.test("the comparison says once what a number is worth in each system", (t) => {
+t.test("the comparison states each system's guarantees once", (t) => {
   const text = comparisonTable(results.compared);
   t.match(text, /Folio.*64.*1000.*1\.00.*3\.00.*200.*agrees/);
   t.equal(text.match(/Folio: kept\./g)?.length, 1);

@@ -11,7 +11,7 @@ import { parseWrk } from "../../bench/wrk-load.js";
 
 const latencyMs = { p50: 1, p95: 2, p99: 3, max: 4 };
 
-t.test("wrk's result counts answers that are no success as failed, and what was under way as unknown", (t) => {
+t.test("wrk's result counts error responses as failed, and in-flight requests as unknown", (t) => {
   const output = `Running 1s test
 RESULT {"requests":1000,"us":2000000,"p50":500,"p95":1500,"p99":2500,"max":9000,"status":3,"lost":2}
 `;
@@ -63,7 +63,7 @@ t.test("a sequence that lost a number, or made one up, is caught", (t) => {
   t.end();
 });
 
-t.test("options have defaults, and what makes no sense is refused with the option's name", (t) => {
+t.test("options have defaults, and invalid values are rejected with the option's name", (t) => {
   t.match(parseOptions([]), {
     seconds: 10,
     protocols: ["rest", "grpc", "stream"],

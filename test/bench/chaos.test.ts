@@ -54,7 +54,7 @@ function pageWith(calls: readonly Call[]): string {
   });
 }
 
-t.test("options that make no sense are rejected, and former fault names still work", async (t) => {
+t.test("invalid options are rejected, and former fault names still work", async (t) => {
   t.throws(() => parse("--nodes 4"), /--nodes takes 3 or 5, not "4"/);
   t.throws(() => parse("--faults kill,fire"), /--faults takes kill, pause, .*, not "fire"/);
   t.throws(() => parse("--compose --faults clock"), /--faults takes .*partition, not "clock"/);

@@ -19,7 +19,7 @@ function drawn(caller: number, invoked: number, returned: number, counter: numbe
   return { caller, invoked, returned, counter, entry: counter, failure: undefined };
 }
 
-t.test("a pause is the longest gap between two answers of one caller that touches the stretch", (t) => {
+t.test("a pause is the longest gap between one caller's responses that overlaps the interval", (t) => {
   const answers = new Answers([
     drawn(1, 0, 10, 1),
     drawn(2, 0, 20, 2),
@@ -38,13 +38,13 @@ t.test("a pause is the longest gap between two answers of one caller that touche
   t.end();
 });
 
-t.test("a caller who joins late was not waiting before", (t) => {
+t.test("the time before a caller joins doesn't count as a pause", (t) => {
   const answers = new Answers([drawn(1, 0, 50, 1), drawn(1, 50, 100, 2), drawn(2, 90, 100, 3)]);
   t.equal(answers.longestPauseMs({ from: 0, to: 100 }), 50);
   t.end();
 });
 
-t.test("what the machine stood still is no part of a pause, and the rest of it is", (t) => {
+t.test("machine stalls are subtracted from a pause", (t) => {
   const answers = new Answers([drawn(1, 0, 100, 1), drawn(2, 0, 60, 2), drawn(2, 60, 100, 3)]);
   const stalls = [
     { from: -50, to: 30 },
@@ -57,7 +57,7 @@ t.test("what the machine stood still is no part of a pause, and the rest of it i
   t.end();
 });
 
-t.test("hand-overs are judged by the longest pause of all, less what the machine stood still", (t) => {
+t.test("handovers are judged by the longest pause, minus machine stalls", (t) => {
   const handOvers = Array.from({ length: 30 }, (_, place) => {
     const from = place * 2000;
     return { quiet: { from, to: from + 1000 }, during: { from: from + 1000, to: from + 2000 }, callMs: 20 };
@@ -88,7 +88,7 @@ t.test("hand-overs are judged by the longest pause of all, less what the machine
   t.end();
 });
 
-t.test("a failed call is a fault, and so is a number that came twice", (t) => {
+t.test("failed calls and duplicate numbers count as faults", (t) => {
   t.same(faultsOf([drawn(1, 0, 10, 1), drawn(1, 10, 20, 2)], 1), []);
   t.match(faultsOf([drawn(1, 0, 10, 1), drawn(2, 0, 10, 1)], 1), [/^no number twice/]);
   t.match(faultsOf([drawn(1, 0, 10, 2)], 1), [/^no unexplained gap/]);
@@ -98,7 +98,7 @@ t.test("a failed call is a fault, and so is a number that came twice", (t) => {
   t.end();
 });
 
-t.test("damages come from a seed and do what they say", (t) => {
+t.test("file damage is seeded and matches its description", (t) => {
   const log = { CURRENT: "MANIFEST-1", LOG: "notes", "1.ldb": "x".repeat(2000) };
   const folder = t.testdir({ "claim.json": "no store's", log, state: { "2.log": "y" } });
   const some = (seed: number) => {
@@ -121,7 +121,7 @@ t.test("damages come from a seed and do what they say", (t) => {
   t.end();
 });
 
-t.test("what does not make sense is refused in a sentence", (t) => {
+t.test("invalid options are rejected with a clear message", (t) => {
   const parse = (...parameters: string[]) => parseEnduranceOptions(parameters, [transfer]);
   t.equal(parse("--help"), undefined);
   t.throws(() => parse(), new UsageError("name a scenario: transfer or all"));
@@ -133,7 +133,7 @@ t.test("what does not make sense is refused in a sentence", (t) => {
   t.end();
 });
 
-t.test("a node that fell behind and took in a snapshot is measured where it went on", async (t) => {
+t.test("a node that fell behind and installed a snapshot is measured from where it resumed", async (t) => {
   const dataDir = t.testdir({ "node-3": { log: { "1.log": "12345" }, "state-2": { "1.log": "123" } } });
   const server = createServer((_request, response) =>
     response.end("storage_log_entries 20\nstorage_log_entries_cut_total 0\n"),

@@ -22,7 +22,7 @@ async function clusterOf(t: Test, dataDir: string, ports: Awaited<ReturnType<typ
   return cluster;
 }
 
-t.test("a backup taken under load, restored elsewhere, goes on behind every number that it has seen", async (t) => {
+t.test("a backup taken under load and restored elsewhere continues after every number it contains", async (t) => {
   const cluster = await inProcessCluster(t);
   const folder = await mkdtemp(join(tmpdir(), "folio-backup-"));
   t.teardown(() => rm(folder, { recursive: true, force: true }));
@@ -70,7 +70,7 @@ t.test("a backup taken under load, restored elsewhere, goes on behind every numb
   t.equal(attempt?.counter, reached + 100_001, "with a safety distance, behind what was drawn later, too");
 });
 
-t.test("a backup comes from a node that is up to date, or says that it may be stale and replaces none", async (t) => {
+t.test("a backup comes from an up-to-date node, or warns that it may be stale and overwrites nothing", async (t) => {
   const [current, cutOff] = await Promise.all([inProcessCluster(t), inProcessCluster(t)]);
   for (const id of [2, 3]) await cutOff.kill(id, "SIGTERM");
   const folder = t.testdir();

@@ -10,10 +10,10 @@ import { faultsOf, startLoad } from "./harness/load.js";
 import { ADMIN_KEY, agreedLeader, realCluster, statusOf } from "./harness/real-cluster.js";
 import { errorsOf, until } from "./harness/wait.js";
 
-t.test("nodes that are handed leadership, stopped and killed under load", async (t) => {
+t.test("leadership transfers, pauses and crashes under load", async (t) => {
   const cluster = await realCluster(t);
 
-  await t.test("leadership is handed over under load, to whom it was meant for: nobody sees an error", async (t) => {
+  await t.test("leadership moves to the requested node under load, without client errors", async (t) => {
     const load = startClientLoad(
       "HAND",
       cluster.ids.map((id) => cluster.grpc(id)),
@@ -85,7 +85,7 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
     },
   );
 
-  await t.test("one key is one number, at all nodes at once and after the leader died", async (t) => {
+  await t.test("one key returns one number, on all nodes at once and after the leader dies", async (t) => {
     const draw = (id: number, key: string) => drawFrom(cluster.rest(id), key);
     const leader = await agreedLeader(cluster);
     const others = cluster.ids.filter((id) => id !== leader);
@@ -125,7 +125,7 @@ t.test("nodes that are handed leadership, stopped and killed under load", async 
   );
 });
 
-t.test("a disk that is full ends the node; every acknowledged number is there when it has room again", async (t) => {
+t.test("a full disk stops the node, and every acknowledged number is there once space is freed", async (t) => {
   const dataDir = t.testdir();
   // Prepares the folder, to skip a single node's wait before it creates a cluster.
   await leave(dataDir, { SG: 1 });

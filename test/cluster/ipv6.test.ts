@@ -36,34 +36,30 @@ async function node(t: Test, ports: NodePorts, folder: string, env: NodeJS.Proce
   return child;
 }
 
-t.test(
-  "nodes at IPv6 addresses found a cluster, join it, and are told by addresses with brackets",
-  { skip },
-  async (t) => {
-    const dataDir = await mkdtemp(join(tmpdir(), "folio-ipv6-"));
-    t.teardown(() => rm(dataDir, { recursive: true, force: true }));
-    const portsOf = await freePorts(2, host);
-    const [one, two] = [portsOf(1), portsOf(2)];
-    const peer = (ports: NodePorts) => `[::1]:${ports.peer}`;
-    const first = await node(t, one, join(dataDir, "node-1"), { NODE_ID: "1", PEERS: `1=${peer(one)}` });
-    const second = await node(t, two, join(dataDir, "node-2"), { NODE_ID: "2", JOIN: peer(one) });
-    const members = async () => {
-      const response = await fetch(`http://[::1]:${two.rest}/api/v1/cluster`).catch(() => undefined);
-      return response?.ok === true ? ((await response.json()) as ClusterBody).nodes : [];
-    };
-    await until(async () => {
-      for (const child of [first, second]) if (!child.running) throw new Error(child.lastLines().join("\n"));
-      return (await members()).filter(({ kind }) => kind === "voter").length === 2;
-    });
-    const expected = [one, two].map((ports, place) => ({
-      id: place + 1,
-      reachable: true,
-      address: peer(ports),
-      rest_address: `[::1]:${ports.rest}`,
-      grpc_address: `[::1]:${ports.grpc}`,
-    }));
-    await until(async () => JSON.stringify(await members()).includes(`[::1]:${one.rest}`));
-    t.match(await members(), expected);
-    t.match(await (await fetch(`http://[::1]:${two.rest}/api/v1/next/SG`)).json(), { counter: 1 });
-  },
-);
+t.test("IPv6 nodes create and join a cluster, and their addresses are shown in brackets", { skip }, async (t) => {
+  const dataDir = await mkdtemp(join(tmpdir(), "folio-ipv6-"));
+  t.teardown(() => rm(dataDir, { recursive: true, force: true }));
+  const portsOf = await freePorts(2, host);
+  const [one, two] = [portsOf(1), portsOf(2)];
+  const peer = (ports: NodePorts) => `[::1]:${ports.peer}`;
+  const first = await node(t, one, join(dataDir, "node-1"), { NODE_ID: "1", PEERS: `1=${peer(one)}` });
+  const second = await node(t, two, join(dataDir, "node-2"), { NODE_ID: "2", JOIN: peer(one) });
+  const members = async () => {
+    const response = await fetch(`http://[::1]:${two.rest}/api/v1/cluster`).catch(() => undefined);
+    return response?.ok === true ? ((await response.json()) as ClusterBody).nodes : [];
+  };
+  await until(async () => {
+    for (const child of [first, second]) if (!child.running) throw new Error(child.lastLines().join("\n"));
+    return (await members()).filter(({ kind }) => kind === "voter").length === 2;
+  });
+  const expected = [one, two].map((ports, place) => ({
+    id: place + 1,
+    reachable: true,
+    address: peer(ports),
+    rest_address: `[::1]:${ports.rest}`,
+    grpc_address: `[::1]:${ports.grpc}`,
+  }));
+  await until(async () => JSON.stringify(await members()).includes(`[::1]:${one.rest}`));
+  t.match(await members(), expected);
+  t.match(await (await fetch(`http://[::1]:${two.rest}/api/v1/next/SG`)).json(), { counter: 1 });
+});

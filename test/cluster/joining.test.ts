@@ -56,7 +56,7 @@ async function drawLong(address: string): Promise<void> {
   client.close();
 }
 
-t.test("nodes that come to a running cluster", async (t) => {
+t.test("joining a running cluster", async (t) => {
   // Snapshots are slow enough that kills hit every step: before the node is added, during the snapshot, and before it
   // votes.
   const { cluster, dataDir, ports } = await realClusterIn(t, {
@@ -64,7 +64,7 @@ t.test("nodes that come to a running cluster", async (t) => {
     env: { SNAPSHOT_BYTES_PER_SECOND: "1048576" },
   });
 
-  await t.test("a node that waits outside is let in by hand, and only as the one that it is", async (t) => {
+  await t.test("a waiting node can be added manually, but only under its own identity", async (t) => {
     const own = (await freePorts(1, host))(1);
     const address = `${host}:${own.peer}`;
     const founders = cluster.ids.map((id) => `${id}=${host}:${ports(id).peer}`).join(",");
@@ -104,36 +104,33 @@ t.test("nodes that come to a running cluster", async (t) => {
     t.match(ready.reason, /removed from the cluster/);
   });
 
-  await t.test(
-    "a joiner that is killed again and again on its way becomes a voter, and draws go on meanwhile",
-    async (t) => {
-      await drawLong(cluster.grpc(1));
-      const load = startClientLoad("JOIN", [cluster.grpc(1)]);
-      const own = (await freePorts(1, host))(1);
-      const at = { ports: own, dataDir: join(dataDir, "node-4") };
-      const JOIN = cluster.ids.map((id) => `${host}:${ports(id).peer}`).join(",");
-      for (const lifeMs of [300, 600, 900, 1300, 1800]) {
-        const child = await node(t, at, { JOIN });
-        await new Promise((resolve) => setTimeout(resolve, lifeMs));
-        child.signal("SIGKILL");
-        await child.exited;
-      }
+  await t.test("a joiner that is killed repeatedly still becomes a voter, and draws continue", async (t) => {
+    await drawLong(cluster.grpc(1));
+    const load = startClientLoad("JOIN", [cluster.grpc(1)]);
+    const own = (await freePorts(1, host))(1);
+    const at = { ports: own, dataDir: join(dataDir, "node-4") };
+    const JOIN = cluster.ids.map((id) => `${host}:${ports(id).peer}`).join(",");
+    for (const lifeMs of [300, 600, 900, 1300, 1800]) {
       const child = await node(t, at, { JOIN });
-      await waitForNode(child, isVoter({ origin: `http://${host}:${own.rest}`, apiKey: "" }, 4));
-      await waitForNode(child, serves(`http://${host}:${own.rest}`));
-      const before = load.drawn;
-      await until(() => load.drawn > before + 20);
-      await load.stop();
-      t.same(errorsOf(load.attempts), []);
-      t.same(faultsOf(load.attempts, 1), []);
-      const { nodes } = await getJson<{ readonly nodes: readonly { readonly id: number }[] }>(
-        `${cluster.rest(1)}/api/v1/cluster`,
-      );
-      t.same(
-        nodes.map(({ id }) => id),
-        [1, 2, 3, 4],
-        "all its lives were one member",
-      );
-    },
-  );
+      await new Promise((resolve) => setTimeout(resolve, lifeMs));
+      child.signal("SIGKILL");
+      await child.exited;
+    }
+    const child = await node(t, at, { JOIN });
+    await waitForNode(child, isVoter({ origin: `http://${host}:${own.rest}`, apiKey: "" }, 4));
+    await waitForNode(child, serves(`http://${host}:${own.rest}`));
+    const before = load.drawn;
+    await until(() => load.drawn > before + 20);
+    await load.stop();
+    t.same(errorsOf(load.attempts), []);
+    t.same(faultsOf(load.attempts, 1), []);
+    const { nodes } = await getJson<{ readonly nodes: readonly { readonly id: number }[] }>(
+      `${cluster.rest(1)}/api/v1/cluster`,
+    );
+    t.same(
+      nodes.map(({ id }) => id),
+      [1, 2, 3, 4],
+      "all its lives were one member",
+    );
+  });
 });

@@ -108,7 +108,7 @@ class Machines {
   }
 }
 
-t.test("three founders under Compose become five beside a learner: the two are added by hand", async (t) => {
+t.test("a three-node Compose cluster with a learner grows to five by adding two nodes manually", async (t) => {
   const machines = await Machines.of(t, 6);
   const three = machines.peers(1, 2, 3);
   for (const place of [1, 2, 3]) await machines.start(place, { PEERS: three });
@@ -164,7 +164,7 @@ t.test("when all addresses change at once, members that joined find each other b
   await until(async () => (await machines.reached()).join() === moved.join());
 });
 
-t.test("a restored founder, and one that goes on alone, let the empty others in by hand", async (t) => {
+t.test("empty nodes can be added manually to a restored or recovered initial member", async (t) => {
   const machines = await Machines.of(t, 3);
   await machines.start(1, { PEERS: machines.peers(1) });
   await machines.ready(1);

@@ -8,7 +8,7 @@ import { faultsOf, startLoad } from "./harness/load.js";
 import { agreedLeader, realClusterIn, statusOf } from "./harness/real-cluster.js";
 import { errorsOf } from "./harness/wait.js";
 
-t.test("a node with a damaged file refuses to start; repair --rejoin lets it begin anew as a voter", async (t) => {
+t.test("a node with a damaged file refuses to start, and repair --rejoin brings it back as a voter", async (t) => {
   const ended: number[] = [];
   const { cluster, dataDir, ports } = await realClusterIn(t, {
     run: InProcessNode.start,

@@ -8,7 +8,7 @@ import { InProcessNode } from "./harness/in-process-node.js";
 import { realClusterIn } from "./harness/real-cluster.js";
 import { until } from "./harness/wait.js";
 
-t.test("a node that waits to be let in lives, says why it is not ready, and serves once it is let in", async (t) => {
+t.test("a node waiting to join is live, says why it isn't ready, and serves once admitted", async (t) => {
   const { cluster, dataDir, ports } = await realClusterIn(t, { run: InProcessNode.start });
   // Without a majority, the node can't join.
   for (const id of [2, 3]) await cluster.kill(id, "SIGTERM");

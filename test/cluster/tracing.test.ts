@@ -2,7 +2,7 @@ import t from "tap";
 import { collector } from "../node/telemetry/collector.js";
 import { agreedLeader, realCluster } from "./harness/real-cluster.js";
 
-t.test("a trace goes on from the caller over the node that it called to the leader", async (t) => {
+t.test("a trace propagates from the caller through the called node to the leader", async (t) => {
   const { endpoint, spans, metrics } = await collector(t);
   const cluster = await realCluster(t, { env: { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint } });
   const leader = await agreedLeader(cluster);

@@ -62,7 +62,7 @@ async function said(origin: string, request: string): Promise<string> {
   return text(socket);
 }
 
-t.test("a node with front processes answers as one without, and stops in order", async (t) => {
+t.test("a node with front processes responds like one without, and shuts down cleanly", async (t) => {
   const { node, origin, grpcAddress, asked, lines } = await nodeWithWorkers(t);
   await t.test("REST", async (t) => {
     t.match(await asked("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
@@ -94,7 +94,7 @@ t.test("a node with front processes answers as one without, and stops in order",
     t.match(await asked("/api/v1/config/SG", "key-of-erp", batch), { status: 403 });
     t.match((await asked("/")).body["text"], /<!doctype html>/i);
   });
-  await t.test("what other programs send, and pages of browsers", async (t) => {
+  await t.test("requests from other programs and from browser pages", async (t) => {
     t.match(await said(origin, "GET /livez HTTP/1.0\r\n\r\n"), "HTTP/1.1 200 OK");
     const trailer = "GET /livez HTTP/1.1\r\nHost: node\r\nTrailer: x\r\nConnection: close\r\n\r\n";
     t.match(await said(origin, trailer), "HTTP/1.1 200 OK");
@@ -115,7 +115,7 @@ t.test("a node with front processes answers as one without, and stops in order",
     }
     client.close();
   });
-  await t.test("calls are counted where they would be, and written down with their callers", async (t) => {
+  await t.test("calls through front processes are counted as usual, and recorded with their callers", async (t) => {
     const counted = async () => String((await asked("/metrics")).body["text"]);
     await until(async () =>
       /http_requests_total\{method="GET",route="\/api\/v1\/next\/:prefix",status="200"\} 4/.test(await counted()),
@@ -124,7 +124,7 @@ t.test("a node with front processes answers as one without, and stops in order",
     t.match(answered("/api/v1/status/:prefix"), { caller: HOST, pid: node.pid });
     t.match(answered("/api/v1/next/:prefix"), { caller: HOST });
   });
-  await t.test("one that ends is replaced, and callers go on", async (t) => {
+  await t.test("a front process that exits is replaced, and callers continue", async (t) => {
     const front = lines().find((line) => line["msg"] === "answered" && line["pid"] !== node.pid)?.["pid"];
     process.kill(Number(front), "SIGKILL");
     await until(() => lines().some((line) => String(line["msg"]).startsWith("a worker process exited")));

@@ -7,7 +7,7 @@ import { readCertificates } from "../../src/lib/tls/certificates.js";
 const hasOpenssl = spawnSync("openssl", ["version"]).status === 0;
 const skip = hasOpenssl || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: there is no openssl here";
 
-t.test("a certificate expires with the first of its chain, and with no other authority", { skip }, async (t) => {
+t.test("a certificate's expiry is the earliest in its chain, ignoring unrelated CAs", { skip }, async (t) => {
   const folder = t.testdir();
   const create = (name: string, days: number, options: string) => {
     const line = `req -x509 -nodes -days ${days} -out ${name}.pem ${options}`;

@@ -20,7 +20,7 @@ t.test("the connection that was idle for longest makes room, and one line says s
   t.equal((await fetch(`${url}/livez`)).status, 200, "a new caller is served");
 });
 
-t.test("a connection stays while its request is under way, and makes room afterwards", async (t) => {
+t.test("a connection isn't evicted until its request finishes", async (t) => {
   const { app } = await startTestServer(t, { connectionsMax: 1 });
   const port = await app.listenAt("127.0.0.1", 0);
   const busy = await silentConnection(t, port);
@@ -55,7 +55,7 @@ function scriptedCap(logIntervalMs: number) {
   return { cap, told, drop: () => server.emit("drop") };
 }
 
-t.test("the log tells of the first one that is dropped, and later of all that followed, without another", async (t) => {
+t.test("the first dropped connection is logged at once, and later ones in a periodic summary", async (t) => {
   const { cap, told, drop } = scriptedCap(20);
   for (let connection = 0; connection < 5; connection += 1) drop();
   t.strictSame(told, [1]);
@@ -67,7 +67,7 @@ t.test("the log tells of the first one that is dropped, and later of all that fo
   cap.close();
 });
 
-t.test("what was dropped and not told yet is told at the end", async (t) => {
+t.test("unreported dropped connections are logged on close", async (t) => {
   const { cap, told, drop } = scriptedCap(3_600_000);
   for (let connection = 0; connection < 5; connection += 1) drop();
   cap.close();

@@ -1,7 +1,7 @@
 import t from "tap";
 import { csvField } from "../../src/lib/csv-writer.js";
 
-t.test("values are quoted as RFC 4180 has it", (t) => {
+t.test("values are quoted according to RFC 4180", (t) => {
   t.equal(csvField("plain text"), "plain text");
   t.equal(csvField("a,b"), '"a,b"');
   t.equal(csvField('5" pipe'), '"5"" pipe"');
@@ -12,7 +12,7 @@ t.test("values are quoted as RFC 4180 has it", (t) => {
   t.end();
 });
 
-t.test("numbers stay numbers, and a text that looks like a formula stays a text", (t) => {
+t.test("numbers stay numbers, and text that looks like a formula stays text", (t) => {
   t.same([csvField(-5), csvField(17), csvField(false)], ["-5", "17", "false"]);
   for (const text of ["=1+1", "+49 30 1234", "-5", "@SUM(A1)", "＝1+1"]) t.equal(csvField(text), `'${text}`);
   for (const text of ["\t=1", "\r=1", "\n=1"]) t.match(csvField(text), /^"'?[\t\r\n]'=1"$/);
@@ -21,14 +21,14 @@ t.test("numbers stay numbers, and a text that looks like a formula stays a text"
   t.end();
 });
 
-t.test("nor can a formula begin where a spreadsheet splits at semicolons", (t) => {
+t.test("a formula can't be injected where a spreadsheet splits on semicolons", (t) => {
   t.equal(csvField("x;=1+1"), `"x;'=1+1"`);
   t.equal(csvField('x;"=1+1'), `"x;""'=1+1"`);
   t.equal(csvField("x; y"), '"x; y"');
   t.end();
 });
 
-t.test("control characters drive no terminal", (t) => {
+t.test("control characters can't control a terminal", (t) => {
   t.equal(csvField("\u001b[31mred"), "?[31mred");
   t.end();
 });

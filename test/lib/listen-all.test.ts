@@ -20,7 +20,7 @@ async function bound(port: number, attempts: Readonly<Record<string, Attempt>>) 
   return { result, tried };
 }
 
-t.test("whatever keeps one address from being listened at, the others are", async (t) => {
+t.test("if one address can't be bound, the others still are", async (t) => {
   for (const code of ["EADDRNOTAVAIL", "EAFNOSUPPORT", "EINVAL", "EACCES", "ENODEV"]) {
     t.match(await bound(0, { "::2": code, "127.0.0.2": 4711, "::3": code, "127.0.0.3": 4711 }), {
       result: 4711,
@@ -29,18 +29,15 @@ t.test("whatever keeps one address from being listened at, the others are", asyn
   }
 });
 
-t.test(
-  "a port that another process has at one of the addresses is refused: its callers would reach the wrong one",
-  async (t) => {
-    t.match(await bound(7, { "127.0.0.2": 7, "127.0.0.3": "EADDRINUSE" }), { result: "EADDRINUSE at 127.0.0.3" });
-    t.match(await bound(7, { "127.0.0.2": "EADDRINUSE", "127.0.0.3": 7 }), { result: "EADDRINUSE at 127.0.0.2" });
-  },
-);
+t.test("a port that another process holds on one of the addresses is rejected", async (t) => {
+  t.match(await bound(7, { "127.0.0.2": 7, "127.0.0.3": "EADDRINUSE" }), { result: "EADDRINUSE at 127.0.0.3" });
+  t.match(await bound(7, { "127.0.0.2": "EADDRINUSE", "127.0.0.3": 7 }), { result: "EADDRINUSE at 127.0.0.2" });
+});
 
-t.test("a free port that is free at one address only is listened at there", async (t) => {
+t.test("port 0 succeeds even if the chosen port is free on only one address", async (t) => {
   t.match(await bound(0, { "127.0.0.2": 4711, "127.0.0.3": "EADDRINUSE" }), { result: 4711 });
 });
 
-t.test("where no address can be listened at, the first failure is told", async (t) => {
+t.test("if no address can be bound, the first error is reported", async (t) => {
   t.match(await bound(7, { "::2": "EINVAL", "127.0.0.3": "EADDRNOTAVAIL" }), { result: "EINVAL at ::2" });
 });

@@ -35,7 +35,7 @@ t.test("a full sheet continues on the next, and every value stays as it is", asy
   ]);
 });
 
-t.test("an export of many pages is one workbook, even if no record is chosen", async (t) => {
+t.test("a multi-page export is one workbook, even if no record matches", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const documents = Array.from({ length: 300 }, (_, place) => `order-${place}`);

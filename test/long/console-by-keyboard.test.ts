@@ -92,7 +92,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await requireAccessible(t, page, "a sequence");
   });
 
-  await t.test("Sequences: an old system's list is taken over, and another one compared", async (t) => {
+  await t.test("Sequences: importing an old system's list and comparing another", async (t) => {
     const choose = (text: string) =>
       page.getByLabel(/^Drop a list here/).setInputFiles({
         name: "invoices.csv",
@@ -150,7 +150,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await close(page, "Close");
   });
 
-  await t.test("Numbers: who drew one, for which document, and everything of a day", async (t) => {
+  await t.test("Numbers: who drew one, for which document, and all numbers of a day", async (t) => {
     await follow("Numbers");
     await until(async () => (await page.title()) === "Numbers · Folio");
     await write(page, "A number or a document", `INV${year}-4711`);
@@ -184,7 +184,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await requireAccessible(t, page, "the cluster");
   });
 
-  await t.test("Stock, Users and Orders: something to sell, somebody who buys, and an invoice", async (t) => {
+  await t.test("Stock, Users and Orders: a product, a customer and an invoice", async (t) => {
     await follow("Stock");
     await open(page, "New product");
     await write(page, "Product's number", "SKU-1");

@@ -126,9 +126,9 @@ t.test("losing every disk costs two seconds of an archive in a folder, and no du
   });
 });
 
-t.test("the same holds for an archive in S3", { skip: withoutSeaweed() }, async (t) => {
+t.test("an S3 archive survives losing every disk", { skip: withoutSeaweed() }, async (t) => {
   const { server, env } = await seaweed(t);
-  await t.test("S3 is an archive's target", async (t) => {
+  await t.test("S3 works as an archive target", async (t) => {
     await checkTarget(t, await openTarget(parseArchive("BACKUP_TO", `s3://${BUCKET}/contract`, env)));
     t.match(await folio(["restore", "s3://no-such-bucket", "--dry-run"], env), { code: 1, stderr: /can't be read/ });
     const wrongKey = { ...env, AWS_SECRET_ACCESS_KEY: "wrong" };

@@ -14,10 +14,10 @@ t.test("two of five nodes are killed under load: no call fails", (t) =>
   endures(t, twoFailures, { clients: 3, count: 1 }),
 );
 
-t.test("stores sell one product while nodes are killed: what was sold and what is left was delivered", (t) =>
+t.test("stores sell one product while nodes are killed: sold plus remaining equals delivered", (t) =>
   endures(t, stores, { count: 1, rounds: 1 }),
 );
 
-t.test("orders are placed and cancelled while a node is killed: each has its number and its pieces", (t) =>
+t.test("orders placed and cancelled while a node is killed each keep their number and their stock", (t) =>
   endures(t, orders, { draws: 150, rounds: 1 }),
 );

@@ -8,6 +8,6 @@ t.test("the log and the memory of nodes stay bounded while numbers are drawn", (
   endures(t, bounded, { seconds: 1, count: 100 }),
 );
 
-t.test("a backup taken under load goes on elsewhere without a repeated number", (t) =>
+t.test("a backup taken under load is restored elsewhere without a repeated number", (t) =>
   endures(t, backup, { clients: 3, draws: 30 }, { run: InProcessNode.start }),
 );

@@ -8,7 +8,7 @@ import { cliEntry, freeOffset, host, next } from "../cluster/harness/folio-clust
 import { until } from "../cluster/harness/wait.js";
 
 t.test(
-  "`folio cluster` serves, and stops when told, though the disk of all logs is full",
+  "`folio cluster` keeps serving and stops on request when the log disk is full",
   { skip: process.platform !== "linux" },
   async (t) => {
     const offset = await freeOffset();

@@ -6,7 +6,7 @@ import { idOf, learnersOf, nextAt, scale } from "../cluster/harness/learners.js"
 import { until } from "../cluster/harness/wait.js";
 
 t.test(
-  "a learner that dies while it leaves, or before it knows its id, begins anew without leaving a member behind",
+  "a learner that dies while leaving, or before it knows its id, starts afresh and leaves no stale member",
   async (t) => {
     const { cluster, start, restart, spawn } = await scale(t);
     const learner = await start(1);

@@ -14,7 +14,7 @@ const CHECKERS: Readonly<Record<string, string>> = {
   "19a": "forwarded once",
 };
 
-t.test("bugs planted in a copy are noticed", async (t) => {
+t.test("bugs planted in a copy of the source are caught", async (t) => {
   for (const bug of QUICK) {
     const mutant = MUTANTS.find((candidate) => candidate.bug === bug);
     if (mutant === undefined) throw new Error(`there is no mutant ${bug}`);
@@ -29,7 +29,7 @@ for (const [bug, kind] of [
   ["unconfirmed failure", "throwingApply"],
   ["still serving", "lostRow"],
 ] as const) {
-  t.test(`a wrong node that goes on answering is noticed: ${bug}`, async (t) => {
+  t.test(`a diverged node that keeps responding is caught: ${bug}`, async (t) => {
     const mutant = MUTANTS.find((candidate) => candidate.bug === bug);
     if (mutant === undefined) throw new Error(`there is no mutant ${bug}`);
     const faults = [{ atMs: 5000, kind, settings: { target: 2, isHot: true, downMs: 100 } }];

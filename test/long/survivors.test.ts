@@ -27,7 +27,7 @@ t.test("a cluster that counts from 1 stops when a survivor calls, until an admin
   t.match((await nodes.folio("audit --kind cluster -o json")).stdout, /"action": ?"dismiss"/);
 });
 
-t.test("a twin doesn't disturb the member, and a retired machine doesn't vote again", async (t) => {
+t.test("a duplicate node doesn't disturb the member, and a retired machine doesn't vote again", async (t) => {
   const nodes = await deployment(t, [1, 2, 3]);
   await nodes.up(1, 2, 3, 4);
   await nodes.start(6, { NODE_ID: "3" });

@@ -120,7 +120,7 @@ t.test(
 for (const { commit, level } of EARLIER_LEVELS) {
   const skip = skipWithout(commit);
   t.test(
-    `a cluster of ${commit} is upgraded node by node under load, and keeps all it has`,
+    `a cluster of ${commit} is upgraded node by node under load, and keeps all its data`,
     { skip },
     async (t: Test) => {
       let command = commandOfVersion(commit);

@@ -72,7 +72,7 @@ function administration(
 
 const add = { kind: "add", id: 4, address: "10.0.0.4:7070", voter: false } as const;
 
-t.test("a follower brings the change to the leader, with the store that answers at the address", async (t) => {
+t.test("a follower forwards the change to the leader, with the store id found at the address", async (t) => {
   const known = [...members, { id: 4, address: "10.0.0.4:7070" }];
   const { asked, subject } = administration({ members: () => known });
   t.match(await subject.changeMembers(add), { kind: "done", leaderId: 2, members: [{ id: 1 }, { id: 2 }] });
@@ -88,7 +88,7 @@ t.test("a follower brings the change to the leader, with the store that answers 
   ]);
 });
 
-t.test("who does not answer, has another id, or belongs elsewhere is not let in, and nobody is asked", async (t) => {
+t.test("an unreachable, misidentified or foreign node is rejected without asking the leader", async (t) => {
   const cases: [Description | PeerCallFailure, RegExp][] = [
     [nobody, /cannot be reached; a node started with JOIN joins/],
     [{ ...newcomer, nodeId: 5 }, /at 10\.0\.0\.4:7070 node 5 answers, not node 4/],
@@ -113,19 +113,19 @@ t.test("who does not answer, has another id, or belongs elsewhere is not let in,
   }
 });
 
-t.test("a node that is still starting is waited for, longer than other calls may take", async (t) => {
+t.test("adding a node that is still starting waits longer than the usual call timeout", async (t) => {
   const { described, subject } = administration({ silences: 2, deadlineMs: 300 });
   t.match(await subject.changeMembers(add, 60_000), { kind: "done" });
   t.equal(described.length, 3);
 });
 
-t.test("a member of this very cluster may be named again: its store is known", async (t) => {
+t.test("a member of this cluster can be added again, because its store is known", async (t) => {
   const { asked, subject } = administration({ found: { ...newcomer, clusterId: "c", empty: false } });
   t.match(await subject.changeMembers(add), { kind: "done" });
   t.equal(asked.length, 1);
 });
 
-t.test("as a voter it is promoted once it has caught up; if that takes too long, it stays a learner", async (t) => {
+t.test("a node added as a voter is promoted once caught up, or stays a learner on timeout", async (t) => {
   const behind = reply("refused", { reason: "it has not caught up" });
   const patient = administration({ answers: [reply("done"), behind, behind, reply("done")] });
   t.match(await patient.subject.changeMembers({ ...add, voter: true }), { kind: "done" });
@@ -137,7 +137,7 @@ t.test("as a voter it is promoted once it has caught up; if that takes too long,
   t.match(await late.subject.changeMembers({ ...add, voter: true }), { kind: "done" });
 });
 
-t.test("what was let in is told, whatever becomes of its promotion near the deadline", async (t) => {
+t.test("an added node is reported even if its promotion runs into the deadline", async (t) => {
   const lost = reply("notLeader", { leaderAddress: "" });
   const doubtful = reply("unknown", { reason: "not committed yet" });
   for (const fate of [lost, doubtful]) {
@@ -147,7 +147,7 @@ t.test("what was let in is told, whatever becomes of its promotion near the dead
   }
 });
 
-t.test("who is no member is neither promoted, nor removed, nor handed leadership, and nobody is asked", async (t) => {
+t.test("promoting, removing or transferring to a non-member fails without asking the leader", async (t) => {
   const { subject, asked } = administration();
   for (const kind of ["promote", "remove", "transfer"] as const) {
     const outcome = await subject.changeMembers({ kind, id: 99 });
@@ -156,18 +156,15 @@ t.test("who is no member is neither promoted, nor removed, nor handed leadership
   t.same(asked, []);
 });
 
-t.test(
-  "a member that this node hears of just now is one, and a removal asked for twice in one call is done",
-  async (t) => {
-    const seen: { readonly id: number; readonly address: string }[] = [...members];
-    const { subject } = administration({ members: () => seen, answers: [reply("unknown"), reply("done")] });
-    const removal = subject.changeMembers({ kind: "remove", id: 4 });
-    setImmediate(() => seen.push({ id: 4, address: "10.0.0.4:7070" }));
-    t.match(await removal, { kind: "done" });
-  },
-);
+t.test("removing a member that this node only just learned of succeeds, even after a retry", async (t) => {
+  const seen: { readonly id: number; readonly address: string }[] = [...members];
+  const { subject } = administration({ members: () => seen, answers: [reply("unknown"), reply("done")] });
+  const removal = subject.changeMembers({ kind: "remove", id: 4 });
+  setImmediate(() => seen.push({ id: 4, address: "10.0.0.4:7070" }));
+  t.match(await removal, { kind: "done" });
+});
 
-t.test("a refusal is told; without a leader, or in doubt, the failure says which", async (t) => {
+t.test("a rejection is passed on, and errors distinguish no leader from an unknown outcome", async (t) => {
   const refused = administration({ answers: [reply("refused", { reason: "the last voter" })] });
   t.match(await refused.subject.changeMembers({ kind: "remove", id: 2 }), {
     kind: "refused",
@@ -182,7 +179,7 @@ t.test("a refusal is told; without a leader, or in doubt, the failure says which
   });
 });
 
-t.test("whoever waits for less is answered within that, and nobody for longer than the node lets", async (t) => {
+t.test("a caller's shorter deadline is honoured, and a longer one is capped", async (t) => {
   const nobody = new PeerCallFailure("unreachable", "10.0.0.4:7070 cannot be reached");
   const short = administration({ answers: [reply("notLeader", { leaderAddress: "" })], deadlineMs: 60_000 });
   await t.rejects(short.subject.changeMembers({ kind: "remove", id: 2 }, 200), { code: "NOT_EXECUTED" });
@@ -211,7 +208,7 @@ function source(chunks: readonly string[], failure?: Error) {
   return { seen, answer };
 }
 
-t.test("a backup is the node's own copy as a file, closed once however it ends", async (t) => {
+t.test("a backup streams the node's own copy, and is closed exactly once however it ends", async (t) => {
   const whole = source(["one", "two"]);
   const pieces: Uint8Array[] = [];
   for await (const piece of administration({ snapshot: whole.answer }).subject.backup()) pieces.push(piece);

@@ -44,7 +44,7 @@ function roleOf(backend: NodeBackend, id: number): MemberView["role"] | undefine
   return backend.cluster().nodes.find((node) => node.id === id)?.role;
 }
 
-t.test("a node that is out of reach has no known role, whatever it was when it was last heard", async (t) => {
+t.test("an unreachable node's role is unknown, whatever it was last", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -69,7 +69,7 @@ t.test("a node that is out of reach has no known role, whatever it was when it w
   cluster.time.until(() => rolesOf().toSorted().join(" ") === "follower follower leader");
 });
 
-t.test("a command waits until every member of the cluster knows it", async (t) => {
+t.test("a command waits until every member supports it", async (t) => {
   const cluster = new VirtualCluster(3, 1);
   const [, , old] = cluster.nodes;
   if (old === undefined) throw new Error("there are three nodes");
@@ -83,7 +83,7 @@ t.test("a command waits until every member of the cluster knows it", async (t) =
   t.equal(backend.callsWaiting, 0, "it was not even proposed");
 });
 
-t.test("any number of callers may name a number at once, and few may search all sequences", async (t) => {
+t.test("concurrent number lookups are unlimited, but searches across all sequences are limited", async (t) => {
   const cluster = await new VirtualCluster(1).start();
   cluster.untilReady();
   const backend = backendOf(cluster.leader);
@@ -94,7 +94,7 @@ t.test("any number of callers may name a number at once, and few may search all 
   t.ok(searched.some(({ status }) => status === "rejected"));
 });
 
-t.test("a new cluster that has not reached its level yet is starting, and asks for no upgrade", async (t) => {
+t.test("a new cluster below its level reports that it is starting, not that it needs an upgrade", async (t) => {
   const refusals: Promise<unknown>[] = [];
   const command = { machine: 1, payload: new Uint8Array() };
   for (const size of [1, 3, 5]) {

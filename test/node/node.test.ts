@@ -80,7 +80,7 @@ async function draw(node: RunningNode): Promise<number> {
 }
 
 for (const name of ["port", "grpcPort", "peerPort"] as const) {
-  t.test(`a node whose ${name} is taken says which, and leaves nothing open`, async (t) => {
+  t.test(`a node whose ${name} is in use names it, and leaves nothing open`, async (t) => {
     const config = await configOf(await directoryOf(t));
     const taken = await takenPort(t);
     await t.rejects(start({ ...config, [name]: taken }), { message: new RegExp(String(taken)) });
@@ -91,7 +91,7 @@ for (const name of ["port", "grpcPort", "peerPort"] as const) {
 }
 
 for (const name of ["port", "grpcPort", "peerPort"] as const) {
-  t.test(`a node whose ${name} is taken asks no cluster to let it in`, async (t) => {
+  t.test(`a node whose ${name} is in use doesn't ask to join a cluster`, async (t) => {
     const config = await configOf(await directoryOf(t));
     const [port, joined] = [await takenPort(t), await takenPort(t)];
     const wanted = { ...config, peers: [], join: [`${HOST}:${joined}`], [name]: port };
@@ -111,7 +111,7 @@ for (const name of ["port", "grpcPort", "peerPort"] as const) {
   });
 }
 
-t.test("two nodes on one data directory: the second does not start, the first goes on", async (t) => {
+t.test("a second node on the same data directory doesn't start, and the first keeps running", async (t) => {
   const directory = await directoryOf(t);
   const node = await start(await configOf(directory));
   await t.rejects(start(await configOf(directory)), { code: "OPEN_FAILED" });
@@ -136,7 +136,7 @@ t.test("a state that cannot be opened leaves the log unlocked", async (t) => {
   await (await openLevelLogStore(own)).close();
 });
 
-t.test("a node that was stopped in order starts again with everything it had", async (t) => {
+t.test("a node keeps all its data after a clean shutdown", async (t) => {
   const config = await configOf(await directoryOf(t));
   const first = await start(config);
   for (let number = 1; number <= 5; number++) t.equal(await draw(first), number);
@@ -147,7 +147,7 @@ t.test("a node that was stopped in order starts again with everything it had", a
   await second.stop(1000);
 });
 
-t.test("who was of this cluster is asked again: it may have been recovered under another name meanwhile", async (t) => {
+t.test("a peer of this cluster is probed again, in case it was recovered under another name", async (t) => {
   const answers = ["own", undefined, "theirs"];
   let streams = 2;
   const described = { nodeId: 2, storeId: STORE_ID, empty: false, version: "test", level: 1 };
@@ -179,7 +179,7 @@ t.test("who was of this cluster is asked again: it may have been recovered under
 });
 
 for (const variable of ["peers", "join"] as const) {
-  t.test(`a directory of another cluster than that of ${variable.toUpperCase()} is refused`, async (t) => {
+  t.test(`a data directory from a different cluster than ${variable.toUpperCase()} is rejected`, async (t) => {
     const [running, swapped] = [await configOf(await directoryOf(t)), await configOf(await directoryOf(t))];
     const [theirs, before] = [await start(running), await start(swapped)];
     await draw(before);
@@ -200,7 +200,7 @@ for (const variable of ["peers", "join"] as const) {
   });
 }
 
-t.test("a node has a port for stock where it is told to", async (t) => {
+t.test("a node opens a stock port when configured to", async (t) => {
   const config = await configOf(await directoryOf(t));
   const [taken, portsOf] = [await takenPort(t), await freePorts(1, HOST)];
   const stock = {

@@ -56,29 +56,26 @@ async function surfacesOf(test: Test): Promise<{ readonly sell: Sell; readonly v
   return { sell, version: () => replica.inventory.tables.product("A")?.version ?? 0 };
 }
 
-t.test(
-  "of two changes with one key, at whichever ports, either they are one request or the second is refused",
-  async (t) => {
-    const { sell, version } = await surfacesOf(t);
-    const asked = fc
-      .record({
-        surface: fc.constantFrom<Asked["surface"]>("stock", "list", "grpc", "store"),
-        delta: fc.constantFrom(0, 1),
-        numberSequence: fc.constantFrom("", "DN"),
-      })
-      .map((one) => (one.surface === "list" ? { ...one, numberSequence: "" } : one));
-    let pairs = 0;
-    await fc.assert(
-      fc.asyncProperty(asked, asked, fc.boolean(), async (one, two, seesNewVersion) => {
-        const key = `till/${++pairs}`;
-        const seen = version();
-        const first = await sell(one, key, seen);
-        const second = await sell(two, key, seesNewVersion ? seen + 1 : seen);
-        const isSame = one.delta === two.delta && one.numberSequence === two.numberSequence;
-        return first === seen + 1 && version() === first && second === (isSame ? first : undefined);
-      }),
-      { numRuns: 100, seed: 27, endOnFailure: true },
-    );
-    t.equal(pairs, 100);
-  },
-);
+t.test("two changes with one key, on any ports, are the same request or the second is rejected", async (t) => {
+  const { sell, version } = await surfacesOf(t);
+  const asked = fc
+    .record({
+      surface: fc.constantFrom<Asked["surface"]>("stock", "list", "grpc", "store"),
+      delta: fc.constantFrom(0, 1),
+      numberSequence: fc.constantFrom("", "DN"),
+    })
+    .map((one) => (one.surface === "list" ? { ...one, numberSequence: "" } : one));
+  let pairs = 0;
+  await fc.assert(
+    fc.asyncProperty(asked, asked, fc.boolean(), async (one, two, seesNewVersion) => {
+      const key = `till/${++pairs}`;
+      const seen = version();
+      const first = await sell(one, key, seen);
+      const second = await sell(two, key, seesNewVersion ? seen + 1 : seen);
+      const isSame = one.delta === two.delta && one.numberSequence === two.numberSequence;
+      return first === seen + 1 && version() === first && second === (isSame ? first : undefined);
+    }),
+    { numRuns: 100, seed: 27, endOnFailure: true },
+  );
+  t.equal(pairs, 100);
+});

@@ -47,7 +47,7 @@ async function visit(t: Test, plugins: readonly Plugin[]) {
   };
 }
 
-t.test("a node without any plugin gives out numbers, and has nothing of the shop", async (t) => {
+t.test("a node without plugins issues numbers and has no shop features", async (t) => {
   t.strictSame(await visit(t, []), {
     counters: [1, 2],
     route: 404,
@@ -57,7 +57,7 @@ t.test("a node without any plugin gives out numbers, and has nothing of the shop
   });
 });
 
-t.test("the shop brings its routes, RPCs, metrics and pages", async (t) => {
+t.test("the shop plugin adds its routes, RPCs, metrics and pages", async (t) => {
   t.strictSame(await visit(t, PLUGINS), {
     counters: [1, 2],
     route: 200,

@@ -20,7 +20,7 @@ function notesOf(env: NodeJS.ProcessEnv, hasBackup = true) {
 const beyond = { HOST: "10.0.0.1" };
 const closed = { API_KEYS: "a-key", ADMIN_API_KEYS: "another-key", TLS_DIR: "/tls", PEER_TLS_DIR: "/tls" };
 
-t.test("a node says what is open, to whom, and which setting closes it", async (t) => {
+t.test("a node warns what is exposed, to whom, and which setting protects it", async (t) => {
   t.same(notesOf({ ...beyond, ...closed }), []);
   for (const [env, about, problem, remedy] of [
     [{ API_KEYS: "" }, "draws", /over the network can draw numbers and read everything without a key/, /API_KEYS/],
@@ -37,7 +37,7 @@ t.test("a node says what is open, to whom, and which setting closes it", async (
   t.match(notesOf({ ...beyond, ...closed }, false), [{ about: "backups", remedy: /folio backup/ }]);
 });
 
-t.test("what only this machine can reach is no warning", async (t) => {
+t.test("loopback-only listeners cause no warning", async (t) => {
   const notes = notesOf({ ADMIN_API_KEYS: "admin-demo", DEMO_ENABLED: "true" }, false);
   t.match(
     notes.map(({ about }) => about),
@@ -47,7 +47,7 @@ t.test("what only this machine can reach is no warning", async (t) => {
   t.ok(notes.every(({ isExposed }) => !isExposed));
 });
 
-t.test("draws and peers that a network reaches without protection show in a metric", async (t) => {
+t.test("unprotected draw and peer ports on a network show up in a metric", async (t) => {
   const shown = async (env: NodeJS.ProcessEnv) => {
     const registry = new Registry();
     registerSafetyGauge(registry, () => notesOf(env));

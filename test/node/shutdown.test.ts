@@ -109,7 +109,7 @@ function draw(url: string, headers: Readonly<Record<string, string>> = {}): Prom
 }
 
 t.test(
-  "a successor that does not take over uses up none of the grace, and calls under way are answered",
+  "a failed handover doesn't use up the grace period, and in-flight calls are answered",
   { timeout: 60_000 },
   async (t) => {
     const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "500" });
@@ -139,7 +139,7 @@ t.test(
 );
 
 t.test(
-  "calls that outlast the grace are told what became of them, and nobody's open connection holds the node up",
+  "calls that outlast the grace period get their outcome, and open connections don't block shutdown",
   { timeout: 60_000 },
   async (t) => {
     // Without the others there is no leader, so calls wait; they could do so for an hour.
@@ -156,13 +156,13 @@ t.test(
   },
 );
 
-t.test("a node that nobody has called stops at once, though its own settings still wait for a leader", async (t) => {
+t.test("an unused node stops at once, even if its own settings are still waiting for a leader", async (t) => {
   const trio = await Trio.start(t, [1], { REQUEST_DEADLINE_MS: String(HOUR_MS) });
   await trio.life(1).node.stop(HOUR_MS);
   t.pass("the node has stopped");
 });
 
-t.test("who calls on one connection is sent away by an answer, and knows what became of each call", async (t) => {
+t.test("a keep-alive client is disconnected with a response, and learns the outcome of every call", async (t) => {
   const trio = await Trio.start(t, IDS);
   const leader = await trio.settledLeader();
   const told = IDS.find((id) => id !== leader) ?? 0;
@@ -188,7 +188,7 @@ t.test("who calls on one connection is sent away by an answer, and knows what be
   t.ok(outcomes.slice(before + 1).every((outcome) => outcome !== "200 keep-alive"));
 });
 
-t.test("who calls over gRPC is sent away, and no call is refused that was let in", async (t) => {
+t.test("gRPC clients are disconnected on shutdown, and no accepted call is rejected", async (t) => {
   const trio = await Trio.start(t, IDS);
   const leader = await trio.settledLeader();
   const { node, grpcAddress } = trio.life(leader);
@@ -226,7 +226,7 @@ function outcomeOnce(url: string, agent: Agent): Promise<string> {
   });
 }
 
-t.test("with a time to drain, a stopping node is not ready but still serves", async (t) => {
+t.test("during the drain period, a stopping node is not ready but still serves", async (t) => {
   const trio = await Trio.start(t, IDS, { SHUTDOWN_DRAIN_MS: "3000" });
   const { restUrl } = trio.life(await trio.settledLeader());
   const stopped = Promise.all([...trio.lives.values()].map(({ node }) => node.stop(0)));

@@ -7,7 +7,7 @@ import { judge } from "../../bench/history/judge.js";
 import { isLinearizableByBruteForce } from "./history/brute-force.js";
 import { HISTORY, STEPPED_HISTORY } from "./history/random-history.js";
 
-t.test("the judge and a search through all orders agree on small histories", async (t) => {
+t.test("the judge agrees with an exhaustive search on small histories", async (t) => {
   for (const [histories, numRuns] of [
     [HISTORY, 20_000],
     [STEPPED_HISTORY, 5000],
@@ -49,7 +49,7 @@ const ruleOf = (operations: readonly Operation[], step = 1) => {
   return verdict.kind === "broken" ? verdict.rule : "linearizable";
 };
 
-t.test("each rule, told by the smallest history that breaks it", async (t) => {
+t.test("each rule catches the smallest history that violates it", async (t) => {
   const early = { invoked: 0, returned: 1 };
   const late = { invoked: 2, returned: 3 };
   t.equal(ruleOf([draw("a", 1, early), draw("b", 1, late)]), "no number twice");
@@ -94,7 +94,7 @@ t.test("where the step changes, a hole may be filled under any step that may hav
   t.equal(rule([...known, stepped("c", 13, 13, 3, 6)]), "no number twice", "13 begins behind 10, where 11 was drawn");
 });
 
-t.test("a linearizable read stands between the draws; a stale one has no place", async (t) => {
+t.test("a linearizable read fits between the draws, and a stale one doesn't", async (t) => {
   const read = (current: number, invoked: number, returned: number): Operation => ({
     kind: "read",
     id: "r",
@@ -114,7 +114,7 @@ t.test("a linearizable read stands between the draws; a stale one has no place",
   );
 });
 
-t.test("resets part the epochs: all of one, the reset, all of the next", async (t) => {
+t.test("a reset must be ordered after all draws of one epoch and before all of the next", async (t) => {
   const inEpoch = (id: string, epoch: number, first: number, invoked: number): Operation => ({
     kind: "draw",
     id,
@@ -154,7 +154,7 @@ t.test("local reads never go back within a session", async (t) => {
   t.equal(ruleOf([local("a", 5, 2, 0), local("b", 6, 1, 2)]), "local reads monotonic");
 });
 
-t.test("fifty thousand draws, a thousand of unknown fate among them, are judged", async (t) => {
+t.test("the judge handles 50,000 draws, 1,000 of them with unknown outcomes", async (t) => {
   const operations: Operation[] = [];
   for (let place = 0; place < 50_000; place++) {
     const times = { invoked: 3 * place, returned: 3 * place + 5 };
@@ -163,7 +163,7 @@ t.test("fifty thousand draws, a thousand of unknown fate among them, are judged"
   t.equal(ruleOf(operations), "linearizable");
 });
 
-t.test("long draws are kept for the holes that nothing else fits into, though others ask first (seed 200523)", (t) => {
+t.test("large draws are reserved for holes that nothing else can fill (seed 200523)", (t) => {
   const draws: UnknownDraw[] = [];
   const invoke = (invoked: number, sizes: Readonly<Record<number, number>>): void => {
     for (const [size, times] of Object.entries(sizes)) {
@@ -185,7 +185,7 @@ t.test("long draws are kept for the holes that nothing else fits into, though ot
   t.end();
 });
 
-t.test("hundreds of short draws are not tried for what only long ones can make up (seed 40019533)", (t) => {
+t.test("hundreds of small draws aren't tried for holes that only large ones can fill (seed 40019533)", (t) => {
   const draws: UnknownDraw[] = [];
   const sizes: Readonly<Record<number, number>> = {
     1: 340,

@@ -9,7 +9,7 @@ import { QUICK } from "./mutants/quick.js";
 
 const COMPILED = join(dirname(fileURLToPath(import.meta.url)), "../..");
 
-t.test("every mutant still fits the source it was made for", async (t) => {
+t.test("every mutant still applies to its source file", async (t) => {
   for (const { name, patches } of [...MUTANTS, ...RULE_MUTANTS]) {
     for (const { file, find, replace } of patches) {
       const text = readFileSync(join(COMPILED, file), "utf8");
@@ -18,7 +18,7 @@ t.test("every mutant still fits the source it was made for", async (t) => {
   }
 });
 
-t.test("the planted bugs that the README shows are among those that are tried here", async (t) => {
+t.test("every planted bug listed in the README is tested", async (t) => {
   const readme = readFileSync(join(COMPILED, "../test/simulation/README.md"), "utf8");
   const shown = [...readme.matchAll(/--mutant (\w+)/g)].map(([, bug = ""]) => bug);
   t.not(shown.length, 0, "it names some");

@@ -1,7 +1,7 @@
 import t from "tap";
 import { simulateCommand } from "./options.js";
 
-t.test("the simulator refuses to run nothing, and what is no number, and names the option", async (t) => {
+t.test("the simulator rejects empty runs and non-numeric values, and names the option", async (t) => {
   for (const [option, value, expected] of [
     ["--seeds", "0", "from 1"],
     ["--seeds", "", "whole number"],

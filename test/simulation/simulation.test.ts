@@ -19,7 +19,7 @@ async function outcomeOf(seed: number): Promise<RunOutcome> {
   return outcome;
 }
 
-t.test("many runs break nothing", async (t) => {
+t.test("many simulated runs violate no invariant", async (t) => {
   let commands = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
     const { violation, figures, plan } = await outcomeOf(seed);
@@ -33,14 +33,14 @@ t.test("many runs break nothing", async (t) => {
   t.ok(commands > SEEDS * 20, "the runs did something");
 });
 
-t.test("the same seed is the same run, to the byte of its trace", async (t) => {
+t.test("the same seed produces a byte-identical trace", async (t) => {
   const [one, again, other] = [await outcomeOf(1), await runSeed(1, { isTraced: true }), await outcomeOf(2)];
   t.equal(again.trace?.digest, one.trace?.digest);
   t.ok(Math.min(one.trace?.lines.length ?? 0, other.trace?.lines.length ?? 0) > 500, "both were traced");
   t.not(other.trace?.digest, one.trace?.digest, "another seed is another run");
 });
 
-t.test("a late word of a stream that has ended is no heartbeat that waits to be read (seed 200000863)", async (t) => {
+t.test("a late message from a closed stream doesn't count as an unread heartbeat (seed 200000863)", async (t) => {
   const queue = new EventQueue();
   const time = new NodeTime(queue, { originMs: 0 }, { rate: 1, offsetMs: 0 });
   const stream = { open: true };
@@ -53,7 +53,7 @@ t.test("a late word of a stream that has ended is no heartbeat that waits to be 
   t.equal(time.isHeartbeatWaiting(2, 300), false);
 });
 
-t.test("a seed is the same run in another thread, and with or without a trace", async (t) => {
+t.test("a seed gives the same run in another thread, with or without tracing", async (t) => {
   const bySeed = new Map<number, SeedResult>();
   const runners = [runnerInThread(), runnerHere(runSeed)];
   const runs = await runSeeds(runners, {
@@ -70,7 +70,7 @@ t.test("a seed is the same run in another thread, and with or without a trace", 
   for (const [seed, result] of bySeed) t.same(result, asSeedResult(await outcomeOf(seed)), `seed ${seed}`);
 });
 
-t.test("a failing run is made smaller: what is left out was not needed for the same finding", async (t) => {
+t.test("a failing run is shrunk to a smaller one with the same finding", async (t) => {
   const plan = planRun({ seed: 31 });
   const [fault] = plan.faults;
   const needed = plan.operations.slice(10, 12);

@@ -24,7 +24,7 @@ async function clusterWithStraggler(
   return { cluster, straggler };
 }
 
-t.test("a snapshot that was taken to its end is known to have been sent", async (t) => {
+t.test("a fully fetched snapshot is recorded as sent", async (t) => {
   const { cluster, straggler } = await clusterWithStraggler();
   await straggler.start();
   cluster.untilReady();
@@ -32,7 +32,7 @@ t.test("a snapshot that was taken to its end is known to have been sent", async 
   t.match(sent, [{ peer: straggler.id, failure: undefined }]);
 });
 
-t.test("a leader whose own state cannot be read ends, so that another can send a snapshot (seed 1061)", async (t) => {
+t.test("a leader that can't read its state exits, so another can send a snapshot (seed 1061)", async (t) => {
   const { cluster, straggler } = await clusterWithStraggler();
   const { leader } = cluster;
   const row = damageRow(leader.stateDisk, new Random(1, "damage"));

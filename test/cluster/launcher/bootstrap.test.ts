@@ -5,14 +5,14 @@ import { saveMembers, saveOrCheckFounding } from "../../../src/cli/launcher/cont
 import { LaunchError } from "../../../src/cli/launcher/errors.js";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
 
-t.test("a folder is founded once, and the same shape may come back", (t) => {
+t.test("a cluster folder is initialised once, and can be reused with the same layout", (t) => {
   const folder = join(t.testdir(), "new");
   saveOrCheckFounding(folder, { nodes: 3, portOffset: 0 });
   saveOrCheckFounding(folder, { nodes: 3, portOffset: 0 });
   t.end();
 });
 
-t.test("who came and went is noted, and is who belongs to it the next time", (t) => {
+t.test("added and removed nodes are remembered for the next start", (t) => {
   const folder = t.testdir();
   const founding = { nodes: 3, portOffset: 0 };
   t.strictSame(saveOrCheckFounding(folder, founding), { ids: [1, 2, 3], joined: [] });
@@ -22,7 +22,7 @@ t.test("who came and went is noted, and is who belongs to it the next time", (t)
   t.end();
 });
 
-t.test("another number of nodes or other ports are refused with the way out", (t) => {
+t.test("a different node count or different ports are rejected with instructions", (t) => {
   const folder = t.testdir();
   saveOrCheckFounding(folder, { nodes: 3, portOffset: 10 });
   const refusal = new LaunchError(
@@ -34,7 +34,7 @@ t.test("another number of nodes or other ports are refused with the way out", (t
   t.end();
 });
 
-t.test("a damaged note stops the start instead of being overwritten", (t) => {
+t.test("a damaged cluster record fails startup instead of being overwritten", (t) => {
   for (const text of [
     "",
     "{",

@@ -8,7 +8,7 @@ import { until } from "../harness/wait.js";
 
 const admin = { "x-api-key": "admin-demo", "content-type": "application/json" };
 
-t.test("`folio cluster` serves the samples on all nodes, stops on Ctrl-C, and goes on where it stopped", async (t) => {
+t.test("`folio cluster` serves the samples on all nodes, stops on Ctrl-C, and resumes on restart", async (t) => {
   const offset = await freeOffset();
   const folder = t.testdir();
   const parameters = ["--data-dir", join(folder, "cluster"), "--port-offset", String(offset)];
@@ -62,7 +62,7 @@ t.test("`folio cluster` serves the samples on all nodes, stops on Ctrl-C, and go
   t.equal(await second.exited, 0, second.output());
 });
 
-t.test("`folio cluster` says what its options take", async (t) => {
+t.test("`folio cluster` explains the valid values of its options", async (t) => {
   for (const [parameters, complaint] of [
     [["--nodes", "4"], /--nodes/],
     [["--port-offset", "-1"], /--port-offset/],

@@ -6,7 +6,7 @@ import { garbageCollector } from "../../support/garbage-collector.js";
 
 const fakeNode = fileURLToPath(new URL("../harness/fake-node.js", import.meta.url));
 
-t.test("the wait for a node that never serves ends at its deadline, whatever is collected meanwhile", async (t) => {
+t.test("waiting for a node that never serves times out, even after garbage collection", async (t) => {
   const cluster = new LocalCluster({
     nodes: 1,
     dataDir: t.testdir(),

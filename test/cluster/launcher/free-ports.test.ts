@@ -23,7 +23,7 @@ async function takeElsewhere(): Promise<number[]> {
   return JSON.parse(stdout) as number[];
 }
 
-t.test("no port is given out twice, within a process or by several at once, nor to outgoing connections", async (t) => {
+t.test("no port is allocated twice, within or across processes, or used for outgoing connections", async (t) => {
   const taken = (await Promise.all([take(), take(), takeElsewhere()])).flat();
   t.equal(taken.length, 3 * 3 * NODES);
   t.equal(new Set(taken).size, taken.length);

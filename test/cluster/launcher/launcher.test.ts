@@ -39,7 +39,7 @@ function exists(pid: number): boolean {
   }
 }
 
-t.test("start resolves when every node serves, and stop ends all of them in order", async (t) => {
+t.test("start resolves when every node serves, and stop shuts them all down cleanly", async (t) => {
   const cluster = await fakeCluster(t);
   await cluster.start();
   t.strictSame(cluster.ids, [1, 2, 3]);
@@ -53,7 +53,7 @@ t.test("start resolves when every node serves, and stop ends all of them in orde
   }
 });
 
-t.test("each node learns its id, its folder and all founding members", async (t) => {
+t.test("each node gets its id, its folder and all initial members", async (t) => {
   const ports = await freePorts(3, host);
   const cluster = await fakeCluster(t, { ports });
   await cluster.start();
@@ -66,7 +66,7 @@ t.test("each node learns its id, its folder and all founding members", async (t)
   await cluster.stop();
 });
 
-t.test("what the test's own environment says of Folio does not leak into the nodes, its options do", async (t) => {
+t.test("nodes get the launcher's options, but not Folio variables from the test's environment", async (t) => {
   const before = process.env["NODE_ID"];
   process.env["NODE_ID"] = "77";
   t.teardown(() => {
@@ -105,7 +105,7 @@ t.test("a paused node keeps its process, and stop ends even that one", async (t)
   t.notOk(exists(pid));
 });
 
-t.test("a node that does not stop within the grace is killed", async (t) => {
+t.test("a node that doesn't stop within the grace period is killed", async (t) => {
   const cluster = await fakeCluster(t, { behaviour: "stubborn", graceMs: 50 });
   await cluster.start();
   const pids = cluster.ids.map((id) => cluster.pid(id) ?? 0);
@@ -113,7 +113,7 @@ t.test("a node that does not stop within the grace is killed", async (t) => {
   for (const pid of pids) t.notOk(exists(pid));
 });
 
-t.test("a node that ends by itself is reported with its last lines", async (t) => {
+t.test("a node that exits on its own is reported with its last log lines", async (t) => {
   let report: (exit: NodeExit) => void = () => undefined;
   const reported = new Promise<NodeExit>((resolve) => {
     report = resolve;
@@ -139,7 +139,7 @@ t.test("a node that never serves fails the start with the reason", async (t) => 
   await t.rejects(cluster.start(), { name: "LaunchError", message: /^node \d does not serve: / });
 });
 
-t.test("a majority goes on without a node that dies or is late, if all were there before", async (t) => {
+t.test("an existing cluster starts with a majority if one node dies or is late", async (t) => {
   const failing = async (behaviours: Readonly<Record<number, string>>, folders: readonly string[] = ["node-1"]) => {
     const cluster = await fakeCluster(t, { lateMs: 50, env: (id) => ({ FAKE_NODE: behaviours[id] ?? "" }) });
     for (const folder of folders) mkdirSync(join(t.testdirName, folder));
@@ -175,30 +175,27 @@ t.test("a majority goes on without a node that dies or is late, if all were ther
   await t.rejects(founding.startMajority(), { name: "LaunchError", message: /^node 2 ended with code 3/ });
 });
 
-t.test(
-  "founders that end are left out once a node that serves does not count them, and that is remembered",
-  async (t) => {
-    const leftOut: number[] = [];
-    const remembered: Members[] = [];
-    const cluster = await fakeCluster(t, {
-      env: (id) => (id === 2 ? { FAKE_MEMBERS: "2" } : { FAKE_NODE: "dies" }),
-      onLeftOut: (id) => leftOut.push(id),
-      onMembers: (members) => remembered.push(members),
-    });
-    for (const folder of ["node-1", "node-2", "node-3"]) mkdirSync(join(t.testdirName, folder));
-    t.strictSame(await cluster.startMajority(), []);
-    t.strictSame(cluster.ids, [2]);
-    t.strictSame(leftOut.sort(), [1, 3]);
-    t.strictSame(remembered.at(-1), { ids: [2], joined: [] });
-    t.strictSame(
-      [1, 2, 3].map((id) => cluster.pid(id) !== undefined),
-      [false, true, false],
-    );
-    await cluster.stop();
-  },
-);
+t.test("initial members that exit are dropped for good once a serving node doesn't list them", async (t) => {
+  const leftOut: number[] = [];
+  const remembered: Members[] = [];
+  const cluster = await fakeCluster(t, {
+    env: (id) => (id === 2 ? { FAKE_MEMBERS: "2" } : { FAKE_NODE: "dies" }),
+    onLeftOut: (id) => leftOut.push(id),
+    onMembers: (members) => remembered.push(members),
+  });
+  for (const folder of ["node-1", "node-2", "node-3"]) mkdirSync(join(t.testdirName, folder));
+  t.strictSame(await cluster.startMajority(), []);
+  t.strictSame(cluster.ids, [2]);
+  t.strictSame(leftOut.sort(), [1, 3]);
+  t.strictSame(remembered.at(-1), { ids: [2], joined: [] });
+  t.strictSame(
+    [1, 2, 3].map((id) => cluster.pid(id) !== undefined),
+    [false, true, false],
+  );
+  await cluster.stop();
+});
 
-t.test("a node that is late and that nobody counts is left out as well, and does not run on", async (t) => {
+t.test("a late node that is no longer a member is also dropped and stopped", async (t) => {
   const leftOut: number[] = [];
   const cluster = await fakeCluster(t, {
     lateMs: 50,
@@ -213,7 +210,7 @@ t.test("a node that is late and that nobody counts is left out as well, and does
   await cluster.stop();
 });
 
-t.test("nobody is waited for where the node that is left counts those that ended", async (t) => {
+t.test("startup fails at once if the remaining node still needs the nodes that exited", async (t) => {
   const leftOut: number[] = [];
   const cluster = await fakeCluster(t, {
     // Longer than this test may take.

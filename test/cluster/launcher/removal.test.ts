@@ -4,21 +4,18 @@ import { folio } from "../../cli/harness/command-line.js";
 import { next } from "../harness/folio-cluster.js";
 import { ADMIN_KEY, inProcessCluster } from "../harness/real-cluster.js";
 
-t.test(
-  "a node whose removal would leave too few voters runs on; a dead one goes, and then it may go, too",
-  async (t) => {
-    const cluster = await inProcessCluster(t);
-    const lives = () => readFileSync(cluster.logPath(1), "utf8").split('"msg":"folio node listens"').length - 1;
-    await cluster.kill(3, "SIGTERM");
-    const sentence = /^node 1 runs on, and stays a member: 1 of the 2 voters that would be left answers.*start node 3/;
-    await t.rejects(cluster.removeNode(1), { name: "LaunchError", message: sentence });
-    t.equal(lives(), 1, "nobody stopped it");
-    t.equal(await next(cluster.rest(1), "SG"), "SG000001", "and there is a quorum still");
-    t.same(await cluster.removeNode(3), [1, 2]);
-    t.same(await cluster.removeNode(1), [2], "of two voters, too: it is removed first");
-    t.equal(await next(cluster.rest(2), "SG"), "SG000002");
-  },
-);
+t.test("a node isn't removed if too few voters would remain, until the dead one is removed first", async (t) => {
+  const cluster = await inProcessCluster(t);
+  const lives = () => readFileSync(cluster.logPath(1), "utf8").split('"msg":"folio node listens"').length - 1;
+  await cluster.kill(3, "SIGTERM");
+  const sentence = /^node 1 runs on, and stays a member: 1 of the 2 voters that would be left answers.*start node 3/;
+  await t.rejects(cluster.removeNode(1), { name: "LaunchError", message: sentence });
+  t.equal(lives(), 1, "nobody stopped it");
+  t.equal(await next(cluster.rest(1), "SG"), "SG000001", "and there is a quorum still");
+  t.same(await cluster.removeNode(3), [1, 2]);
+  t.same(await cluster.removeNode(1), [2], "of two voters, too: it is removed first");
+  t.equal(await next(cluster.rest(2), "SG"), "SG000002");
+});
 
 t.test("a cluster whose client calls need a key grows and shrinks as well", async (t) => {
   const cluster = await inProcessCluster(t, { nodesMax: 4, env: { API_KEYS: "a-client" } });

@@ -3,7 +3,7 @@ import { localPorts, ServicePorts } from "../../../src/cli/launcher/ports.js";
 
 const IDS = [1, 2, 3, 4, 5];
 
-t.test("each node of a local cluster has its own ports beside REST, whichever the environment names", (t) => {
+t.test("each local node gets its own non-REST ports, whichever the environment sets", (t) => {
   const alone = new ServicePorts({ USERS_PORT: "8091" }, 0);
   t.same(
     IDS.map((id) => alone.variables(id)),
@@ -24,7 +24,7 @@ t.test("each node of a local cluster has its own ports beside REST, whichever th
   t.end();
 });
 
-t.test("what is no port is left for the node to refuse, and a node's own port is not given away", async (t) => {
+t.test("an invalid port is left for the node to reject, and a node's own port isn't reassigned", async (t) => {
   t.same(new ServicePorts({ USERS_PORT: "0", ORDERS_PORT: "x", AUDIT_LOGS_PORT: "" }, 100).variables(2), {
     USERS_PORT: "0",
     ORDERS_PORT: "x",

@@ -30,7 +30,7 @@ function supervised({ endsAtStarts, pausesMs = [0, 0, 0] }: { endsAtStarts: numb
   return { supervisor, told, end, runs: () => runs };
 }
 
-t.test("a node that ends is started again, however often, as long as it comes to serve", async (t) => {
+t.test("a node that exits is restarted every time, as long as it becomes ready", async (t) => {
   const { supervisor, told, end, runs } = supervised({ endsAtStarts: 0 });
   for (let time = 0; time < 6; time++) {
     end("was ended by SIGKILL");
@@ -40,14 +40,14 @@ t.test("a node that ends is started again, however often, as long as it comes to
   t.strictSame(told, Array(6).fill("3 was ended by SIGKILL"), "one line each time");
 });
 
-t.test("one that needs several starts is told of when it serves", async (t) => {
+t.test("a node that needs several restarts is reported once it serves", async (t) => {
   const { supervisor, told, end } = supervised({ endsAtStarts: 2 });
   end("was ended by SIGKILL");
   await until(() => !supervisor.isBusy);
   t.strictSame(told, ["3 was ended by SIGKILL", "3 serves"]);
 });
 
-t.test("one that ends at each start is given up, and the reason is the last one", async (t) => {
+t.test("the supervisor gives up on a node that exits at every start, and reports the last reason", async (t) => {
   const { supervisor, told, end, runs } = supervised({ endsAtStarts: 100 });
   end("was ended by SIGKILL");
   await until(() => !supervisor.isBusy);
@@ -55,7 +55,7 @@ t.test("one that ends at each start is given up, and the reason is the last one"
   t.strictSame(told, ["3 was ended by SIGKILL", "3 ended with code 1: given up after 3"]);
 });
 
-t.test("without pauses nothing is started again", async (t) => {
+t.test("with no restart delays configured, nothing is restarted", async (t) => {
   const { supervisor, told, end } = supervised({ endsAtStarts: 0, pausesMs: [] });
   end("was ended by SIGKILL");
   supervisor.retry(3);
@@ -63,7 +63,7 @@ t.test("without pauses nothing is started again", async (t) => {
   t.strictSame(told, ["3 was ended by SIGKILL: given up after 0"]);
 });
 
-t.test("whoever removes a node has it for himself, and it is started again if it stays", async (t) => {
+t.test("a node isn't restarted while it is being removed, but is if the removal fails", async (t) => {
   const { supervisor, end, runs } = supervised({ endsAtStarts: 0, pausesMs: [0] });
   const isThree = (id: number) => id === 3;
   const failed = supervisor.hold(isThree, async () => {
@@ -79,7 +79,7 @@ t.test("whoever removes a node has it for himself, and it is started again if it
   t.notOk(runs());
 });
 
-t.test("the reason of an end is a sentence, whatever the process wrote", async (t) => {
+t.test("an exit reason is a readable sentence, whatever the process printed", async (t) => {
   const info = '{"level":"info","msg":"folio node listens"}';
   const fatal = '{"level":"fatal","msg":"this node ends: the log fails its checksum."}';
   t.equal(findExitReason([info, fatal, info]), "this node ends: the log fails its checksum");

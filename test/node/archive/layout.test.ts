@@ -21,7 +21,7 @@ import { checkTarget } from "./target-contract.js";
 const ID = "c".repeat(32);
 const markAt = (index: number) => ({ index, time: index, journalHash: "a".repeat(32), entryHash: "b".repeat(16) });
 
-t.test("a folder is an archive's target, and is never created", async (t) => {
+t.test("a folder works as an archive target, and is never created", async (t) => {
   const { archive, path } = await archiveWorld(t);
   await checkTarget(t, await openTarget({ kind: "folder", path: archive }));
   const missing = await openTarget({ kind: "folder", path: path("unmounted") });

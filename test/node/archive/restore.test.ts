@@ -51,7 +51,7 @@ t.test("a restore knows every document, and the new cluster continues the archiv
   t.equal(await again.draw("INV"), 114);
 });
 
-t.test("the proposal is twice what the recent rate draws in the time since the archive's end", async (t) => {
+t.test("the proposed distance is twice what the recent rate would draw since the archive's end", async (t) => {
   t.equal(proposeDistance(50, 3_590_000), 360_000);
   t.equal(proposeDistance(0, 3_600_000), 100);
   t.equal(proposeDistance(1000, -5000), 20_000, "a clock that is behind doesn't shrink it");

@@ -9,7 +9,7 @@ import { archiveWorld, drawAndStop } from "./archived-node.js";
 const IMPATIENT = { REQUEST_DEADLINE_MS: "500" };
 const STATUS = { kind: "definition", prefix: "INV" } as const;
 
-t.test("an empty node waits beside an archive until an operator starts afresh", async (t) => {
+t.test("an empty node with an existing archive waits until an operator starts afresh", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "lost", 5);
   const before = await world.objects();

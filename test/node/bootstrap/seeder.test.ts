@@ -79,7 +79,7 @@ t.test("a new cluster has the sequences of its file before the first draw", asyn
   await node.stop(1000);
 });
 
-t.test("the file changes nothing in a cluster that has begun, and keeps no node from starting", async (t) => {
+t.test("the sequences file doesn't change an existing cluster or block startup", async (t) => {
   const config = await configOf(t, YEARLY);
   const first = await start(config);
   await drawEagerly(first);
@@ -92,7 +92,7 @@ t.test("the file changes nothing in a cluster that has begun, and keeps no node 
   await second.stop(1000);
 });
 
-t.test("a founder that is let into a cluster later brings it none of its sequences", async (t) => {
+t.test("an initial member that joins later doesn't add its sequences to the cluster", async (t) => {
   const first = await configOf(t, YEARLY, { ADMIN_API_KEYS: "boss" });
   const oldest = await start(first);
   await drawEagerly(oldest);
@@ -142,7 +142,7 @@ for (const [content, message] of [
     /line 4: C10 and C1 could both write numbers such as 10\d{7}/,
   ],
 ] as const) {
-  t.test(`a new node does not start with a file that is wrong: ${message.source}`, async (t) => {
+  t.test(`a new node doesn't start with an invalid file: ${message.source}`, async (t) => {
     const config = await configOf(t, content);
     const expected = { name: "ConfigError", variable: "SEQUENCES_FILE", message };
     await t.rejects(start(config), expected);

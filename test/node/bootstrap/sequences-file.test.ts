@@ -20,7 +20,7 @@ const SAMPLE = `sequences:
   SG:
 `;
 
-t.test("YAML and JSON say the same, in whichever order and encoding", async (t) => {
+t.test("YAML and JSON files are equivalent, in any order and encoding", async (t) => {
   const { sequences, hash } = parseSequences(SAMPLE);
   t.match(sequences, [
     {
@@ -46,7 +46,7 @@ t.test("YAML and JSON say the same, in whichever order and encoding", async (t) 
   t.not(parseSequences(SAMPLE.replace("yearly", "monthly")).hash, hash);
 });
 
-t.test("what looks like a number, a date or a flag stays text where text belongs", (t) => {
+t.test("values that look like numbers, dates or booleans stay strings in text fields", (t) => {
   const { sequences } = parseSequences(`sequences:
   007: { description: 2026, separator: "~", padding_length: 04, is_active: False }
   1e3: { description: 2026-01-01, separator: ~ }
@@ -112,13 +112,13 @@ const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> 
 };
 
 for (const [what, [text, message]] of Object.entries(wrong)) {
-  t.test(`${what}: the message names the place and what was expected`, (t) => {
+  t.test(`${what}: the message names the location and what was expected`, (t) => {
     t.throws(() => parseSequences(text), { name: "SequencesFileError", message });
     t.end();
   });
 }
 
-t.test("a file that is none, or not text, says so", async (t) => {
+t.test("a missing, oversized or non-UTF-8 sequences file gets a clear error", async (t) => {
   await t.rejects(readSequencesFile("/nowhere/sequences.yaml"), { message: "there is no such file" });
   await t.rejects(readSequencesFile(tmpdir()), { message: "it is a folder, not a file" });
   const latin1 = await fileOf(t, Buffer.from(SAMPLE, "latin1"));

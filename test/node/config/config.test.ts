@@ -181,14 +181,14 @@ t.test("every variable reaches the configuration", (t) => {
   t.end();
 });
 
-t.test("defaults follow other variables: the address others use is HOST, the folder carries the id", (t) => {
+t.test("the advertised address defaults to HOST, and the default folder includes the node id", (t) => {
   const config = loadConfig({ NODE_ID: "3", PEERS: "3=10.0.0.3:7070", HOST: "10.0.0.3" });
   t.equal(config.advertiseAddress, "10.0.0.3");
   t.equal(config.dataDir, "./data/node-3");
   t.end();
 });
 
-t.test("an IPv6 address may have brackets, and has them wherever a port follows", (t) => {
+t.test("brackets around an IPv6 address are optional, and are added before a port", (t) => {
   const peers = { PEERS: "1=[2001:db8::1]:7070" };
   for (const address of ["2001:db8::1", "[2001:db8::1]"]) {
     const expected = { host: "2001:db8::1", advertiseAddress: "2001:db8::1" };
@@ -204,7 +204,7 @@ t.test("an IPv6 address may have brackets, and has them wherever a port follows"
   t.end();
 });
 
-t.test("a founder that binds to all addresses is reached where PEERS says, unless something else is said", (t) => {
+t.test("an initial member bound to all addresses advertises its PEERS address by default", (t) => {
   const peers = { NODE_ID: "2", PEERS: "1=10.0.0.1:7070,2=[2001:db8::2]:7070" };
   for (const HOST of ["0.0.0.0", "::"]) {
     t.equal(loadConfig({ ...peers, HOST }).advertiseAddress, "2001:db8::2");
@@ -214,7 +214,7 @@ t.test("a founder that binds to all addresses is reached where PEERS says, unles
   t.end();
 });
 
-t.test("an empty variable means its default, and variables of others are ignored", (t) => {
+t.test("an empty variable uses its default, and unrelated variables are ignored", (t) => {
   const config = loadConfig({
     PORT: "",
     API_KEYS: "",
@@ -228,7 +228,7 @@ t.test("an empty variable means its default, and variables of others are ignored
   t.end();
 });
 
-t.test("loading changes neither the environment nor what the next load gives", (t) => {
+t.test("loading the configuration has no side effects", (t) => {
   const env = Object.freeze({ PORT: "8081", PATH: "/bin" });
   t.equal(loadConfig(env).port, 8081);
   t.strictSame(env, { PORT: "8081", PATH: "/bin" });
@@ -236,7 +236,7 @@ t.test("loading changes neither the environment nor what the next load gives", (
   t.end();
 });
 
-t.test("a variable that cannot be parsed is named in one sentence with what it held and what was expected", (t) => {
+t.test("a parse error names the variable, its value and what was expected", (t) => {
   t.strictSame(fault({ PORT: "abc" }), {
     variable: "PORT",
     message: 'PORT is "abc"; expected a port from 1 to 65535 (or 0 for any free one).',
@@ -347,7 +347,7 @@ t.test("JOIN is host:port, comma-separated", (t) => {
   t.end();
 });
 
-t.test("what contradicts joining, or needs it, is refused with the reason", (t) => {
+t.test("settings that conflict with joining, or require it, are rejected with a reason", (t) => {
   const cases: [NodeJS.ProcessEnv, string, RegExp][] = [
     [{ ...joining, PEERS: "4=10.0.0.4:7070" }, "PEERS", /PEERS creates a cluster, JOIN joins an existing one/],
     [{ NODE_ID: "auto" }, "NODE_ID", /JOIN is empty/],
@@ -366,7 +366,7 @@ t.test("what contradicts joining, or needs it, is refused with the reason", (t) 
   t.end();
 });
 
-t.test("the log's tail is shorter than what the log may hold", (t) => {
+t.test("the retained log tail must be smaller than the log limit", (t) => {
   t.strictSame(fault({ LOG_ENTRIES_MAX: "5000", LOG_TAIL_ENTRIES: "5000" }), {
     variable: "LOG_TAIL_ENTRIES",
     message: "LOG_TAIL_ENTRIES is 5000; expected less than LOG_ENTRIES_MAX (5000), so that entries can be removed.",

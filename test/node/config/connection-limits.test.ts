@@ -23,7 +23,7 @@ function limits(soft: string): string {
   ].join("\n");
 }
 
-t.test("the soft limit is what counts of the system's table", (t) => {
+t.test("the soft limit is read from the system's limits table", (t) => {
   t.equal(parseDescriptorLimit(limits("1024")), 1024);
   t.equal(parseDescriptorLimit(limits("unlimited")), Number.POSITIVE_INFINITY);
   t.equal(parseDescriptorLimit("Max processes 31450"), undefined);
@@ -90,7 +90,7 @@ function statusOf(port: number, path: string, agent: Agent): Promise<number | un
 }
 
 t.test(
-  "connections that say nothing leave a node with few descriptors what its stores need",
+  "idle connections can't use up the file descriptors that the stores need",
   { skip: existsSync("/proc/self/fd") && existsSync("/bin/bash") ? false : "needs bash and /proc" },
   async (t) => {
     const { child, rest, grpc, descriptors } = await limitedNode(t);

@@ -5,7 +5,7 @@ import { loadConfig } from "../../../src/node/config/config.js";
 import { secretVariables, withSecretFiles } from "../../../src/node/config/secret-files.js";
 import { fault } from "./config-fault.js";
 
-t.test("keys are never shown in a message, and a key with blanks or nothing in it is refused", (t) => {
+t.test("keys never appear in messages, and empty keys or keys with spaces are rejected", (t) => {
   for (const name of ["API_KEYS", "ADMIN_API_KEYS", "MONITORING_KEYS"]) {
     for (const value of [
       "good,se cret",
@@ -24,7 +24,7 @@ t.test("keys are never shown in a message, and a key with blanks or nothing in i
   t.end();
 });
 
-t.test("secrets may stand in files, several of them a line each", (t) => {
+t.test("secrets can be read from files, one per line", (t) => {
   const folder = t.testdir({ keys: "\nerp: KEY-1\r\nshop: KEY-2\n", one: "0123456789", empty: "\n" });
   const at = (name: string) => join(folder, name);
   const env = withSecretFiles({ API_KEYS_FILE: at("keys"), ADMIN_API_KEYS_FILE: `"${at("one")}"`, PORT: "1" });

@@ -3,7 +3,7 @@ import { loadConfig } from "../../../src/node/config/config.js";
 import { founderDoubts } from "../../../src/node/config/single-node-check.js";
 import { fault } from "./config-fault.js";
 
-t.test("a node that others are beside founds no cluster alone because PEERS or JOIN is missing or misspelt", (t) => {
+t.test("a node meant to have peers creates no single-node cluster if PEERS or JOIN is missing or misspelt", (t) => {
   const evidence: readonly [NodeJS.ProcessEnv, string][] = [
     [{ NODE_ID: "2" }, 'NODE_ID is "2"'],
     [{ NODE_ID: "4", PEER: "4=10.0.0.4:7070" }, "PEER is set"],
@@ -25,7 +25,7 @@ t.test("a node that others are beside founds no cluster alone because PEERS or J
   t.end();
 });
 
-t.test("a node that nothing puts beside others is alone by default, at its own peer port, and is told so", (t) => {
+t.test("a node with no sign of peers runs alone by default, on its own peer port, and says so", (t) => {
   const alone = [{ NODE_ID: "1" }, { HOST: "localhost" }, { HOST: "0.0.0.0" }, { ADVERTISE_ADDRESS: "::1" }];
   for (const env of [...alone, { PEER_PORT: "0" }, { PORT: "8081", GRPC_PORT: "9091", DATA_DIR: "/data" }]) {
     const config = loadConfig(env);
@@ -36,7 +36,7 @@ t.test("a node that nothing puts beside others is alone by default, at its own p
   t.end();
 });
 
-t.test("a founder is told where PEERS names it at a port that is not its own: only a proxy makes that right", (t) => {
+t.test("an initial member is warned if PEERS lists it with a port other than its own", (t) => {
   const peers = { NODE_ID: "2", PEERS: "1=10.0.0.1:7070,2=10.0.0.2:7071" };
   t.match(founderDoubts(loadConfig(peers), peers), [/PEERS names this node at 10\.0\.0\.2:7071, .* PEER_PORT 7070/]);
   t.strictSame(founderDoubts(loadConfig({ ...peers, PEER_PORT: "7071" }), peers), []);

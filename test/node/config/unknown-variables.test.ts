@@ -1,7 +1,7 @@
 import t from "tap";
 import { loadConfig, misspeltVariables } from "../../../src/node/config/config.js";
 
-t.test("names that are nearly a variable's are told, and those of common environments are not", (t) => {
+t.test("misspelt variable names are reported, and common environment variables aren't", (t) => {
   const misspelt = (env: NodeJS.ProcessEnv) => misspeltVariables(env).map(({ given, meant }) => `${given}: ${meant}`);
   const wrong: Record<string, string> = {
     PEER: "PEERS",

@@ -1,7 +1,7 @@
 import t from "tap";
 import { loadConfig, variableNames } from "../../../src/node/config/config.js";
 
-t.test("quotes, blanks and carriage returns around a value are no part of it, whichever variable has them", (t) => {
+t.test("quotes, spaces and carriage returns around any variable's value are stripped", (t) => {
   const plain: Record<string, string> = {
     ...{ NODE_ID: "2", HOST: "0.0.0.0", ADVERTISE_ADDRESS: "folio-2", PORT: "1", GRPC_PORT: "2", PEER_PORT: "3" },
     ...{

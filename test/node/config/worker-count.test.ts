@@ -3,7 +3,7 @@ import { parseCpuQuota, workerCount, workerCountFor } from "../../../src/node/co
 
 const GIBIBYTE = 2 ** 30;
 
-t.test("front processes come with processors that the node does not need itself", async (t) => {
+t.test("front processes use the CPUs that the node doesn't need", async (t) => {
   t.strictSame(
     [1, 2, 3.9].map((processors) => workerCountFor(processors)),
     [0, 0, 0],
@@ -16,13 +16,13 @@ t.test("front processes come with processors that the node does not need itself"
   t.equal(workerCountFor(16, GIBIBYTE), 3);
 });
 
-t.test("a container's share of processor time counts", async (t) => {
+t.test("the worker count respects a container's CPU quota", async (t) => {
   t.equal(parseCpuQuota("150000 100000\n"), 1.5);
   t.equal(parseCpuQuota("max 100000\n"), Number.POSITIVE_INFINITY);
   t.equal(parseCpuQuota(""), Number.POSITIVE_INFINITY);
 });
 
-t.test("a number that somebody gave counts, but budgets and traces are kept by the node itself", async (t) => {
+t.test("an explicit worker count applies, except on Windows or with rate limits or tracing", async (t) => {
   const settings = { frontProcesses: 5, rateLimitEnabled: false, tracesEndpoint: "" };
   t.equal(workerCount(settings, "linux"), 5);
   t.equal(workerCount(settings, "win32"), 0);

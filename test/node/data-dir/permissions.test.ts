@@ -9,7 +9,7 @@ function modes(folder: string): Set<string> {
   return new Set(found.map((one) => `${one.isDirectory() ? "folder" : "file"} ${(one.mode & 0o777).toString(8)}`));
 }
 
-t.test("only its user reads a data directory, also one that others could read before", async (t) => {
+t.test("a data directory is made readable only by its owner, even an existing one", async (t) => {
   if (process.platform === "win32") return;
   const before = process.umask(0o022);
   t.teardown(() => process.umask(before));

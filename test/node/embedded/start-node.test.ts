@@ -21,7 +21,7 @@ async function program(t: Test, text: string): Promise<Program> {
   return { path, dataDir };
 }
 
-t.test("a program draws numbers, ends without a word, and goes on the next time", async (t) => {
+t.test("a program draws numbers, exits silently, and continues on its next run", async (t) => {
   const { path, dataDir } = await program(
     t,
     `const folio = await startNode({ dataDir }); console.log((await folio.next("INV")).counter);`,
@@ -75,7 +75,7 @@ t.test("a program that is killed at any moment loses and repeats nothing, whatev
   }
 });
 
-t.test("what is wrong with the options is told by name", async (t) => {
+t.test("an invalid option is reported by name", async (t) => {
   await t.rejects(startNode({ dataDir: "numbers" }), { code: "VALIDATION_ERROR", field: "dataDir" });
   const dataDir = join(t.testdir(), "numbers");
   await t.rejects(startNode({ dataDir, settings: { TIMEZONE: "Europe/Berlin" } }), {
@@ -86,7 +86,7 @@ t.test("what is wrong with the options is told by name", async (t) => {
   await t.rejects(startNode({ dataDir, settings: { PORT: "x" } }), { code: "VALIDATION_ERROR", field: "PORT" });
 });
 
-t.test("two clusters in one program never meet", async (t) => {
+t.test("two clusters in one program are isolated", async (t) => {
   const folder = t.testdir();
   const [one, other] = await Promise.all(["one", "other"].map((name) => startNode({ dataDir: join(folder, name) })));
   t.equal((await one?.nextBatch("INV", 3))?.lastCounter, 3);
@@ -95,7 +95,7 @@ t.test("two clusters in one program never meet", async (t) => {
 });
 
 t.test(
-  "the code of LevelDB outlives the node, as its thread does",
+  "LevelDB's native module stays loaded after the node closes",
   { skip: process.platform === "linux" ? false : "only Linux tells what is loaded" },
   async (t) => {
     const folio = await startNode({ dataDir: join(t.testdir(), "numbers") });
@@ -108,7 +108,7 @@ t.test(
 const hasPrlimit = spawnSync("prlimit", ["--version"]).status === 0;
 const skip = hasPrlimit || process.env["FOLIO_TEST_ALL"] === "1" ? false : "prlimit(1) of util-linux is missing";
 
-t.test("a node that can write no more says so, and the program can start it again", { skip }, async (t) => {
+t.test("a node that can no longer write reports it, and the program can restart it", { skip }, async (t) => {
   const { path } = await program(
     t,
     `const folio = await startNode({ dataDir, onFailure: ({ message }) => console.log("failed:", message) });

@@ -2,7 +2,7 @@ import { mock } from "node:test";
 import t from "tap";
 import { TestFolio } from "../../../src/node/embedded/testing.js";
 
-t.test("the turn of the year takes one line", async (t) => {
+t.test("a test can simulate the year rollover in one line", async (t) => {
   const folio = new TestFolio({ now: "2026-12-31T23:59:59Z" });
   await folio.updateConfig("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
   t.equal((await folio.next("INV")).fullNumber, "INV2026-0001");
@@ -16,7 +16,7 @@ t.test("the turn of the year takes one line", async (t) => {
   }, /must not go back/);
 });
 
-t.test("every call answers and refuses as a cluster does", async (t) => {
+t.test("every call returns the same results and errors as a real cluster", async (t) => {
   const folio = new TestFolio({ now: "2026-11-20T08:00:00Z" });
   const batch = await folio.nextBatch("SG", 3);
   t.equal(batch.fullNumbers.length, 3);
@@ -39,7 +39,7 @@ t.test("every call answers and refuses as a cluster does", async (t) => {
   folio.close();
 });
 
-t.test("tests that stop all timers get their numbers, too", async (t) => {
+t.test("draws work in tests that use fake timers", async (t) => {
   mock.timers.enable();
   t.teardown(() => mock.timers.reset());
   const folio = new TestFolio({ now: "2026-11-20" });

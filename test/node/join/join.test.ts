@@ -70,7 +70,7 @@ function joiner(t: Test, cluster = new Cluster(), dataDir = t.testdir()) {
   return { cluster, dataDir, joining, notices };
 }
 
-t.test("with an id of its own, a node needs no claim", async (t) => {
+t.test("a node with an explicit id needs no claim", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
   t.equal(await isIdentityKnown(dataDir, 4), true);
   t.same(await claimIdentity(joining, 4), { nodeId: 4, store: undefined });
@@ -78,7 +78,7 @@ t.test("with an id of its own, a node needs no claim", async (t) => {
   t.equal(await readClaim(dataDir), undefined);
 });
 
-t.test("with NODE_ID=auto the leader assigns the id, once: it is noted with the store that asked", async (t) => {
+t.test("with NODE_ID=auto, the leader assigns the id once, and it is saved with the store id", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
   t.equal(await isIdentityKnown(dataDir, "auto"), false);
   t.same(await claimIdentity(joining, "auto"), { nodeId: 4, store: { id: STORE, exists: false } });
@@ -99,7 +99,7 @@ t.test("with NODE_ID=auto the leader assigns the id, once: it is noted with the 
   t.equal(await isIdentityKnown(dataDir, 4), false, "it has to make sure first that it has left");
 });
 
-t.test("an id that the node's certificate is not for is given back", async (t) => {
+t.test("an id that the node's certificate doesn't cover is given back", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
   await t.rejects(claimIdentity({ ...joining, hasCertificate: true }, "auto"), {
     message: /assigned the id 4, which this node's certificate is not for: upgrade the other nodes first/,
@@ -114,24 +114,21 @@ t.test("an id that the node's certificate is not for is given back", async (t) =
   t.match(await claimIdentity({ ...joining, hasCertificate: true }, "auto"), { nodeId: 10_000 });
 });
 
-t.test(
-  "a store that was made once is not made again under its name: it would not remember what it promised",
-  async (t) => {
-    const dataDir = t.testdir();
-    const notice = () => undefined;
-    const fresh = { dataDir, nodeId: 4, store: { id: STORE, exists: false }, notice };
-    const stores = await openStores(fresh);
-    t.equal(stores.log.storeId, STORE);
-    await closeStores(stores);
-    const known = { ...fresh, store: { id: STORE, exists: true } };
-    await closeStores(await openStores(known));
-    await t.rejects(openStores({ ...known, store: { id: "f".repeat(32), exists: true } }), { code: "FOREIGN" });
-    rmSync(pathOf(dataDir, "log"), { recursive: true });
-    await t.rejects(openStores(known), { code: "DAMAGED", message: /is missing, though it was made before.*--rejoin/ });
-  },
-);
+t.test("a lost store is never recreated under the same store id", async (t) => {
+  const dataDir = t.testdir();
+  const notice = () => undefined;
+  const fresh = { dataDir, nodeId: 4, store: { id: STORE, exists: false }, notice };
+  const stores = await openStores(fresh);
+  t.equal(stores.log.storeId, STORE);
+  await closeStores(stores);
+  const known = { ...fresh, store: { id: STORE, exists: true } };
+  await closeStores(await openStores(known));
+  await t.rejects(openStores({ ...known, store: { id: "f".repeat(32), exists: true } }), { code: "FOREIGN" });
+  rmSync(pathOf(dataDir, "log"), { recursive: true });
+  await t.rejects(openStores(known), { code: "DAMAGED", message: /is missing, though it was made before.*--rejoin/ });
+});
 
-t.test("a crash before the answer was noted asks again under the same store, and gets the same id", async (t) => {
+t.test("after a crash before the reply was saved, the same store retries and gets the same id", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
   await writeClaim(dataDir, { storeId: STORE, nodeId: undefined, stage: "claimed" });
   cluster.members.set(7, STORE);
@@ -139,7 +136,7 @@ t.test("a crash before the answer was noted asks again under the same store, and
   t.same(await claimIdentity(another, "auto"), { nodeId: 7, store: { id: STORE, exists: false } });
 });
 
-t.test("a refusal is told once, and asking goes on until the cluster lets the node in", async (t) => {
+t.test("a rejection is logged once, and the node retries until it is admitted", async (t) => {
   const { cluster, joining, notices } = joiner(t);
   let refusals = 3;
   const decide = cluster.answer;
@@ -151,7 +148,7 @@ t.test("a refusal is told once, and asking goes on until the cluster lets the no
   t.same(notices, ["Not a member yet, retrying: the cluster refuses: a change is under way"]);
 });
 
-t.test("a node that is told to stop asks nobody a second time", async (t) => {
+t.test("a stopping node doesn't retry its join request", async (t) => {
   const stopping = new AbortController();
   const { cluster, joining, dataDir } = joiner(t);
   cluster.answer = () => {
@@ -164,7 +161,7 @@ t.test("a node that is told to stop asks nobody a second time", async (t) => {
   t.same(await readClaim(dataDir), { nodeId: undefined, storeId: STORE, stage: "claimed" }, "and may go on later");
 });
 
-t.test("what it is given just then is noted, and it goes no further", async (t) => {
+t.test("an id assigned during shutdown is saved, and the join goes no further", async (t) => {
   const stopping = new AbortController();
   const { cluster, joining, dataDir } = joiner(t);
   const decide = cluster.answer;
@@ -185,7 +182,7 @@ t.test("what it is given just then is noted, and it goes no further", async (t) 
   await t.rejects(join({ ...joining, stopping: last.signal }, { nodeId, storeId: STORE }), Interrupted);
 });
 
-t.test("a learner that leaves just before a crash leaves for certain, and the directory begins anew", async (t) => {
+t.test("a learner that crashes while leaving finishes leaving, and its directory is reset", async (t) => {
   for (const holder of [STORE, undefined, "f".repeat(32)]) {
     const cluster = new Cluster();
     if (holder !== undefined) cluster.members.set(4, holder);
@@ -203,7 +200,7 @@ t.test("a learner that leaves just before a crash leaves for certain, and the di
   }
 });
 
-t.test("as long as it is not certain that the node has left, the directory stays and asking goes on", async (t) => {
+t.test("the node keeps its directory and retries until its removal is confirmed", async (t) => {
   const { cluster, dataDir, joining, notices } = joiner(t);
   cluster.members.set(4, STORE);
   await writeClaim(dataDir, { storeId: STORE, nodeId: 4, stage: "leaving" });
@@ -227,7 +224,7 @@ t.test("as long as it is not certain that the node has left, the directory stays
   t.notOk(existsSync(pathOf(dataDir, "log")));
 });
 
-t.test("a node that leaves notes it first, and only what the leader calls done counts as done", async (t) => {
+t.test("a leaving node records its intent first, and is done only when the leader confirms", async (t) => {
   const store = { nodeId: 4, storeId: STORE };
   const { cluster, dataDir, joining } = joiner(t);
   const decide = cluster.answer;
@@ -242,7 +239,7 @@ t.test("a node that leaves notes it first, and only what the leader calls done c
   t.same([...cluster.members], [[4, "f".repeat(32)]], "nobody else is removed");
 });
 
-t.test("clearing the directory can be repeated, and ends with the note", async (t) => {
+t.test("clearing the directory is idempotent, and removes the claim", async (t) => {
   const dataDir = t.testdir({ log: { CURRENT: "x" }, "other.txt": "x" });
   await writeClaim(dataDir, { storeId: STORE, nodeId: 4, stage: "leaving" });
   await clearDirectory(dataDir);
@@ -251,7 +248,7 @@ t.test("clearing the directory can be repeated, and ends with the note", async (
   t.ok(existsSync(pathOf(dataDir, "other.txt")));
 });
 
-t.test("a damaged claim stops the start with the way out", async (t) => {
+t.test("a damaged claim fails startup with instructions", async (t) => {
   const { dataDir, joining } = joiner(t);
   await writeClaim(dataDir, { storeId: STORE, nodeId: 65_535, stage: "claimed" });
   const path = pathOf(dataDir, "claim");
@@ -268,7 +265,7 @@ t.test("a damaged claim stops the start with the way out", async (t) => {
   }
 });
 
-t.test("a learner asks for a vote until it has one", async (t) => {
+t.test("a learner requests promotion until it is a voter", async (t) => {
   const { cluster, joining, notices } = joiner(t);
   let refusals = 2;
   cluster.answer = () => (refusals-- > 0 ? reply("refused", { reason: "it has not caught up" }) : reply("done"));
@@ -304,18 +301,15 @@ function membershipOf({ joining }: { readonly joining: Joining }, leaves: boolea
 
 const other = { id: 7, kind: "voter", address: "10.0.0.7:7070" } as const;
 
-t.test(
-  "where all of JOIN was replaced meanwhile, the members that the node knows are asked for its vote",
-  async (t) => {
-    const node = joiner(t);
-    node.cluster.gone.add("10.0.0.1:7070");
-    const membership = membershipOf(node, false, [{ id: 4, kind: "learner", address: "10.0.0.4:7070" }, other]);
-    membership.start();
-    await until(() => node.cluster.asked.length === 1);
-    membership.stop();
-    t.same(node.cluster.asked, [{ kind: "promote", nodeId: 4 }]);
-  },
-);
+t.test("if every JOIN node was replaced, the learner asks the known members for promotion", async (t) => {
+  const node = joiner(t);
+  node.cluster.gone.add("10.0.0.1:7070");
+  const membership = membershipOf(node, false, [{ id: 4, kind: "learner", address: "10.0.0.4:7070" }, other]);
+  membership.start();
+  await until(() => node.cluster.asked.length === 1);
+  membership.stop();
+  t.same(node.cluster.asked, [{ kind: "promote", nodeId: 4 }]);
+});
 
 t.test("a learner with LEAVE leaves the cluster, or makes sure that it has; a voter stays", async (t) => {
   const own = (kind: "voter" | "learner") => [{ id: 4, kind, address: "10.0.0.4:7070" }, other] as const;
@@ -332,7 +326,7 @@ t.test("a learner with LEAVE leaves the cluster, or makes sure that it has; a vo
   t.equal(await readClaim(voter.dataDir), undefined);
 });
 
-t.test("a voter asks for nothing, and a node that stops asks no more", async (t) => {
+t.test("a voter requests no promotion, and a stopping node stops asking", async (t) => {
   const { cluster, joining } = joiner(t);
   void becomeVoter(asking(joining), 4, () => "voter");
   cluster.answer = () => reply("refused", { reason: "not caught up" });

@@ -30,26 +30,26 @@ function nodes(script: Readonly<Record<string, readonly (ChangeMembersReply | Pe
 
 const unanswered = new PeerCallFailure("unanswered", "it did not answer");
 
-t.test("whoever is asked names the leader, and the leader decides", async (t) => {
+t.test("any node redirects to the leader, and the leader decides", async (t) => {
   const { asked, ask } = nodes({ a: [reply("notLeader", { leaderAddress: "c" })], c: [reply("done")] });
   t.match(await askLeader(promote, { ask, addresses: ["a", "b"], deadlineMs: 5000 }), { kind: "done" });
   t.same(asked, ["a", "c"]);
 });
 
-t.test("a node that cannot be reached, or knows no leader, is passed over", async (t) => {
+t.test("a node that is unreachable or knows no leader is skipped", async (t) => {
   const { asked, ask } = nodes({ b: [reply("notLeader")], c: [reply("refused")] });
   const answer = await askLeader(promote, { ask, addresses: ["a", "b", "c"], deadlineMs: 5000 });
   t.match(answer, { kind: "refused", reply: { reason: "it is refused" } });
   t.same(asked, ["a", "b", "c"]);
 });
 
-t.test("during an election the addresses are asked again, round by round", async (t) => {
+t.test("during an election, the addresses are retried in rounds", async (t) => {
   const { asked, ask } = nodes({ a: [reply("notLeader"), reply("notLeader"), reply("done")], b: [reply("notLeader")] });
   t.match(await askLeader(promote, { ask, addresses: ["a", "b"], deadlineMs: 5000 }), { kind: "done" });
   t.same(asked, ["a", "b", "a", "b", "a"]);
 });
 
-t.test("two nodes that take each other for the leader do not catch the asker", async (t) => {
+t.test("two nodes that redirect to each other don't trap the client in a loop", async (t) => {
   const { asked, ask } = nodes({
     a: [reply("notLeader", { leaderAddress: "b" })],
     b: [reply("notLeader", { leaderAddress: "a" })],
@@ -59,7 +59,7 @@ t.test("two nodes that take each other for the leader do not catch the asker", a
   t.ok(asked.length <= 6, asked.join());
 });
 
-t.test("without a leader until the deadline it is certain that nothing happened", async (t) => {
+t.test("with no leader before the deadline, the request certainly wasn't executed", async (t) => {
   const { ask } = nodes({ a: [reply("notLeader")] });
   t.match(await askLeader(promote, { ask, addresses: ["a"], deadlineMs: 150 }), {
     kind: "unheard",
@@ -71,7 +71,7 @@ t.test("without a leader until the deadline it is certain that nothing happened"
   });
 });
 
-t.test("what may have happened is asked for again until it is decided, else its outcome is unknown", async (t) => {
+t.test("a request in doubt is retried until it is decided, or else reported as unknown", async (t) => {
   const decided = nodes({ a: [unanswered, reply("unknown"), reply("done")] });
   t.match(await askLeader(promote, { ask: decided.ask, addresses: ["a"], deadlineMs: 5000 }), { kind: "done" });
   const never = nodes({ a: [unanswered, reply("notLeader")] });
@@ -82,7 +82,7 @@ t.test("what may have happened is asked for again until it is decided, else its 
   );
 });
 
-t.test("no node is asked with less time than an answer takes: it would leave open what was certain", async (t) => {
+t.test("no request is sent with too little time left for a reply", async (t) => {
   const times: number[] = [];
   const ask: AskNode = async (_address, _request, deadlineMs) => {
     times.push(deadlineMs);
@@ -99,7 +99,7 @@ t.test("leadership is not handed over twice", async (t) => {
   t.same(asked, ["a"]);
 });
 
-t.test("a removal in force that a leader does not call done has not committed: it may come back", async (t) => {
+t.test("a retried removal that is in effect but not confirmed by a leader has an unknown outcome", async (t) => {
   const members = [{ id: 1, kind: "voter", storeId: "s", address: "a" }] as const;
   const underWay = reply("refused", { configuration: { clusterId: "c", members } });
   const unseen = nodes({ a: [unanswered, underWay] });
@@ -115,7 +115,7 @@ t.test("a removal in force that a leader does not call done has not committed: i
   );
 });
 
-t.test("what nobody planned is not taken for an answer", async (t) => {
+t.test("an unexpected error isn't treated as a reply", async (t) => {
   const ask = async () => {
     throw new TypeError("a mistake");
   };

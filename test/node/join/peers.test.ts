@@ -2,7 +2,7 @@ import t from "tap";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { ownPeerAddress } from "../../../src/node/join/peers.js";
 
-t.test("others are told the address that PEERS has for this node, behind a mapped port, too", (t) => {
+t.test("a node advertises its PEERS address, even behind a mapped port", (t) => {
   const own = (env: NodeJS.ProcessEnv) => ownPeerAddress(loadConfig(env));
   const mapped = { NODE_ID: "2", PEERS: "1=hosta:17071,2=hosta:17072,3=[2001:db8::3]:17073" };
   t.equal(own({ HOST: "0.0.0.0", ...mapped }), "hosta:17072");

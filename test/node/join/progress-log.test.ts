@@ -1,40 +1,37 @@
 import t from "tap";
 import { withReminders } from "../../../src/node/join/membership.js";
 
-t.test(
-  "a node that waits outside says so again and again, with JOIN and the last reason, and then no more",
-  async (t) => {
-    const notices: string[] = [];
-    const warnings: string[] = [];
-    let letIn: () => void = () => undefined;
-    const waits = new Promise<void>((resolve) => {
-      letIn = resolve;
-    });
-    const joining = {
-      ask: () => Promise.reject(new Error("nobody is asked here")),
-      addresses: ["10.0.0.1:7070", "10.0.0.2:7070"],
-      address: "10.0.0.4:7070",
-      dataDir: "unused",
-      randomId: () => "0".repeat(32),
-      notice: (message: string) => notices.push(message),
-    };
-    const warn = (message: string): void => {
-      warnings.push(message);
-      if (warnings.length === 2) letIn();
-    };
-    const result = await withReminders(joining, { warn, intervalMs: 5 }, async ({ notice }) => {
-      notice("nobody listens there");
-      await waits;
-      return "in";
-    });
-    t.equal(result, "in");
-    t.same(notices, ["nobody listens there"]);
-    for (const warning of warnings) {
-      t.match(
-        warning,
-        /^Not in the cluster after \d+ s\. JOIN is 10\.0\.0\.1:7070,10\.0\.0\.2:7070\. nobody listens there$/,
-      );
-    }
-    t.equal(warnings.length, 2);
-  },
-);
+t.test("a node waiting to join logs JOIN and the latest reason repeatedly, until the wait ends", async (t) => {
+  const notices: string[] = [];
+  const warnings: string[] = [];
+  let letIn: () => void = () => undefined;
+  const waits = new Promise<void>((resolve) => {
+    letIn = resolve;
+  });
+  const joining = {
+    ask: () => Promise.reject(new Error("nobody is asked here")),
+    addresses: ["10.0.0.1:7070", "10.0.0.2:7070"],
+    address: "10.0.0.4:7070",
+    dataDir: "unused",
+    randomId: () => "0".repeat(32),
+    notice: (message: string) => notices.push(message),
+  };
+  const warn = (message: string): void => {
+    warnings.push(message);
+    if (warnings.length === 2) letIn();
+  };
+  const result = await withReminders(joining, { warn, intervalMs: 5 }, async ({ notice }) => {
+    notice("nobody listens there");
+    await waits;
+    return "in";
+  });
+  t.equal(result, "in");
+  t.same(notices, ["nobody listens there"]);
+  for (const warning of warnings) {
+    t.match(
+      warning,
+      /^Not in the cluster after \d+ s\. JOIN is 10\.0\.0\.1:7070,10\.0\.0\.2:7070\. nobody listens there$/,
+    );
+  }
+  t.equal(warnings.length, 2);
+});

@@ -9,7 +9,7 @@ import { certify, certifyNode, putFiles, testAuthority, watched } from "../../li
 
 const logger = pino({ level: "silent" });
 
-t.test("a node does not start with a folder that holds no certificate of its own", async (t) => {
+t.test("a node doesn't start if the TLS folder has no certificate for it", async (t) => {
   const { authority, cert } = await testAuthority();
   const { folder } = await watched(t, "two", await certifyNode(authority, 2), cert);
   const started = (env: NodeJS.ProcessEnv) => openSecurity(loadConfig(env), logger);
@@ -32,7 +32,7 @@ t.test("a node does not start with a folder that holds no certificate of its own
   });
 });
 
-t.test("a renewal that cannot serve leaves the certificate before in force, with a warning", async (t) => {
+t.test("an unusable renewed certificate logs a warning, and the previous one stays in use", async (t) => {
   const { authority, cert } = await testAuthority();
   const [first, next, another] = [
     await certifyNode(authority, 1),
@@ -62,7 +62,7 @@ t.test("a renewal that cannot serve leaves the certificate before in force, with
   t.equal(watch.current.cert, next.cert);
 });
 
-t.test("a peer port beyond this machine without TLS is doubted, with what to do about it", (t) => {
+t.test("an exposed peer port without TLS gets a warning with advice", (t) => {
   const doubt = (env: NodeJS.ProcessEnv) => plainPeersDoubt(loadConfig(env));
   const beyond = { HOST: "10.0.0.1" };
   t.match(doubt(beyond), {

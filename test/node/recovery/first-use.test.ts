@@ -10,7 +10,7 @@ async function withPort() {
   return { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest) };
 }
 
-t.test("a series that a restore doesn't know skips the distance at its first draw, until that is ended", async (t) => {
+t.test("a series unknown to a restore skips the distance on its first draw, until skipping ends", async (t) => {
   const world = await archiveWorld(t);
   const env = await withPort();
   const old = await world.start("old", env);

@@ -88,7 +88,7 @@ async function temporaryFolder(t: Test): Promise<string> {
   return folder;
 }
 
-t.test("on LevelDB: restored, started, lost again and recovered, the numbers go on", async (t) => {
+t.test("on LevelDB, numbering continues through a restore, a second loss and a recovery", async (t) => {
   const folder = await temporaryFolder(t);
   const parts = await backedUp(join(folder, "old"));
   const target = join(folder, "new");
@@ -129,7 +129,7 @@ const LOSSES: Readonly<Record<string, (log: string) => Promise<void>>> = {
   },
 };
 
-t.test("a log that is lost beside its state is not made anew, and nothing is removed", async (t) => {
+t.test("a lost log isn't recreated if its state exists, and nothing is removed", async (t) => {
   const folder = await temporaryFolder(t);
   const parts = await backedUp(join(folder, "first"));
   const restored = await openStores(join(folder, "later"));
@@ -158,7 +158,7 @@ t.test("a log that is lost beside its state is not made anew, and nothing is rem
   }
 });
 
-t.test("a log that lost all but its identity does not take the state with it", async (t) => {
+t.test("a log that lost everything but its identity doesn't cause the state to be deleted", async (t) => {
   const dataDir = await temporaryFolder(t);
   const parts = await backedUp(join(dataDir, "old"));
   const restored = await openStores(dataDir);
@@ -174,7 +174,7 @@ t.test("a log that lost all but its identity does not take the state with it", a
   t.same((await readdir(dataDir)).sort(), ["log", "old", "state-1"]);
 });
 
-t.test("whatever a crash leaves of the very first start, the next one goes on", async (t) => {
+t.test("a node starts after a crash at any point of its first start", async (t) => {
   const folder = await temporaryFolder(t);
   const nothing = async () => undefined;
   const emptyLog = (dataDir: string) => mkdir(join(dataDir, "log"));
@@ -208,42 +208,39 @@ t.test("whatever a crash leaves of the very first start, the next one goes on", 
   }
 });
 
-t.test(
-  "stores that are filled count only when they are whole: an interrupted run is refused, and repeated",
-  async (t) => {
-    const folder = await temporaryFolder(t);
-    const parts = await backedUp(join(folder, "old"));
-    const filled = (dataDir: string, then: () => Promise<void>) => {
-      const notices: string[] = [];
-      const place = { dataDir, nodeId: 1, notice: (message: string) => notices.push(message) };
-      const fill = async (stores: OpenStores) => {
-        const { end } = await restore(stores, inOrder(parts), CLUSTER);
-        await then();
-        return end;
-      };
-      return { end: fillStores(place, fill), notices };
+t.test("partly filled stores are rejected, and the interrupted run can be repeated", async (t) => {
+  const folder = await temporaryFolder(t);
+  const parts = await backedUp(join(folder, "old"));
+  const filled = (dataDir: string, then: () => Promise<void>) => {
+    const notices: string[] = [];
+    const place = { dataDir, nodeId: 1, notice: (message: string) => notices.push(message) };
+    const fill = async (stores: OpenStores) => {
+      const { end } = await restore(stores, inOrder(parts), CLUSTER);
+      await then();
+      return end;
     };
-    const interrupted = join(folder, "interrupted");
-    const dataDir = join(folder, "new");
-    // The state after kill -9: the log is already in use, and the skipping may be half done.
-    const first = filled(dataDir, () => cp(dataDir, interrupted, { recursive: true }));
-    await first.end;
-    await close(await openStores(dataDir));
-    t.same(first.notices, []);
-    const { code, message } = await failureOf(openStores(interrupted));
-    t.equal(code, "DAMAGED");
-    t.match(message, /restoring is there: `folio restore` into .*interrupted was interrupted.*Way out: run it again/);
-    const again = filled(interrupted, async () => undefined);
-    const end = await again.end;
-    t.match(again.notices, [/interrupted run of `folio restore` left .* is replaced/]);
-    const stores = await openStores(interrupted);
-    t.match(survey(stores, 1), { applied: end, logEnd: end });
-    await close(stores);
-    t.same((await readdir(interrupted)).sort(), ["log", "state-1"]);
-  },
-);
+    return { end: fillStores(place, fill), notices };
+  };
+  const interrupted = join(folder, "interrupted");
+  const dataDir = join(folder, "new");
+  // The state after kill -9: the log is already in use, and the skipping may be half done.
+  const first = filled(dataDir, () => cp(dataDir, interrupted, { recursive: true }));
+  await first.end;
+  await close(await openStores(dataDir));
+  t.same(first.notices, []);
+  const { code, message } = await failureOf(openStores(interrupted));
+  t.equal(code, "DAMAGED");
+  t.match(message, /restoring is there: `folio restore` into .*interrupted was interrupted.*Way out: run it again/);
+  const again = filled(interrupted, async () => undefined);
+  const end = await again.end;
+  t.match(again.notices, [/interrupted run of `folio restore` left .* is replaced/]);
+  const stores = await openStores(interrupted);
+  t.match(survey(stores, 1), { applied: end, logEnd: end });
+  await close(stores);
+  t.same((await readdir(interrupted)).sort(), ["log", "state-1"]);
+});
 
-t.test("filling that fails leaves the folder as it was", async (t) => {
+t.test("a failed fill leaves the folder unchanged", async (t) => {
   const folder = await temporaryFolder(t);
   const full = new Error("no space left on device");
   const fail = async () => {
@@ -269,52 +266,49 @@ t.test("filling that fails leaves the folder as it was", async (t) => {
   await close(same);
 });
 
-t.test(
-  "a recovery that fails keeps its mark, and what it was begun with; a mark that is damaged starts nothing",
-  async (t) => {
-    const folder = await temporaryFolder(t);
-    const parts = await backedUp(join(folder, "old"));
-    const place = { dataDir: join(folder, "node"), nodeId: 1, notice: (message: string) => t.fail(message) };
-    await fillStores(place, (fresh) => restore(fresh, inOrder(parts), CLUSTER));
-    const stores = await openToRecover(place);
-    const knownUntil = survey(stores, 1).newestTime;
-    const { log, state } = stores;
-    const full = new StorageFailure("WRITE_FAILED", "no space left on device");
-    const failing: OpenStores = {
-      log: {
-        storeId: log.storeId,
-        recovery: log.recovery,
-        read: (first, last) => log.read(first, last),
-        write: (_, done) => setImmediate(done, full),
-        found: (_, done) => setImmediate(done, full),
-        close: () => log.close(),
-      },
-      state,
-    };
-    await t.rejects(recoverNewCluster(failing, CLUSTER, await planKeeperIn(place.dataDir)), full);
-    await close(stores);
-    const { code, message } = await failureOf(openStores(place.dataDir));
-    t.equal(code, "DAMAGED");
-    t.match(message, /recovering is there: .*the same --safety-distance 100 or a larger one/);
-    const { interrupted } = await planKeeperIn(place.dataDir);
-    t.same(interrupted, { knownUntil, safetyDistance: 100 });
-    await t.rejects(
-      fillStores(place, () => Promise.resolve()),
-      /is not empty/,
-    );
+t.test("a failed recovery keeps its marker and its parameters, and a damaged marker blocks startup", async (t) => {
+  const folder = await temporaryFolder(t);
+  const parts = await backedUp(join(folder, "old"));
+  const place = { dataDir: join(folder, "node"), nodeId: 1, notice: (message: string) => t.fail(message) };
+  await fillStores(place, (fresh) => restore(fresh, inOrder(parts), CLUSTER));
+  const stores = await openToRecover(place);
+  const knownUntil = survey(stores, 1).newestTime;
+  const { log, state } = stores;
+  const full = new StorageFailure("WRITE_FAILED", "no space left on device");
+  const failing: OpenStores = {
+    log: {
+      storeId: log.storeId,
+      recovery: log.recovery,
+      read: (first, last) => log.read(first, last),
+      write: (_, done) => setImmediate(done, full),
+      found: (_, done) => setImmediate(done, full),
+      close: () => log.close(),
+    },
+    state,
+  };
+  await t.rejects(recoverNewCluster(failing, CLUSTER, await planKeeperIn(place.dataDir)), full);
+  await close(stores);
+  const { code, message } = await failureOf(openStores(place.dataDir));
+  t.equal(code, "DAMAGED");
+  t.match(message, /recovering is there: .*the same --safety-distance 100 or a larger one/);
+  const { interrupted } = await planKeeperIn(place.dataDir);
+  t.same(interrupted, { knownUntil, safetyDistance: 100 });
+  await t.rejects(
+    fillStores(place, () => Promise.resolve()),
+    /is not empty/,
+  );
 
-    await writeFile(join(place.dataDir, "recovering"), "folio recovery format=1 known");
-    for (const failure of [
-      failureOf(openStores(place.dataDir)),
-      failureOf(planKeeperIn(place.dataDir).then(() => stores)),
-    ]) {
-      t.match(
-        (await failure).message,
-        /mark of an interrupted `folio recover --new-cluster` is damaged: "folio recovery format=1 known"/,
-      );
-    }
-    await rm(join(place.dataDir, "recovering"));
-    await writeFile(join(place.dataDir, "restoring"), "");
-    t.match((await failureOf(openToRecover(place))).message, /restoring is there/);
-  },
-);
+  await writeFile(join(place.dataDir, "recovering"), "folio recovery format=1 known");
+  for (const failure of [
+    failureOf(openStores(place.dataDir)),
+    failureOf(planKeeperIn(place.dataDir).then(() => stores)),
+  ]) {
+    t.match(
+      (await failure).message,
+      /mark of an interrupted `folio recover --new-cluster` is damaged: "folio recovery format=1 known"/,
+    );
+  }
+  await rm(join(place.dataDir, "recovering"));
+  await writeFile(join(place.dataDir, "restoring"), "");
+  t.match((await failureOf(openToRecover(place))).message, /restoring is there/);
+});

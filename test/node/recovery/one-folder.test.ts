@@ -57,7 +57,7 @@ async function assertFilled(t: Test, dataDir: string, storeId: string): Promise<
   await closeStores(stores);
 }
 
-t.test("stores that another process fills are not touched, and count when it has ended", async (t) => {
+t.test("stores being filled by another process are left alone, and are usable once it finishes", async (t) => {
   const dataDir = join(await temporaryFolder(t), "node-1");
   const other = new OtherProcess(t);
   const filling = await other.tell({ kind: "fill", dataDir });
@@ -77,7 +77,7 @@ t.test("stores that another process fills are not touched, and count when it has
   if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
 });
 
-t.test("what a killed process was filling is replaced", async (t) => {
+t.test("stores left half filled by a killed process are replaced", async (t) => {
   const dataDir = join(await temporaryFolder(t), "node-1");
   const other = new OtherProcess(t);
   t.match(await other.tell({ kind: "fill", dataDir }), { kind: "holds" });
@@ -88,7 +88,7 @@ t.test("what a killed process was filling is replaced", async (t) => {
   if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
 });
 
-t.test("of two that fill one folder at once, one does, and what it has filled is there", async (t) => {
+t.test("of two concurrent fills of one folder, one succeeds and its data is kept", async (t) => {
   const folder = await temporaryFolder(t);
   const both = [new OtherProcess(t), new OtherProcess(t)];
   let wins = 0;
@@ -103,7 +103,7 @@ t.test("of two that fill one folder at once, one does, and what it has filled is
   t.ok(wins > ROUNDS / 2, `${wins} of ${ROUNDS}`);
 });
 
-t.test("a node that starts while its folder is filled has what it opened, or does not start", async (t) => {
+t.test("a node started while its folder is being filled keeps what it opened, or doesn't start", async (t) => {
   const folder = await temporaryFolder(t);
   const filler = new OtherProcess(t);
   const node = new OtherProcess(t);

@@ -74,7 +74,7 @@ function checkChain({ state }: OpenStores, last: number): number {
   return blocks;
 }
 
-t.test("what a survivor knows is told before anything is changed", async (t) => {
+t.test("recovery reports what the survivor has before changing anything", async (t) => {
   const { directory, log, stores } = await survivor();
   const known = survey(stores, 1);
   t.match(known, {
@@ -107,7 +107,7 @@ t.test("a recovered cluster keeps its data's age, and doesn't count as one that 
   await close(stores);
 });
 
-t.test("the survivor of a lost quorum goes on alone: all of its log counts, and its next life leads", async (t) => {
+t.test("the survivor of a lost quorum keeps its whole log, and leads alone after a restart", async (t) => {
   const { directory, log, stores } = await survivor();
   const report = await recoverNewCluster(stores, CLUSTER, directory.planKeeper());
   const configuration = {
@@ -137,7 +137,7 @@ function skippedIn(stores: OpenStores): { readonly between: number; readonly kno
   return { between: counterOf("INV", "2026-11-21"), known: counterOf("PO", "") };
 }
 
-t.test("killed at any moment, the node is as it was, or alone; and another attempt skips all of it", async (t) => {
+t.test("a recovery killed at any point is all or nothing, and a retry skips the full distance", async (t) => {
   const seen = new Set<string>();
   for (let work = 0; work < 1000; work++) {
     const { directory, stores } = await survivor({ daily: true });
@@ -199,7 +199,7 @@ t.test("a safety distance is skipped in every series, and the journal says so", 
   await close(next);
 });
 
-t.test("a learner may survive, too, and is told that it may be behind", async (t) => {
+t.test("a learner can be recovered too, with a warning that it may be behind", async (t) => {
   const { directory, stores } = await survivor({ kind: "learner" });
   t.match(possibleLoss(survey(stores, 1)).join("\n"), /was a learner/);
   t.match(await recoverNewCluster(stores, CLUSTER, directory.planKeeper()), {
@@ -208,7 +208,7 @@ t.test("a learner may survive, too, and is told that it may be behind", async (t
   await close(stores);
 });
 
-t.test("who has nothing to recover is refused, and nothing changes", async (t) => {
+t.test("recovery is rejected without changes if there is nothing to recover", async (t) => {
   const empty = new Directory().open();
   t.throws(() => survey(empty, 1), RecoveryRefused);
   await close(empty);
@@ -232,7 +232,7 @@ t.test("who has nothing to recover is refused, and nothing changes", async (t) =
   await close(founded);
 });
 
-t.test("a log that lost what the state has applied is not taken for the truth", async (t) => {
+t.test("recovery doesn't trust a log that lost entries the state has applied", async (t) => {
   const { directory, stores } = await survivor({ applied: 7 });
   await new Promise<void>((resolve) => {
     stores.log.write({ truncateFrom: 6, entries: [] }, () => resolve());
@@ -244,20 +244,17 @@ t.test("a log that lost what the state has applied is not taken for the truth", 
   await close(short);
 });
 
-t.test(
-  "a state that is older than where its log begins is said to be, and not that the log lost entries",
-  async (t) => {
-    const { directory, stores } = await survivor({ applied: 7 });
-    const base = { position: { index: 6, term: 4 }, configuration: members(directory), keepsTail: true };
-    await writeLog(stores.log, { base, entries: [] });
-    await close(stores);
-    directory.stateDisks.remove(0);
-    const old = directory.open();
-    t.throws(() => survey(old, 1), {
-      name: "RecoveryRefused",
-      message:
-        /log begins behind entry 6, but the state has only applied entry 0: .*Recover another node, or restore a backup/,
-    });
-    await close(old);
-  },
-);
+t.test("a state older than the start of its log is reported as such, not as lost log entries", async (t) => {
+  const { directory, stores } = await survivor({ applied: 7 });
+  const base = { position: { index: 6, term: 4 }, configuration: members(directory), keepsTail: true };
+  await writeLog(stores.log, { base, entries: [] });
+  await close(stores);
+  directory.stateDisks.remove(0);
+  const old = directory.open();
+  t.throws(() => survey(old, 1), {
+    name: "RecoveryRefused",
+    message:
+      /log begins behind entry 6, but the state has only applied entry 0: .*Recover another node, or restore a backup/,
+  });
+  await close(old);
+});

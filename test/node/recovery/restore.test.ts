@@ -134,7 +134,7 @@ t.test("a key that was revoked after the backup was taken does not work again af
   }
 });
 
-t.test("a restored cluster goes on where its backup ends, with one member and no session of the old one", async (t) => {
+t.test("a restored cluster continues from its backup, with one member and no old sessions", async (t) => {
   const old = oldCluster([
     configure("INV", { template: "%s%d-%04d", resetRule: "yearly" }),
     batch("INV", 3, { idempotencyKey: "order" }),
@@ -183,77 +183,74 @@ t.test("a restored cluster goes on where its backup ends, with one member and no
   await close(next);
 });
 
-t.test(
-  "a safety distance: every period and scope that is known, and those that came since, skip so many slots",
-  async (t) => {
-    const long = "x".repeat(150);
-    const site = (name: string) => ({ scope: { ...NOWHERE, site: name } });
-    const old = oldCluster([
-      draw("SG"),
-      configure("STEP", { step: 5, start: 10 }),
-      draw("STEP"),
-      configure("DAY", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" }),
-      draw("DAY", { documentDate: "2026-11-01" }),
-      batch("DAY", 9),
-      configure("SITE", { template: "{SITE}/{YYYY}-{SEQ}", resetRule: "yearly", scope: "site" }),
-      draw("SITE", site("ü 1")),
-      draw("SITE", site(long)),
-      configure("OFF", { isActive: false }),
-      configure("NEAR", { maximum: 12 }),
-      batch("NEAR", 5),
-      configure("FULL", { maximum: 3 }),
-      batch("FULL", 3),
-      configure("WAS", { template: "{YYYY}/{SEQ}", resetRule: "yearly" }),
-      draw("WAS"),
-      configure("WAS", { resetRule: "never" }),
-      draw("AHEAD"),
-      reset("AHEAD", 50),
-    ]);
-    const directory = new Directory();
-    const stores = directory.open();
-    const bytes = await backupOf(old);
-    const report = await restore(stores, partsOf(bytes), {
-      ...CLUSTER,
-      safetyDistance: 10,
-      now: NOVEMBER + 2 * DAY_MS,
-    });
-    t.same(report.series.map(brief).sort(), [
-      "AHEAD  : 51-60 10",
-      "DAY 2026-11-01 : 2-11 10",
-      "DAY 2026-11-20 : 10-19 10",
-      "DAY 2026-11-21  (new): 1-10 10",
-      "DAY 2026-11-22  (new): 1-10 10",
-      "FULL  : exhausted",
-      "NEAR  : 6-12 7 last",
-      "OFF   (new): 1-10 10",
-      "SG  : 2-11 10",
-      `SITE 2026 site=${long}: 2-11 10`,
-      "SITE 2026 site=ü 1: 2-11 10",
-      "STEP  : 15-60 10",
-      "WAS   (new): 2-11 10",
-      "WAS 2026 : unreachable",
-    ]);
-    await close(stores);
-    const next = directory.open();
-    const [sg, step, day, near, sites, was] = await goOn(next, [
-      draw("SG"),
-      draw("STEP"),
-      draw("DAY", { documentDate: "2026-11-22" }),
-      draw("NEAR"),
-      draw("SITE", site(long)),
-      draw("WAS"),
-    ]);
-    t.match(sg, { ranges: [{ first: 12 }] });
-    t.match(step, { ranges: [{ first: 65 }] });
-    t.match(day, { ranges: [{ first: 11 }], period: "2026-11-22" });
-    t.match(near, { kind: "refused", code: "EXHAUSTED" });
-    t.match(sites, { ranges: [{ first: 12 }] });
-    t.match(was, { ranges: [{ first: 12 }] });
-    await close(next);
-  },
-);
+t.test("a safety distance is skipped in every known period and scope, and in those begun since", async (t) => {
+  const long = "x".repeat(150);
+  const site = (name: string) => ({ scope: { ...NOWHERE, site: name } });
+  const old = oldCluster([
+    draw("SG"),
+    configure("STEP", { step: 5, start: 10 }),
+    draw("STEP"),
+    configure("DAY", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" }),
+    draw("DAY", { documentDate: "2026-11-01" }),
+    batch("DAY", 9),
+    configure("SITE", { template: "{SITE}/{YYYY}-{SEQ}", resetRule: "yearly", scope: "site" }),
+    draw("SITE", site("ü 1")),
+    draw("SITE", site(long)),
+    configure("OFF", { isActive: false }),
+    configure("NEAR", { maximum: 12 }),
+    batch("NEAR", 5),
+    configure("FULL", { maximum: 3 }),
+    batch("FULL", 3),
+    configure("WAS", { template: "{YYYY}/{SEQ}", resetRule: "yearly" }),
+    draw("WAS"),
+    configure("WAS", { resetRule: "never" }),
+    draw("AHEAD"),
+    reset("AHEAD", 50),
+  ]);
+  const directory = new Directory();
+  const stores = directory.open();
+  const bytes = await backupOf(old);
+  const report = await restore(stores, partsOf(bytes), {
+    ...CLUSTER,
+    safetyDistance: 10,
+    now: NOVEMBER + 2 * DAY_MS,
+  });
+  t.same(report.series.map(brief).sort(), [
+    "AHEAD  : 51-60 10",
+    "DAY 2026-11-01 : 2-11 10",
+    "DAY 2026-11-20 : 10-19 10",
+    "DAY 2026-11-21  (new): 1-10 10",
+    "DAY 2026-11-22  (new): 1-10 10",
+    "FULL  : exhausted",
+    "NEAR  : 6-12 7 last",
+    "OFF   (new): 1-10 10",
+    "SG  : 2-11 10",
+    `SITE 2026 site=${long}: 2-11 10`,
+    "SITE 2026 site=ü 1: 2-11 10",
+    "STEP  : 15-60 10",
+    "WAS   (new): 2-11 10",
+    "WAS 2026 : unreachable",
+  ]);
+  await close(stores);
+  const next = directory.open();
+  const [sg, step, day, near, sites, was] = await goOn(next, [
+    draw("SG"),
+    draw("STEP"),
+    draw("DAY", { documentDate: "2026-11-22" }),
+    draw("NEAR"),
+    draw("SITE", site(long)),
+    draw("WAS"),
+  ]);
+  t.match(sg, { ranges: [{ first: 12 }] });
+  t.match(step, { ranges: [{ first: 65 }] });
+  t.match(day, { ranges: [{ first: 11 }], period: "2026-11-22" });
+  t.match(near, { kind: "refused", code: "EXHAUSTED" });
+  t.match(sites, { ranges: [{ first: 12 }] });
+  t.match(was, { ranges: [{ first: 12 }] });
+  await close(next);
+});
 
-t.test("what was skipped stands in the audit trail: from where to where, and why", async (t) => {
+t.test("the audit trail records the skipped range and the reason", async (t) => {
   const old = oldCluster([batch("SG", 5)]);
   const directory = new Directory();
   const stores = directory.open();
@@ -283,33 +280,30 @@ t.test("what was skipped stands in the audit trail: from where to where, and why
   await close(stores);
 });
 
-t.test(
-  "the safety distance holds: neither a reset nor another reset rule leads back into it without force",
-  async (t) => {
-    const old = oldCluster([configure("INV", { template: "%s%d-%04d" }), batch("INV", 3), batch("SG", 3)]);
-    const directory = new Directory();
-    const stores = directory.open();
-    await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 1000 });
-    const results = await goOn(stores, [
-      reset("SG", 3),
-      draw("SG"),
-      configure("INV", { resetRule: "yearly" }),
-      draw("INV"),
-      reset("SG", 3, { force: true }),
-    ]);
-    t.match(results, [
-      { kind: "refused", code: "CONFLICT" },
-      { kind: "drawn", ranges: [{ first: 1004 }] },
-      { kind: "configured" },
-      // The new series starts above the old one, and skips the distance like any that the restore didn't know.
-      { kind: "drawn", ranges: [{ first: 2004 }], period: "2026" },
-      { kind: "reset", epoch: 1 },
-    ]);
-    await close(stores);
-  },
-);
+t.test("neither a reset nor a new reset rule re-enters the safety distance without force", async (t) => {
+  const old = oldCluster([configure("INV", { template: "%s%d-%04d" }), batch("INV", 3), batch("SG", 3)]);
+  const directory = new Directory();
+  const stores = directory.open();
+  await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 1000 });
+  const results = await goOn(stores, [
+    reset("SG", 3),
+    draw("SG"),
+    configure("INV", { resetRule: "yearly" }),
+    draw("INV"),
+    reset("SG", 3, { force: true }),
+  ]);
+  t.match(results, [
+    { kind: "refused", code: "CONFLICT" },
+    { kind: "drawn", ranges: [{ first: 1004 }] },
+    { kind: "configured" },
+    // The new series starts above the old one, and skips the distance like any that the restore didn't know.
+    { kind: "drawn", ranges: [{ first: 2004 }], period: "2026" },
+    { kind: "reset", epoch: 1 },
+  ]);
+  await close(stores);
+});
 
-t.test("a clock that is behind the backup's stamps no earlier time", async (t) => {
+t.test("timestamps don't go backwards if the clock is behind the backup's", async (t) => {
   const old = oldCluster([draw("SG")]);
   const stores = new Directory().open();
   await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 5, now: NOVEMBER - DAY_MS });
@@ -317,19 +311,16 @@ t.test("a clock that is behind the backup's stamps no earlier time", async (t) =
   await close(stores);
 });
 
-t.test(
-  "of a cluster whose clock was ahead, and has been set back since, today's series skip their slots, too",
-  async (t) => {
-    const old = oldCluster([configure("DAY", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" }), draw("DAY")]);
-    const stores = new Directory().open();
-    const now = NOVEMBER - 30 * DAY_MS;
-    const report = await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 10, now });
-    t.same(report.series.map(brief).sort(), ["DAY 2026-10-21  (new): 1-10 10", "DAY 2026-11-20 : 2-11 10"]);
-    await close(stores);
-  },
-);
+t.test("today's series also skip the distance if the cluster's clock was ahead and then set back", async (t) => {
+  const old = oldCluster([configure("DAY", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" }), draw("DAY")]);
+  const stores = new Directory().open();
+  const now = NOVEMBER - 30 * DAY_MS;
+  const report = await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 10, now });
+  t.same(report.series.map(brief).sort(), ["DAY 2026-10-21  (new): 1-10 10", "DAY 2026-11-20 : 2-11 10"]);
+  await close(stores);
+});
 
-t.test("a backup that is damaged or cut off leaves the directory as empty as it was", async (t) => {
+t.test("a damaged or truncated backup leaves the directory empty", async (t) => {
   const old = oldCluster([draw("SG"), draw("PO")]);
   const bytes = await backupOf(old);
   const directory = new Directory();
@@ -351,7 +342,7 @@ t.test("a backup that is damaged or cut off leaves the directory as empty as it 
   await close(stores);
 });
 
-t.test("a directory with anything in it is not restored into", async (t) => {
+t.test("a restore into a non-empty directory is rejected", async (t) => {
   const bytes = await backupOf(oldCluster([draw("SG")]));
   const directory = new Directory();
   const stores = directory.open();
@@ -363,7 +354,7 @@ t.test("a directory with anything in it is not restored into", async (t) => {
   await close(again);
 });
 
-t.test("rows of another entry than the header says, and a clock that cannot be right, are refused", async (t) => {
+t.test("rows that don't match the header's entry, and an implausible clock, are rejected", async (t) => {
   const old = oldCluster([draw("SG")]);
   const other = { rows: old.rows, log: oldCluster([draw("SG"), draw("SG")]).log };
   const stores = new Directory().open();
@@ -375,7 +366,7 @@ t.test("rows of another entry than the header says, and a clock that cannot be r
   await close(next);
 });
 
-t.test("killed at any moment, the directory is as empty as it was, or the new cluster stands", async (t) => {
+t.test("a restore killed at any point leaves an empty directory or a complete cluster", async (t) => {
   const bytes = await backupOf(oldCluster([draw("SG"), draw("PO"), draw("QUO")]));
   const seen = new Set<string>();
   for (let work = 0; work < 1000; work++) {

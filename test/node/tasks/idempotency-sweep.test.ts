@@ -2,7 +2,7 @@ import { pino } from "pino";
 import t from "tap";
 import { startKeySweep } from "../../../src/node/tasks/idempotency-sweep.js";
 
-t.test("keys are looked through again once there is a new entry, and not before", async (t) => {
+t.test("idempotency keys are swept again only after a new entry", async (t) => {
   let looks = 0;
   // The first round takes three sweeps, and the fourth finds nothing new.
   const replica = {

@@ -37,7 +37,7 @@ async function damageTable(directory: string): Promise<void> {
   await writeFile(join(directory, name), bytes);
 }
 
-t.test("tables are checked while the node runs, and one that lost a bit ends it", async (t) => {
+t.test("tables are scrubbed while the node runs, and a flipped bit stops the node", async (t) => {
   const directories = await storesWithTables(t);
   let runs = 0;
   let sound = () => {};
@@ -68,7 +68,7 @@ t.test("tables are checked while the node runs, and one that lost a bit ends it"
   t.match(failure.message, /folio repair --rejoin/);
 });
 
-t.test("a directory that was replaced meanwhile is no damage, and 0 hours means never", async (t) => {
+t.test("a directory replaced during a scrub isn't damage, and 0 hours disables scrubbing", async (t) => {
   const [log = ""] = await storesWithTables(t);
   let directories = [join(log, "gone")];
   let ended = () => {};

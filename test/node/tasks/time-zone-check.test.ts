@@ -31,7 +31,7 @@ async function clusterWith(t: Test): Promise<{ world: World; backend: Backend; s
   return { world, backend, server: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
 }
 
-t.test("time-zone data that governments have changed are told, and one command renews them", async (t) => {
+t.test("outdated time zone rules are reported, and one command updates them", async (t) => {
   const { world, backend, server } = await clusterWith(t);
   const before = await compared(backend);
   t.same(before.found, ["OLD"]);

@@ -5,7 +5,7 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { until } from "../../cluster/harness/wait.js";
 import { draw, World } from "../../sequence/world.js";
 
-t.test("the log names a new sequence that resembles another once, and no family of prefixes", async (t) => {
+t.test("a likely typo in a new prefix is logged once, but a family of prefixes isn't", async (t) => {
   const world = new World();
   const warned: string[] = [];
   const write = (line: string) => warned.push(`${JSON.parse(line).prefix} ${JSON.parse(line).meant}`);

@@ -16,7 +16,7 @@ const line = (number: number) => `line ${number} ${"x".repeat(90)}\n`;
 const lines = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, place) => line(first + place)).join("");
 
-t.test("what a reader is too slow for waits, and then is dropped, counted, and told of in its place", async (t) => {
+t.test("logs for a slow reader are buffered, then dropped, counted and replaced by a notice", async (t) => {
   const pipe = namedPipe(t);
   let output: LineOutput;
   const told = (dropped: number) => output.write(`${dropped} dropped\n`);
@@ -36,7 +36,7 @@ t.test("what a reader is too slow for waits, and then is dropped, counted, and t
   t.equal(output.dropped, 10);
 });
 
-t.test("a pipe whose reader went is written to again once there is another one", async (t) => {
+t.test("logging to a pipe resumes when a new reader attaches", async (t) => {
   const pipe = namedPipe(t);
   const output = new LineOutput(opened(pipe.path, O_WRONLY | O_NONBLOCK, false), () => undefined);
   pipe.closeReader();
@@ -49,7 +49,7 @@ t.test("a pipe whose reader went is written to again once there is another one",
   t.equal(output.dropped, 0);
 });
 
-t.test("a full disk holds nobody up", { skip: process.platform !== "linux" }, async (t) => {
+t.test("a full disk doesn't block logging calls", { skip: process.platform !== "linux" }, async (t) => {
   for (const isSlow of [false, true]) {
     const output = new LineOutput(opened("/dev/full", "w", isSlow), () => undefined, 1000);
     for (let number = 0; number < 20; number++) output.write(line(number));
@@ -59,17 +59,14 @@ t.test("a full disk holds nobody up", { skip: process.platform !== "linux" }, as
   }
 });
 
-t.test(
-  "a file has every line once and in order, and the last ones when the process ends in the same turn",
-  async (t) => {
-    const path = join(t.testdir(), "log");
-    const output = new LineOutput(opened(path, "a", true), () => undefined);
-    for (let number = 0; number < 3000; number++) output.write(line(number));
-    t.equal(readFileSync(path, "utf8"), "", "writing is left to another thread");
-    await until(() => output.waiting === 0);
-    output.write(line(3000));
-    output.write(line(3001));
-    t.ok(output.flushSync());
-    t.ok(readFileSync(path, "utf8") === lines(0, 3001));
-  },
-);
+t.test("a log file has every line once and in order, including those written just before exit", async (t) => {
+  const path = join(t.testdir(), "log");
+  const output = new LineOutput(opened(path, "a", true), () => undefined);
+  for (let number = 0; number < 3000; number++) output.write(line(number));
+  t.equal(readFileSync(path, "utf8"), "", "writing is left to another thread");
+  await until(() => output.waiting === 0);
+  output.write(line(3000));
+  output.write(line(3001));
+  t.ok(output.flushSync());
+  t.ok(readFileSync(path, "utf8") === lines(0, 3001));
+});

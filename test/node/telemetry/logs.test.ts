@@ -62,7 +62,7 @@ t.test("notices keep their level and details", async (t) => {
   ]);
 });
 
-t.test("what happens per entry is counted and not logged", async (t) => {
+t.test("per-entry events are counted but not logged", async (t) => {
   const { lines, logger } = collecting("debug");
   const registry = new Registry();
   const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
@@ -74,7 +74,7 @@ t.test("what happens per entry is counted and not logged", async (t) => {
   t.equal(lines.length, 1);
 });
 
-t.test("two states that differ are an alarm: an error in the log, and a counter that was there before", async (t) => {
+t.test("state divergence logs an error and increments a counter that already exists", async (t) => {
   const { lines, logger } = collecting("info");
   const registry = new Registry();
   const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
@@ -84,7 +84,7 @@ t.test("two states that differ are an alarm: an error in the log, and a counter 
   t.match(await registry.metrics(), /raft_state_divergence_total\{what="rows"\} 1/);
 });
 
-t.test("snapshots are told with whose they are and what became of them; cuts of the log are counted", async (t) => {
+t.test("snapshots are logged with their peer and outcome, and log compactions are counted", async (t) => {
   const { lines, logger } = collecting("info");
   const registry = new Registry();
   const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);

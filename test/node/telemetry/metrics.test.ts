@@ -35,7 +35,7 @@ async function sample(registry: Registry, line: string): Promise<number | undefi
   return found === undefined ? undefined : Number(found.slice(line.length + 1));
 }
 
-t.test("draws are counted by outcome: numbers where there are any, else requests", async (t) => {
+t.test("draws are counted by outcome: in numbers if any were issued, otherwise in requests", async (t) => {
   const { backend, edge, registry } = measured();
   const outcomes: readonly (() => Promise<CommandResult>)[] = [
     async () => ({ ...drawn, count: 5 }),
@@ -76,7 +76,7 @@ t.test("only configured sequences get a label, and only the first hundred of the
   t.equal(await sample(registry, 'sequential_ids_generated_total{prefix="other",status="success"}'), 2);
 });
 
-t.test("numbers are counted by site and by person, each of them up to a hundred", async (t) => {
+t.test("numbers are counted by site and by person, up to a hundred labels each", async (t) => {
   const registry = new Registry();
   const backend = new ScriptedBackend();
   const edge = new MeasuredBackend(backend, new DrawMetrics(registry), new DrawOrigins(registry));
@@ -99,29 +99,26 @@ t.test("numbers are counted by site and by person, each of them up to a hundred"
   t.equal(await sample(registry, 'numbers_drawn_by_person_total{person="anonymous"}'), 2);
 });
 
-t.test(
-  "what alerts look for is there at 0 before it happens: a series that begins with 1 has no increase",
-  async (t) => {
-    const { registry, draws } = createMetrics();
-    for (const edge of ["rest", "grpc"]) {
-      t.equal(await sample(registry, `requests_refused_total{edge="${edge}",reason="INTERNAL_ERROR"}`), 0);
+t.test("metrics used by alerts start at 0, so that the first event shows as an increase", async (t) => {
+  const { registry, draws } = createMetrics();
+  for (const edge of ["rest", "grpc"]) {
+    t.equal(await sample(registry, `requests_refused_total{edge="${edge}",reason="INTERNAL_ERROR"}`), 0);
+  }
+  for (const what of ["entries", "rows"]) {
+    t.equal(await sample(registry, `raft_state_divergence_total{what="${what}"}`), 0);
+  }
+  t.equal(await sample(registry, 'raft_transitions_total{kind="truncated"}'), 0);
+  t.equal(await sample(registry, 'raft_snapshots_total{direction="sent",outcome="failed"}'), 0);
+  draws.began();
+  draws.record({ prefix: "INV", explicit: true, status: "success", count: 1, durationSeconds: 0.01 });
+  for (const prefix of ["INV", "other"]) {
+    for (const status of ["not_executed", "outcome_unknown", "failed"]) {
+      t.equal(await sample(registry, `sequential_ids_generated_total{prefix="${prefix}",status="${status}"}`), 0);
     }
-    for (const what of ["entries", "rows"]) {
-      t.equal(await sample(registry, `raft_state_divergence_total{what="${what}"}`), 0);
-    }
-    t.equal(await sample(registry, 'raft_transitions_total{kind="truncated"}'), 0);
-    t.equal(await sample(registry, 'raft_snapshots_total{direction="sent",outcome="failed"}'), 0);
-    draws.began();
-    draws.record({ prefix: "INV", explicit: true, status: "success", count: 1, durationSeconds: 0.01 });
-    for (const prefix of ["INV", "other"]) {
-      for (const status of ["not_executed", "outcome_unknown", "failed"]) {
-        t.equal(await sample(registry, `sequential_ids_generated_total{prefix="${prefix}",status="${status}"}`), 0);
-      }
-    }
-  },
-);
+  }
+});
 
-t.test("what is not a draw passes uncounted", async (t) => {
+t.test("commands other than draws aren't counted", async (t) => {
   const { backend, edge, registry } = measured();
   backend.answer = async () => ({ kind: "absent" });
   await edge.query({ kind: "definition", prefix: "SG" }, "local");
@@ -189,7 +186,7 @@ t.test("gauges show the cluster as it is when they are read", async (t) => {
   t.equal(await sample(registry, 'raft_member_lag_entries{member="2"}'), undefined);
 });
 
-t.test("a scrape has every draw's duration once, however many came since the last", async (t) => {
+t.test("a scrape includes each draw's duration once, however many there were since the last", async (t) => {
   const registry = new Registry();
   const metrics = new DrawMetrics(registry);
   const series = (part: string) => `sequential_id_generation_duration_seconds_${part}{prefix="SG"}`;

@@ -19,7 +19,7 @@ function started(t: Test, endpoint: string, env: Readonly<Record<string, string>
   return startOpenTelemetry({ endpoint, nodeId: 1, version: "1", registry: new Registry(), warn });
 }
 
-t.test("the variables of OpenTelemetry's specification count, and what they cannot mean is told", async (t) => {
+t.test("standard OpenTelemetry variables are honoured, and invalid values are reported", async (t) => {
   const warnings: string[] = [];
   const samplerOf = (name: string, share?: string) => {
     const env = { OTEL_TRACES_SAMPLER: name, ...(share === undefined ? {} : { OTEL_TRACES_SAMPLER_ARG: share }) };
@@ -80,7 +80,7 @@ t.test("spans carry the resource that was asked for, and only the node's own fau
   });
 });
 
-t.test("OTEL_SDK_DISABLED sends nothing, and a sampler that keeps nothing passes no trace on", async (t) => {
+t.test("OTEL_SDK_DISABLED sends nothing, and a sampler that drops everything propagates no trace", async (t) => {
   const { endpoint, spans } = await collector(t);
   t.equal(started(t, endpoint, { OTEL_SDK_DISABLED: "true" }), undefined);
   delete process.env["OTEL_SDK_DISABLED"];

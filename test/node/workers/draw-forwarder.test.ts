@@ -48,7 +48,7 @@ function joined() {
   return { backend, draws, credentials, proposed, messages, propose };
 }
 
-t.test("the node knows whose a draw is; the process that read it knows no key", async (t) => {
+t.test("the node authenticates a forwarded draw, and the front process holds no keys", async (t) => {
   const { credentials, proposed, messages, propose } = joined();
   const principalOf = async (key?: string, token?: string) => {
     const authorisation = credentials.authorise(
@@ -91,7 +91,7 @@ t.test("a front process learns with each answer whether its node leads", async (
   }
 });
 
-t.test("what a caller sent is sealed where its name would stand", (t) => {
+t.test("a caller's key is sealed before it is used as the principal", (t) => {
   const credentials = new SealedCredentials(true);
   holds(
     t,

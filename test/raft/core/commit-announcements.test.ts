@@ -3,7 +3,7 @@ import { heartbeatDeadline } from "../../../src/raft/core/leader.js";
 import { NO_ROUND } from "../../../src/raft/core/types.js";
 import { led } from "./harness/cluster.js";
 
-t.test("a commit is announced at once where nothing else leaves, and opens no round", (t) => {
+t.test("a commit is announced at once if no other message is due, without starting a round", (t) => {
   const cluster = led();
   const leader = cluster.node(1);
   cluster.propose(leader, "a");
@@ -16,7 +16,7 @@ t.test("a commit is announced at once where nothing else leaves, and opens no ro
   t.end();
 });
 
-t.test("where nobody waits for an entry, its commit is told with the next request", (t) => {
+t.test("if no caller waits for an entry, its commit is announced with the next request", (t) => {
   const cluster = led();
   const leader = cluster.node(1);
   const commits = () => cluster.nodes.map(({ core }) => core.commitIndex);
@@ -32,7 +32,7 @@ t.test("where nobody waits for an entry, its commit is told with the next reques
   t.end();
 });
 
-t.test("heartbeats are seldom where every peer has all there is, and knows it", (t) => {
+t.test("heartbeats slow down when every peer is fully caught up", (t) => {
   const cluster = led();
   const leader = cluster.node(1);
   const pause = () => {
@@ -49,7 +49,7 @@ t.test("heartbeats are seldom where every peer has all there is, and knows it", 
   t.end();
 });
 
-t.test("an answer of a peer is no news, unless something follows from it", (t) => {
+t.test("a peer's reply triggers work only if it commits an entry or a read is waiting", (t) => {
   const cluster = led();
   const leader = cluster.node(1);
   const { core } = leader;

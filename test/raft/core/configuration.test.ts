@@ -7,7 +7,7 @@ function clusterIdsToldBy(cluster: CoreCluster, id: number): string[] {
   );
 }
 
-t.test("the first leader of all names the cluster, and everybody is told", (t) => {
+t.test("the first leader names the cluster, and every node reports the name", (t) => {
   const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1 });
   cluster.timeOut(cluster.node(2));
   cluster.settle();
@@ -15,7 +15,7 @@ t.test("the first leader of all names the cluster, and everybody is told", (t) =
   t.end();
 });
 
-t.test("a founding entry that another one replaces at the same index is told too", (t) => {
+t.test("a bootstrap entry replaced at the same index is reported as a configuration change", (t) => {
   const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1 });
   const [first, second] = [cluster.node(1), cluster.node(2)];
   cluster.timeOut(first);
@@ -41,7 +41,7 @@ t.test("a founding entry that another one replaces at the same index is told too
   t.end();
 });
 
-t.test("a configuration that is truncated is rolled back, and that is told", (t) => {
+t.test("a truncated configuration is rolled back, and the rollback is reported", (t) => {
   const cluster = new CoreCluster({
     voters: 3,
     learners: 0,

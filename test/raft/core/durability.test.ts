@@ -4,7 +4,7 @@ import { CoreCluster, configurationOf } from "./harness/cluster.js";
 import { entryAt } from "./harness/log-content.js";
 import type { CoreNode } from "./harness/node.js";
 
-t.test("a voter that is alone leads only once its own vote is on disk", (t) => {
+t.test("a sole voter leads only after its own vote is on disk", (t) => {
   const cluster = new CoreCluster({ voters: 1, learners: 1, seed: 1 });
   const node = cluster.node(1);
   cluster.now = node.core.nextDeadline;
@@ -23,7 +23,7 @@ t.test("a voter that is alone leads only once its own vote is on disk", (t) => {
   t.end();
 });
 
-t.test("a commit that was heard in a term that is not on disk yet is not applied", (t) => {
+t.test("a commit received in a term that isn't on disk yet is not applied", (t) => {
   // Entry 3 of term 1 is on nodes 2 and 5; node 1 leads term 2 without it, with the votes of 3 and 4.
   const configuration = configurationOf(5, 0, "c");
   const entry = (index: number, term: number): Entry => ({ index, term, body: { kind: "noop" } });

@@ -116,7 +116,7 @@ const anyLog = fc
   .tuple(fc.array(operation, { maxLength: 40 }), fc.constantFrom({ index: 0, term: 0 }, { index: 7, term: 3 }))
   .map(([operations, base]) => play(operations, base));
 
-t.test("a log answers as a plain array of entries would, cut or not", (t) => {
+t.test("the log behaves like a plain array of entries, compacted or not", (t) => {
   fc.assert(
     fc.property(anyLog, ({ log, model }) => {
       const { base, entries } = model;
@@ -133,7 +133,7 @@ t.test("a log answers as a plain array of entries would, cut or not", (t) => {
   t.end();
 });
 
-t.test("the configuration in force is the newest one left, at every index", (t) => {
+t.test("the active configuration at every index is the newest one still in the log", (t) => {
   fc.assert(
     fc.property(anyLog, ({ log, model }) => {
       const configurations = model.configurations();
@@ -150,7 +150,7 @@ t.test("the configuration in force is the newest one left, at every index", (t) 
   t.end();
 });
 
-t.test("a member has been one since the first configuration of the last unbroken run that has it", (t) => {
+t.test("membership dates from the first configuration of the member's latest unbroken run", (t) => {
   fc.assert(
     fc.property(anyLog, ({ log, model }) => {
       const configurations = model.configurations();
@@ -187,7 +187,7 @@ t.test("isUpToDate compares the last term first, then the length (§3.6.1)", (t)
   t.end();
 });
 
-t.test("what cannot be true stops the node", (t) => {
+t.test("an invalid log operation throws an invariant error", (t) => {
   const log = emptyLog();
   const body = { kind: "noop" } as const;
   log.append({ index: 1, term: 2, body });
@@ -206,7 +206,7 @@ t.test("what cannot be true stops the node", (t) => {
   t.end();
 });
 
-t.test("a conflict leads two logs to the last place where they agree, and never below it", (t) => {
+t.test("conflict resolution finds the last index where two logs agree, and never goes below it", (t) => {
   // Two logs that agree up to some entry and differ from there on: a leader's and a follower's.
   const terms = fc.array(fc.nat(2), { maxLength: 12 });
   fc.assert(

@@ -26,7 +26,7 @@ function answer(cluster: CoreCluster, change: MemberChange): string {
   return given.kind === "refused" ? given.reason : given.kind;
 }
 
-t.test("a change says where its entry stands; it is done when that has committed", (t) => {
+t.test("a membership change returns its log position and completes when that commits", (t) => {
   const cluster = led(3);
   const given = cluster.change(cluster.node(1), { kind: "remove", id: 3 });
   t.same(given, { kind: "appended", position: { index: 2, term: 1 } });
@@ -52,7 +52,7 @@ t.test("an id belongs to a store, and a store has one id", (t) => {
   t.end();
 });
 
-t.test("members stand in the order of their ids, whoever came when", (t) => {
+t.test("members are sorted by id, regardless of join order", (t) => {
   const cluster = led(4);
   const ids = () => cluster.node(1).core.configuration.members.map(({ id }) => id);
   t.equal(answer(cluster, { kind: "remove", id: 2 }), "appended");
@@ -72,7 +72,7 @@ t.test("a voter that is added again under its own store stays a voter", (t) => {
   t.end();
 });
 
-t.test("a member's address changes like everything about members: by an entry", (t) => {
+t.test("a member's address is changed through a log entry", (t) => {
   const cluster = led(3);
   t.equal(answer(cluster, { kind: "readdress", id: 2, address: "node-2:7070" }), "unchanged");
   t.equal(answer(cluster, { kind: "readdress", id: 9, address: "x:1" }), "unknownMember");
@@ -83,7 +83,7 @@ t.test("a member's address changes like everything about members: by an entry", 
   t.end();
 });
 
-t.test("what cannot be changed is refused, each for its reason", (t) => {
+t.test("each invalid membership change is rejected with its own reason", (t) => {
   const cluster = led(1, 1);
   t.equal(answer(cluster, { kind: "remove", id: 1 }), "lastVoter");
   t.equal(answer(cluster, { kind: "remove", id: 7 }), "unknownMember");
@@ -93,7 +93,7 @@ t.test("what cannot be changed is refused, each for its reason", (t) => {
   t.end();
 });
 
-t.test("a learner goes whether voters answer or not", (t) => {
+t.test("a learner can be removed whether or not the voters respond", (t) => {
   const cluster = led(3, 1);
   cluster.crash(cluster.node(3), "lost");
   run(cluster, 150);
@@ -104,7 +104,7 @@ t.test("a learner goes whether voters answer or not", (t) => {
 });
 
 // Found by the simulator, like the story "a leader that is new counts on nobody …" (seeds 401464 and 301298).
-t.test("a voter that needs a snapshot is not counted on for a change, though it answers (seed 302512)", (t) => {
+t.test("a responsive voter that needs a snapshot doesn't count for a change (seed 302512)", (t) => {
   const cluster = led(3);
   const leader = cluster.node(1);
   cluster.crash(cluster.node(3), "lost");
@@ -126,7 +126,7 @@ t.test("a voter that needs a snapshot is not counted on for a change, though it 
   t.end();
 });
 
-t.test("a new leader makes nobody a voter that lacks the entry which opened its term", (t) => {
+t.test("a new leader doesn't promote a learner that lacks the first entry of its term", (t) => {
   const cluster = led(3, 1);
   cluster.propose(cluster.node(1), "a");
   cluster.settle([1, 2, 3]);
@@ -159,7 +159,7 @@ t.test("a learner that is an election timeout behind has not caught up", (t) => 
   t.end();
 });
 
-t.test("whom a leader replicates to: members, and who departs until it knows", (t) => {
+t.test("a leader replicates to members, and to a removed node until it learns of its removal", (t) => {
   const cluster = led(3, 0, 1);
   const leader = cluster.node(1);
   t.same(leader.core.peers, [2, 3]);
@@ -176,7 +176,7 @@ t.test("whom a leader replicates to: members, and who departs until it knows", (
   t.end();
 });
 
-t.test("who departs and is taken in again departs no more, and begins anew", (t) => {
+t.test("a departing node that is added again stops departing and starts afresh", (t) => {
   const cluster = led(3);
   const leader = cluster.node(1);
   cluster.change(leader, { kind: "remove", id: 3 });
@@ -190,7 +190,7 @@ t.test("who departs and is taken in again departs no more, and begins anew", (t)
   t.end();
 });
 
-t.test("a leader whose removal has committed takes nothing more, and hands over at the end of the turn", (t) => {
+t.test("once its removal commits, a leader rejects proposals and hands over at the end of the turn", (t) => {
   const cluster = led(3);
   const leader = cluster.node(1);
   t.equal(answer(cluster, { kind: "remove", id: 1 }), "appended");
@@ -214,7 +214,7 @@ t.test("a leader whose removal has committed takes nothing more, and hands over 
   t.end();
 });
 
-t.test("a leader that is removed while it hands over tells nobody else", (t) => {
+t.test("a leader removed during a transfer doesn't pick a second successor", (t) => {
   const cluster = led(3);
   const leader = cluster.node(1);
   cluster.change(leader, { kind: "remove", id: 1 });
@@ -233,7 +233,7 @@ t.test("a leader that is removed while it hands over tells nobody else", (t) => 
   t.end();
 });
 
-t.test("a leader of learners only at its side decides alone", (t) => {
+t.test("a leader whose only peers are learners commits on its own", (t) => {
   const cluster = led(1, 0, 2);
   const leader = cluster.node(1);
   cluster.addLearner(leader, 2);

@@ -62,7 +62,7 @@ function happen(progress: Progress, leader: LeaderLog, happening: Event): boolea
   }
 }
 
-t.test("0 <= matchIndex < nextIndex <= lastIndex + 1, whatever arrives in whatever order", (t) => {
+t.test("0 <= matchIndex < nextIndex <= lastIndex + 1 holds for any replies in any order", (t) => {
   fc.assert(
     fc.property(fc.nat(20), percent, fc.array(event, { maxLength: 60 }), (logLength, joined, events) => {
       const leader = { baseIndex: 0, lastIndex: logLength };
@@ -81,7 +81,7 @@ t.test("0 <= matchIndex < nextIndex <= lastIndex + 1, whatever arrives in whatev
   t.end();
 });
 
-t.test("what a peer needs next decides whether it waits for a snapshot: the base, or the entry it joined with", (t) => {
+t.test("a peer waits for a snapshot depending on the log's base and the entry it joined with", (t) => {
   const progress = startingAt(11, 4);
   t.equal(progress.floor(2), 4, "a newcomer never replays configurations without itself");
   t.equal(progress.floor(9), 9);
@@ -117,7 +117,7 @@ t.test("a match frees the window of everything up to it", (t) => {
   t.end();
 });
 
-t.test("while probing, only the refusal of the very probe is news", (t) => {
+t.test("while probing, only the rejection of the current probe counts", (t) => {
   const progress = startingAt(11);
   t.equal(progress.isNewsOfConflict(10), true);
   progress.probeFrom(6);
@@ -128,7 +128,7 @@ t.test("while probing, only the refusal of the very probe is news", (t) => {
   t.end();
 });
 
-t.test("while replicating, a refusal beyond what was sent is no news", (t) => {
+t.test("while replicating, a rejection beyond what was sent is ignored", (t) => {
   const progress = startingAt(4);
   progress.matched(3, 0);
   progress.sent(6);
@@ -140,7 +140,7 @@ t.test("while replicating, a refusal beyond what was sent is no news", (t) => {
   t.end();
 });
 
-t.test("sending where agreement is not known is a broken invariant", (t) => {
+t.test("sending entries before the match point is known violates an invariant", (t) => {
   const progress = startingAt(4);
   t.throws(() => progress.sent(4), /logs are known to agree/);
   progress.matched(3, 0);

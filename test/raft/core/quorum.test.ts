@@ -10,7 +10,7 @@ function subsetsOf<T>(items: readonly T[]): T[][] {
 
 const isMajority = (part: number, whole: number) => part > whole - part;
 
-t.test("majority is the least size whose every two sets share a member", (t) => {
+t.test("majority is the smallest size at which any two sets overlap", (t) => {
   for (let size = 1; size <= 7; size++) {
     const everybody = Array.from({ length: size }, (_, place) => place);
     const overlaps = (count: number) => {
@@ -23,7 +23,7 @@ t.test("majority is the least size whose every two sets share a member", (t) => 
   t.end();
 });
 
-t.test("majorityReached is the greatest value that all of some majority have reached", (t) => {
+t.test("majorityReached is the highest value that a majority has reached", (t) => {
   fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 7 }), (values) => {
       const reachedBy = subsetsOf(values)
@@ -36,7 +36,7 @@ t.test("majorityReached is the greatest value that all of some majority have rea
   t.end();
 });
 
-t.test("tally agrees with counting every way that the open answers may still fall", (t) => {
+t.test("tally agrees with enumerating every outcome of the outstanding votes", (t) => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom(true, false, undefined), { minLength: 1, maxLength: 7 }), (given) => {
       const voters = given.map((_, place) => place + 1);
@@ -54,7 +54,7 @@ t.test("tally agrees with counting every way that the open answers may still fal
   t.end();
 });
 
-t.test("learners are no voters", (t) => {
+t.test("learners don't count as voters", (t) => {
   const configuration = configurationOf(3, 2);
   t.same(voterIds(configuration), [1, 2, 3]);
   t.equal(isVoter(configuration, 3), true);

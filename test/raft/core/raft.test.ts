@@ -32,7 +32,7 @@ function coreAfterSnapshot(): RaftCore {
   );
 }
 
-t.test("only a leader takes proposals, and says where the last of them stands", (t) => {
+t.test("only a leader accepts proposals, and it returns the position of the last one", (t) => {
   const cluster = led();
   const payload = new Uint8Array(3);
   t.equal(cluster.node(2).core.propose([payload], cluster.now), undefined);
@@ -41,7 +41,7 @@ t.test("only a leader takes proposals, and says where the last of them stands", 
   t.end();
 });
 
-t.test("what is addressed to others, or comes from oneself, is not heard", (t) => {
+t.test("messages addressed to another node or sent by the node itself are ignored", (t) => {
   const cluster = led();
   const { core } = cluster.node(2);
   const preVote: VoteRequest = {
@@ -61,7 +61,7 @@ t.test("what is addressed to others, or comes from oneself, is not heard", (t) =
   t.end();
 });
 
-t.test("strangers neither count nor read", (t) => {
+t.test("non-members don't count towards a quorum and can't read", (t) => {
   const cluster = led();
   const { core } = cluster.node(1);
   const from = { from: 9, to: 1, term: 1 } as const;
@@ -150,7 +150,7 @@ t.test("the leader of a higher term may truncate what is not committed, and noth
   t.end();
 });
 
-t.test("what a host must not do stops the node", (t) => {
+t.test("misuse of the core by its host stops the node", (t) => {
   const cluster = led();
   const { core } = cluster.node(1);
   core.propose([new Uint8Array(1)], cluster.now);
@@ -192,7 +192,7 @@ t.test("after every tick and turn the next deadline lies ahead, in every role", 
   t.end();
 });
 
-t.test("a transfer is told of at its end, whichever it is", (t) => {
+t.test("the end of a leadership transfer is reported, whatever the outcome", (t) => {
   const cluster = led();
   const ended = () => cluster.transitions.filter(({ transition }) => transition.kind === "transferEnded").at(-1);
   t.equal(cluster.transfer(cluster.node(1), 1), false, "not to itself");
@@ -213,7 +213,7 @@ t.test("a transfer is told of at its end, whichever it is", (t) => {
   t.end();
 });
 
-t.test("an announcement of nothing but a commit index is not answered, unless it is refused", (t) => {
+t.test("a commit-only announcement gets no reply unless it is rejected", (t) => {
   const cluster = led();
   const { core } = cluster.node(2);
   const announcement: AppendRequest = {
@@ -236,7 +236,7 @@ t.test("an announcement of nothing but a commit index is not answered, unless it
 });
 
 t.test(
-  "when the leader's connection breaks, a follower starts a PreVote after one or two heartbeats, and trusts it no more",
+  "when the leader's connection breaks, a follower distrusts it and starts a PreVote within two heartbeats",
   (t) => {
     const cluster = led();
     const { core } = cluster.node(2);
@@ -276,7 +276,7 @@ t.test("a leader whose connection broke and came back is trusted again with its 
   t.end();
 });
 
-t.test("a leader that stood still is not judged by the silence that was its own", (t) => {
+t.test("a leader doesn't count its own stall as silence from its followers", (t) => {
   const cluster = led();
   const { core } = cluster.node(1);
   cluster.now += 500;
@@ -289,7 +289,7 @@ t.test("a leader that stood still is not judged by the silence that was its own"
   t.end();
 });
 
-t.test("an answer never leaves on a later stream than the one it was asked for on", (t) => {
+t.test("a reply is never sent on a newer stream than its request arrived on", (t) => {
   for (const moment of ["never", "before the write", "while it is written", "before it is sent"] as const) {
     const { core } = led().node(2);
     const { term, lastIndex, state } = core;
@@ -323,7 +323,7 @@ function patienceOfVoter(writeMs: number): number {
 }
 
 // Found by the simulator (seed 3826): the candidate was gone, and no other node could win.
-t.test("a voter whose disk hung for once soon stands itself", (t) => {
+t.test("a voter whose disk hung once campaigns soon afterwards", (t) => {
   const patienceMs = patienceOfVoter(700);
   t.ok(patienceMs >= 100, "the candidate gets the time to say that it leads");
   t.ok(patienceMs < 200, `not longer than that: ${patienceMs} ms`);
@@ -331,23 +331,20 @@ t.test("a voter whose disk hung for once soon stands itself", (t) => {
 });
 
 // Found by the simulator (seed 2237): the process stood still, and the disk's answer was read before the leader's words.
-t.test(
-  "whoever learns of a term by a PreVote asks again when that is on disk, but reads its leader's words first",
-  (t) => {
-    for (const isLed of [true, false]) {
-      const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c" });
-      const node = cluster.node(1);
-      cluster.timeOut(node);
-      cluster.mail = [];
-      cluster.deliver({ type: "voteReply", from: 2, to: 1, term: 5, preVote: true, granted: false });
-      cluster.completeWrite(node);
-      t.same(cluster.take(1, 2), [], "nothing is asked before input is read");
-      t.equal(node.core.nextDeadline, cluster.now, "and there is no waiting after that");
-      const heartbeat = { prevLogIndex: 0, prevLogTerm: 0, leaderCommit: 0, round: 1, entries: [] };
-      if (isLed) cluster.deliver({ type: "appendRequest", from: 2, to: 1, term: 5, ...heartbeat });
-      cluster.tick(node);
-      t.equal(node.core.roleName, isLed ? "follower" : "preCandidate");
-    }
-    t.end();
-  },
-);
+t.test("a node that learns a term from a PreVote retries after saving it, but reads its input first", (t) => {
+  for (const isLed of [true, false]) {
+    const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c" });
+    const node = cluster.node(1);
+    cluster.timeOut(node);
+    cluster.mail = [];
+    cluster.deliver({ type: "voteReply", from: 2, to: 1, term: 5, preVote: true, granted: false });
+    cluster.completeWrite(node);
+    t.same(cluster.take(1, 2), [], "nothing is asked before input is read");
+    t.equal(node.core.nextDeadline, cluster.now, "and there is no waiting after that");
+    const heartbeat = { prevLogIndex: 0, prevLogTerm: 0, leaderCommit: 0, round: 1, entries: [] };
+    if (isLed) cluster.deliver({ type: "appendRequest", from: 2, to: 1, term: 5, ...heartbeat });
+    cluster.tick(node);
+    t.equal(node.core.roleName, isLed ? "follower" : "preCandidate");
+  }
+  t.end();
+});

@@ -1,7 +1,7 @@
 import t from "tap";
 import { runSeeds } from "./harness/random-runs.js";
 
-t.test("random clusters keep every promise while logs are cut, snapshots installed, and members come and go", (t) => {
+t.test("random clusters keep every invariant through compaction, snapshots and membership changes", (t) => {
   const { count, total, failed, isReplay } = runSeeds({ hasUpheaval: true });
   t.same(failed, [], "no seed fails (replay one with FOLIO_RAFT_SEED=n)");
   t.comment(`${count} seeds: ${JSON.stringify(total)}`);

@@ -1,7 +1,7 @@
 import t from "tap";
 import { runSeeds } from "./harness/random-runs.js";
 
-t.test("random clusters under random faults keep every promise, and go on once healed", (t) => {
+t.test("random clusters keep every invariant under random faults, and make progress once healed", (t) => {
   const { count, total, failed, isReplay } = runSeeds({ hasUpheaval: false });
   t.same(failed, [], "no seed fails (replay one with FOLIO_RAFT_SEED=n)");
   t.comment(`${count} seeds: ${JSON.stringify(total)}`);

@@ -27,7 +27,7 @@ t.test("a read at a follower travels to the leader and back", (t) => {
   t.end();
 });
 
-t.test("without a leader a read is refused, and by a leader that steps down too", (t) => {
+t.test("a read is rejected when there is no leader or the leader steps down", (t) => {
   const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c" });
   t.equal(cluster.read(cluster.node(2)).outcome, "refused");
   cluster.timeOut(cluster.node(1));
@@ -41,7 +41,7 @@ t.test("without a leader a read is refused, and by a leader that steps down too"
   t.end();
 });
 
-t.test("more reads than may wait are refused at the leader", (t) => {
+t.test("the leader rejects reads beyond the limit of pending reads", (t) => {
   const cluster = ledByFirst();
   const reads = Array.from({ length: 10 }, () => cluster.read(cluster.node(1)));
   t.same(
@@ -90,7 +90,7 @@ t.test("a refusal of an old term's request answers no round of a later term", (t
   t.end();
 });
 
-t.test("a leader alone among the voters answers as soon as its term is open", (t) => {
+t.test("a sole voter serves reads as soon as its term is established", (t) => {
   const cluster = new CoreCluster({ voters: 1, learners: 0, seed: 1, clusterId: "c" });
   const node = cluster.node(1);
   cluster.timeOut(node);

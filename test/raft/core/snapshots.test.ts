@@ -82,7 +82,7 @@ function written(core: RaftCore): LogWrite | undefined {
   return write?.log;
 }
 
-t.test("told to fetch what it does not hold, a follower wants a snapshot, and says that it is at it", (t) => {
+t.test("a follower asked to fetch a snapshot that it lacks requests it and replies that it is fetching", (t) => {
   const core = coreWith([1, 3], { hardState: { term: 3, votedFor: 2 } });
   core.receive(told(5, 3), 1);
   const { send, snapshotWanted } = core.takeEffects(1);
@@ -96,7 +96,7 @@ t.test("told to fetch what it does not hold, a follower wants a snapshot, and sa
   t.end();
 });
 
-t.test("that it is fetching is not said before the term is durable", (t) => {
+t.test("a follower doesn't report that it is fetching before the term is durable", (t) => {
   const core = coreWith([1]);
   core.receive(told(5, 3), 1);
   const { send, snapshotWanted } = core.takeEffects(1);
@@ -107,7 +107,7 @@ t.test("that it is fetching is not said before the term is durable", (t) => {
   t.end();
 });
 
-t.test("what it holds already is not fetched: the answer is a match with what is durable", (t) => {
+t.test("a follower that already has the entry skips the snapshot and replies with its durable match", (t) => {
   const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined } });
   core.receive(told(2, 1), 1);
   t.equal(core.commitIndex, 2, "the leader has committed what it has cut away");
@@ -123,7 +123,7 @@ t.test("what it holds already is not fetched: the answer is a match with what is
   t.end();
 });
 
-t.test("an entry of another term at that place is not the one: it is fetched", (t) => {
+t.test("a follower fetches the snapshot if its entry at that index has another term", (t) => {
   const core = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined } });
   core.receive(told(2, 2), 1);
   t.same(core.takeEffects(1).snapshotWanted, { from: 2, least: 2 });
@@ -131,7 +131,7 @@ t.test("an entry of another term at that place is not the one: it is fetched", (
   t.end();
 });
 
-t.test("a deposed leader that tells to fetch is told the term, and no more", (t) => {
+t.test("a snapshot offer from a deposed leader gets only the current term in reply", (t) => {
   const core = coreWith([1], { hardState: { term: 4, votedFor: undefined } });
   core.receive(told(5, 3), 1);
   const { send, snapshotWanted } = core.takeEffects(1);
@@ -141,7 +141,7 @@ t.test("a deposed leader that tells to fetch is told the term, and no more", (t)
   t.end();
 });
 
-t.test("the next write carries the cut; what promises it waits for that", (t) => {
+t.test("the next write includes the compaction, and replies that depend on it wait for that write", (t) => {
   const core = coreWith([1], { hardState: { term: 3, votedFor: undefined } });
   core.receive(told(5, 3), 1);
   core.takeEffects(1);
@@ -155,7 +155,7 @@ t.test("the next write carries the cut; what promises it waits for that", (t) =>
   t.end();
 });
 
-t.test("entries that follow while the snapshot waits for the disk go with it, or after it", (t) => {
+t.test("entries that arrive before a snapshot is on disk are written with it or after it", (t) => {
   const core = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined } });
   core.receive(told(5, 3), 1);
   core.installSnapshot(snapshotAt(5, 3), 1);
@@ -170,7 +170,7 @@ t.test("entries that follow while the snapshot waits for the disk go with it, or
   t.end();
 });
 
-t.test("a tail that follows the very entry stays, whether it is on disk, in flight or waiting", (t) => {
+t.test("entries after a matching snapshot are kept, whether on disk, in flight or queued", (t) => {
   const core = coreWith([1, 1], { hardState: { term: 3, votedFor: undefined } });
   core.receive(appended({ index: 2, term: 1 }, [command(3, 3), command(4, 3)]), 1);
   const inFlight = core.takeWrite();
@@ -187,7 +187,7 @@ t.test("a tail that follows the very entry stays, whether it is on disk, in flig
   t.end();
 });
 
-t.test("a truncation that waits for the disk goes before the cut, or with the log that is replaced", (t) => {
+t.test("a pending truncation is written before the compaction, or dropped with the replaced log", (t) => {
   const tail = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined } });
   tail.receive(appended({ index: 1, term: 1 }, [command(2, 3), command(3, 3), command(4, 3)]), 1);
   tail.installSnapshot(snapshotAt(3, 3), 1);
@@ -202,7 +202,7 @@ t.test("a truncation that waits for the disk goes before the cut, or with the lo
   t.end();
 });
 
-t.test("what a write in flight holds is not credited once a snapshot has replaced the log", (t) => {
+t.test("an in-flight write doesn't count as durable once a snapshot has replaced the log", (t) => {
   const core = coreWith([1], { hardState: { term: 3, votedFor: undefined } });
   core.receive(appended({ index: 1, term: 1 }, [command(2, 3), command(3, 3)]), 1);
   const inFlight = core.takeWrite();
@@ -214,7 +214,7 @@ t.test("what a write in flight holds is not credited once a snapshot has replace
   t.end();
 });
 
-t.test("a snapshot that is not newer than what has committed changes nothing", (t) => {
+t.test("a snapshot at or below the commit index changes nothing", (t) => {
   const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined }, commitIndex: 2 });
   t.equal(core.installSnapshot(snapshotAt(2, 1, { term: 9 }), 1), "overtaken");
   t.match(core, { baseIndex: 0, term: 3, commitIndex: 2 });
@@ -222,7 +222,7 @@ t.test("a snapshot that is not newer than what has committed changes nothing", (
   t.end();
 });
 
-t.test("a leader installs nothing: it holds what has committed, and commits the rest itself", (t) => {
+t.test("a leader never installs a snapshot", (t) => {
   const core = new RaftCore(
     OPTIONS,
     {
@@ -247,7 +247,7 @@ t.test("a leader installs nothing: it holds what has committed, and commits the 
   t.end();
 });
 
-t.test("a snapshot from a higher term brings the term: leaders of older ones may lack what it holds", (t) => {
+t.test("a snapshot from a higher term advances the node's term", (t) => {
   const core = coreWith([3], { hardState: { term: 4, votedFor: 2 } });
   core.receive(told(5, 3, { term: 4 }), 1);
   core.takeEffects(1);
@@ -262,7 +262,7 @@ t.test("a snapshot from a higher term brings the term: leaders of older ones may
   t.end();
 });
 
-t.test("who stands for election and installs a snapshot stands no more: the log that it spoke of may be gone", (t) => {
+t.test("a candidate that installs a snapshot stops campaigning", (t) => {
   const core = coreWith([1, 3]);
   const now = core.nextDeadline;
   core.tick(now);
@@ -278,7 +278,7 @@ t.test("who stands for election and installs a snapshot stands no more: the log 
   t.end();
 });
 
-t.test("the snapshot's configuration is in force at once, and told", (t) => {
+t.test("a snapshot's configuration takes effect at once and is reported", (t) => {
   const core = coreWith([1], { hardState: { term: 3, votedFor: undefined } });
   const configuration: Configuration = configurationOf(4, 1, "c");
   core.installSnapshot(snapshotAt(5, 3, { configuration }), 1);
@@ -287,7 +287,7 @@ t.test("the snapshot's configuration is in force at once, and told", (t) => {
   t.end();
 });
 
-t.test("what a snapshot replaces and what diverged is told as truncated, a shorter log is not", (t) => {
+t.test("a snapshot reports divergent entries as truncated, but not a log that is merely shorter", (t) => {
   const longer = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined }, commitIndex: 1 });
   longer.installSnapshot(snapshotAt(2, 2), 1);
   t.match(longer.takeEffects(1).transitions, [{ kind: "truncated", from: 2, to: 3 }]);
@@ -297,7 +297,7 @@ t.test("what a snapshot replaces and what diverged is told as truncated, a short
   t.end();
 });
 
-t.test("two states in force at one position with different members stop the node", (t) => {
+t.test("a snapshot that contradicts the log's configuration or its own term stops the node", (t) => {
   const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined } });
   t.throws(
     () => core.installSnapshot(snapshotAt(2, 1, { configuration: configurationOf(2, 0, "c") }), 1),
@@ -307,7 +307,7 @@ t.test("two states in force at one position with different members stop the node
   t.end();
 });
 
-t.test("the log is cut at what is applied and durable, once", (t) => {
+t.test("the log is compacted once, up to what is applied and durable", (t) => {
   const core = coreWith([1, 1, 3, 3], { commitIndex: 3 });
   const bytes = core.logBytes;
   core.compact(2, 1);
@@ -325,7 +325,7 @@ t.test("the log is cut at what is applied and durable, once", (t) => {
   t.end();
 });
 
-t.test("cuts that wait for the same write become one: the later place, and every generation and loss", (t) => {
+t.test("compactions pending for one write are merged, keeping the later index, generation and tail loss", (t) => {
   const cut = coreWith([1, 1, 3, 3], { commitIndex: 4 });
   cut.compact(1, 1);
   cut.compact(3, 1);
@@ -347,7 +347,7 @@ t.test("cuts that wait for the same write become one: the later place, and every
   t.end();
 });
 
-t.test("after a restart the log begins where it was cut", (t) => {
+t.test("after a restart the log starts at the compaction point", (t) => {
   const core = coreWith([3], { base: { index: 7, term: 2 }, commitIndex: 8 });
   t.match(core, { baseIndex: 7, lastIndex: 8, commitIndex: 8, durableIndex: 8 });
   t.throws(() => coreWith([3], { base: { index: 7, term: 2 }, commitIndex: 6 }), /what was applied is in the log/);

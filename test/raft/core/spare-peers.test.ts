@@ -55,7 +55,7 @@ t.test("nothing is held back from a follower whose caller waits for the entry or
   t.same([read.outcome, lastIndexes()], [2, [2, 2, 2]]);
 });
 
-t.test("if the spare follower is the first to miss the leader, the other one stands at once", async (t) => {
+t.test("if the spare follower is the first to miss the leader, the other one campaigns at once", async (t) => {
   const { cluster, leader } = started(3);
   cluster.propose(leader, "a", AT_LEADER);
   cluster.settle();

@@ -41,7 +41,7 @@ t.test("election timeouts are spread evenly over [T, 2T), and a seed repeats the
   t.end();
 });
 
-t.test("neighbouring seeds give different first timeouts: nodes seeded 1, 2, 3 do not stand together", (t) => {
+t.test("adjacent seeds give different first timeouts, so nodes 1, 2 and 3 don't campaign together", (t) => {
   const firsts = Array.from({ length: 200 }, (_, seed) => coreWith(seed).nextDeadline);
   t.ok(new Set(firsts.map(Math.floor)).size > 70, "spread over most of the hundred milliseconds");
   t.end();
@@ -61,7 +61,7 @@ function match(matchIndex: number, round: number): AppendReply {
   return { type: "appendReply", from: 2, to: 1, term: 1, round, outcome: { kind: "match", matchIndex } };
 }
 
-t.test("a later match to the same leader takes the place of an earlier one in the queue", (t) => {
+t.test("a newer match reply to the same leader replaces the queued one", (t) => {
   const { follower } = followerWithPending();
   const { state } = follower.core;
   const queue = state.inFlight?.after ?? [];
@@ -77,7 +77,7 @@ t.test("a later match to the same leader takes the place of an earlier one in th
   t.end();
 });
 
-t.test("what is promised while a write is in flight and another one forms waits for the later one", (t) => {
+t.test("a reply queued behind an in-flight write and a pending write waits for the pending one", (t) => {
   const { cluster, follower } = followerWithPending();
   cluster.propose(cluster.node(1), "b");
   for (const message of cluster.take(1, 2)) cluster.deliver(message);
@@ -88,7 +88,7 @@ t.test("what is promised while a write is in flight and another one forms waits 
   t.end();
 });
 
-t.test("a write that ends is credited only with what is still in the log", (t) => {
+t.test("a completed write only counts for entries that are still in the log", (t) => {
   const { cluster, follower } = followerWithPending();
   t.equal(follower.core.durableIndex, 1);
   // Entries in flight are never truncated (durability.test.ts of the scenarios); the core does not rely on that.
@@ -114,7 +114,7 @@ t.test("a write that ends is credited only with what is still in the log", (t) =
   t.end();
 });
 
-t.test("a request for a vote of a higher term is not heard while the leader is trusted, unless it hands over", (t) => {
+t.test("a higher-term vote request is ignored while the leader is trusted, except in a transfer", (t) => {
   const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c" });
   cluster.timeOut(cluster.node(1));
   cluster.settle();

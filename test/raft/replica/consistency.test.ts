@@ -83,7 +83,7 @@ for (const size of [1, 2, 3]) {
   });
 }
 
-t.test("a node whose rules threw alone gives no answer from that entry on", async (t) => {
+t.test("a node whose rules alone threw returns no results from that entry on", async (t) => {
   const cluster = await clusterOf(3, {});
   const wrong = aFollower(cluster);
   call(cluster, wrong, "before");
@@ -163,7 +163,7 @@ t.test("under load, too, a different result is found within a second", async (t)
   t.same(load.failed, []);
 });
 
-t.test("a leader that is out hands over, and stays out across restarts until its state is replaced", async (t) => {
+t.test("a diverged leader hands over, and stays out of service until its state is replaced", async (t) => {
   const cluster = await clusterOf(3, SMALL);
   const wrong = cluster.leader;
   miscount(cluster, wrong);
@@ -193,7 +193,7 @@ t.test("a leader that is out hands over, and stays out across restarts until its
   t.equal(fetched(wrong), 1);
 });
 
-t.test("a node that is out passes its log on if no other node can win without it", async (t) => {
+t.test("a diverged node passes its log on if no other node can win an election without it", async (t) => {
   const cluster = await clusterOf(3, {});
   const { leader } = cluster;
   const [wrong, behind] = cluster.followers as [VirtualNode, VirtualNode];
@@ -270,7 +270,7 @@ t.test("if an operator trusts both sides of a tie, they tie again until the next
   cluster.time.until(() => leader.isReady && OUT.test(reasonOf(wrong)));
 });
 
-t.test("a node that reaches no majority can't be trusted, because the others may be serving", async (t) => {
+t.test("a node that can't reach a majority can't be trusted, because the others may be serving", async (t) => {
   const cluster = await clusterOf(3, {});
   const { leader } = cluster;
   const wrong = aFollower(cluster);
@@ -303,7 +303,7 @@ t.test("a majority of older versions contradicts a trusted node too, because the
   t.match(call(cluster, wrong, "next"), { result: undefined, reason: OUT });
 });
 
-t.test("`recover` warns of a survivor whose state is out or in doubt", async (t) => {
+t.test("`recover` warns if the survivor's state has diverged or is in doubt", async (t) => {
   const lossOf = async (node: VirtualNode) => {
     await node.crash();
     const { id: nodeId, storeId, logDisk, stateDisks } = node;
@@ -321,7 +321,7 @@ t.test("`recover` warns of a survivor whose state is out or in doubt", async (t)
   t.notMatch(await lossOf(leader), /in doubt|contradicted/);
 });
 
-t.test("three different states are a tie, and nobody is out", async (t) => {
+t.test("three different states are a tie, and no node is marked as diverged", async (t) => {
   const cluster = await clusterOf(3, {});
   const [first, second] = cluster.followers as [VirtualNode, VirtualNode];
   cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
@@ -334,7 +334,7 @@ t.test("three different states are a tie, and nobody is out", async (t) => {
   t.match(cluster.nodes.map(reasonOf), [TIE, TIE, TIE]);
 });
 
-t.test("a learner that differs is out, and doesn't stop the only voter", async (t) => {
+t.test("a diverged learner goes out of service without stopping the only voter", async (t) => {
   const cluster = await clusterOf(1, {});
   const learner = cluster.joiner(2);
   await learner.start();
@@ -401,7 +401,7 @@ t.test("a copy's rows count once all voters have agreed on them", async (t) => {
   t.match([fetched(copy), ...[wrong, copy, cluster.leader].map(reasonOf)], [1, OUT, /^$/, /^$/]);
 });
 
-t.test("where few entries come, rows are compared at the first one of every day", async (t) => {
+t.test("on a quiet cluster, rows are compared at the first entry of each day", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const load = new Load(cluster);
@@ -446,7 +446,7 @@ t.test("a node that was away at midnight finds the day's entry in its log", asyn
   );
 });
 
-t.test("nodes that restart, fall behind and install snapshots come to the same digests", async (t) => {
+t.test("nodes that restart, fall behind and install snapshots reach the same digests", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.options = { rowsDigestIntervalEntries: 32, logEntriesMax: 50, logTailEntries: 5 };
   await cluster.start();
@@ -473,7 +473,7 @@ t.test("nodes that restart, fall behind and install snapshots come to the same d
   t.equal(load.violation(), undefined);
 });
 
-t.test("a row that can no longer be read ends the node, before anybody asks for it", async (t) => {
+t.test("an unreadable row stops the node before any caller requests it", async (t) => {
   const cluster = await clusterOf(3, ROWS);
   const load = new Load(cluster);
   load.run(cluster.nodes, 150);

@@ -52,7 +52,7 @@ t.test("entries come from memory, from the log, or from both, in order", async (
   t.same(told(cache.range(5, 4)), told([]));
 });
 
-t.test("what is not applied, or not durable, never leaves", async (t) => {
+t.test("entries are never evicted before they are applied and durable", async (t) => {
   const { log } = newLog();
   const cache = new EntryCache(log, { nextIndex: 1, bytesMax: 2 * BYTES });
   for (const entry of entries(1, 50)) cache.add(entry);
@@ -60,7 +60,7 @@ t.test("what is not applied, or not durable, never leaves", async (t) => {
   t.same(told(cache.range(1, 50)), told(entries(1, 50)));
 });
 
-t.test("a divergent tail goes, also while the disk is still at removing it", async (t) => {
+t.test("a divergent tail is dropped, even while the disk is still removing it", async (t) => {
   const { log, disk } = newLog();
   const cache = new EntryCache(log, { nextIndex: 1, bytesMax: 3 * BYTES });
   for (const entry of entries(1, 10)) cache.add(entry);
@@ -74,7 +74,7 @@ t.test("a divergent tail goes, also while the disk is still at removing it", asy
   t.same(told(cache.range(6, 9)), told([...entries(6, 7), ...entries(8, 9, 2)]));
 });
 
-t.test("a tail that began before anything in memory is replaced: after a start the memory is empty", async (t) => {
+t.test("a tail that starts before the cached entries is replaced, as after a restart", async (t) => {
   const { log, disk } = newLog();
   log.write({ hardState: { term: 1, votedFor: 1 }, entries: entries(1, 10) }, written);
   disk();

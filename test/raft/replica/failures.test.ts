@@ -5,44 +5,41 @@ import { type Answer, VirtualCluster, type VirtualNode } from "./harness/virtual
 
 const FULL = new Error("no space left on device");
 
-t.test(
-  "after a failed write of the log nothing is answered, sent or applied, and the process is told to end",
-  async (t) => {
-    for (const fate of ["lost", "durable"] as const) {
-      const cluster = await new VirtualCluster(3).start();
-      cluster.untilReady();
-      const { leader } = cluster;
-      const answers: Answer[] = [leader.propose("before")];
-      cluster.time.until(() => answers[0]?.result !== undefined);
-      leader.logDisk.failWrites(FULL, fate);
-      answers.push(leader.propose("during"));
-      cluster.time.until(() => leader.failure !== undefined);
-      const applied = leader.replica?.appliedIndex;
-      const sent: number[] = [];
-      cluster.filter = (from, _to, messages) => {
-        sent.push(from);
-        return messages;
-      };
-      // Messages sent before the failure are still in flight.
-      cluster.time.advance(1);
-      sent.length = 0;
-      answers.push(leader.propose("after"));
-      cluster.time.advance(3000);
-      t.same(
-        answers.map(({ failure }) => failure),
-        [undefined, "OUTCOME_UNKNOWN", "NOT_EXECUTED"],
-      );
-      t.equal(leader.failures.length, 1);
-      t.match(leader.failure, { code: "WRITE_FAILED" });
-      t.notOk(sent.includes(leader.id), "it is silent");
-      t.equal(leader.replica?.appliedIndex, applied);
-      await leader.crash();
-      cluster.untilReady();
-    }
-  },
-);
+t.test("after a failed log write, nothing is answered, sent or applied, and the process must exit", async (t) => {
+  for (const fate of ["lost", "durable"] as const) {
+    const cluster = await new VirtualCluster(3).start();
+    cluster.untilReady();
+    const { leader } = cluster;
+    const answers: Answer[] = [leader.propose("before")];
+    cluster.time.until(() => answers[0]?.result !== undefined);
+    leader.logDisk.failWrites(FULL, fate);
+    answers.push(leader.propose("during"));
+    cluster.time.until(() => leader.failure !== undefined);
+    const applied = leader.replica?.appliedIndex;
+    const sent: number[] = [];
+    cluster.filter = (from, _to, messages) => {
+      sent.push(from);
+      return messages;
+    };
+    // Messages sent before the failure are still in flight.
+    cluster.time.advance(1);
+    sent.length = 0;
+    answers.push(leader.propose("after"));
+    cluster.time.advance(3000);
+    t.same(
+      answers.map(({ failure }) => failure),
+      [undefined, "OUTCOME_UNKNOWN", "NOT_EXECUTED"],
+    );
+    t.equal(leader.failures.length, 1);
+    t.match(leader.failure, { code: "WRITE_FAILED" });
+    t.notOk(sent.includes(leader.id), "it is silent");
+    t.equal(leader.replica?.appliedIndex, applied);
+    await leader.crash();
+    cluster.untilReady();
+  }
+});
 
-t.test("a failed checkpoint ends the node like a failed write", async (t) => {
+t.test("a failed checkpoint stops the node like a failed write", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [node] = cluster.followers;
@@ -56,7 +53,7 @@ t.test("a failed checkpoint ends the node like a failed write", async (t) => {
   t.equal(cluster.leader.replica?.view().healthy, true);
 });
 
-t.test("stopping ends when everything applied is in a checkpoint, also if one is in flight already", async (t) => {
+t.test("shutdown waits until everything applied is checkpointed, even with a checkpoint in flight", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [node] = cluster.followers;
@@ -74,7 +71,7 @@ t.test("stopping ends when everything applied is in a checkpoint, also if one is
   t.equal(node.replica.appliedIndex, appliedIndex);
 });
 
-t.test("stopping ends, too, when the last checkpoint fails: that is told, and nobody waits for ever", async (t) => {
+t.test("shutdown completes and reports the error when the last checkpoint fails", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [node] = cluster.followers;
@@ -88,7 +85,7 @@ t.test("stopping ends, too, when the last checkpoint fails: that is told, and no
   t.equal(node?.failures.length, 1);
 });
 
-t.test("a machine that throws ends the node at once: the entry is not applied again, nobody is answered", async (t) => {
+t.test("a state machine that throws stops the node at once, without a retry or a response", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [node] = cluster.followers;
@@ -203,7 +200,7 @@ function reconnect(cluster: VirtualCluster, node: VirtualNode): void {
 }
 
 for (const { where, happen } of breaks) {
-  t.test(`what throws ${where} silences the node: nothing is sent, written or answered after it`, async (t) => {
+  t.test(`an exception ${where} halts the node: nothing more is sent, written or answered`, async (t) => {
     const cluster = await new VirtualCluster(3).start();
     cluster.untilReady();
     cluster.settledLines();

@@ -1,7 +1,7 @@
 import t from "tap";
 import { Lifecycle } from "../../../src/raft/replica/lifecycle.js";
 
-t.test("a node whose waiters throw as it falls silent is told to end all the same, with the first failure", (t) => {
+t.test("a failing node still exits with the first error when its waiters throw", (t) => {
   const failures: string[] = [];
   const life = new Lifecycle({
     silence: () => {
@@ -16,7 +16,7 @@ t.test("a node whose waiters throw as it falls silent is told to end all the sam
   t.end();
 });
 
-t.test("nobody waits for ever for a stop during which a waiter throws", async (t) => {
+t.test("shutdown doesn't hang when a waiter throws", async (t) => {
   const life = new Lifecycle({
     silence: () => {
       throw new Error("who waits is broken");

@@ -18,7 +18,7 @@ function drawsOf(cluster: VirtualCluster, node: VirtualNode, count: number): voi
   }
 }
 
-t.test("a node whose log is shorter than what it acknowledged is stopped, by what the leader knows", async (t) => {
+t.test("a node is stopped when the leader finds its log shorter than what it acknowledged", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader } = cluster;
@@ -40,32 +40,29 @@ t.test("a node whose log is shorter than what it acknowledged is stopped, by wha
   drawsOf(cluster, leader, 5);
 });
 
-t.test(
-  "a node that fell behind, or whose unacknowledged tail was removed, is not mistaken for one that lost",
-  async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
-    const { leader } = cluster;
-    const [behind, other] = cluster.followers;
-    await behind?.crash();
-    drawsOf(cluster, leader, 20);
-    // The old leader writes entries that no follower gets, and must truncate them.
-    for (const node of [behind, other]) if (node !== undefined) cluster.network.cut(leader.id, node.id);
-    leader.propose("never committed");
-    await behind?.start();
-    cluster.time.until(() => cluster.nodes.some((node) => node !== leader && node.replica?.isLeader === true));
-    for (const node of [behind, other]) if (node !== undefined) cluster.network.heal(leader.id, node.id);
-    cluster.untilReady();
-    cluster.time.advance(3000);
-    t.same(
-      cluster.nodes.map((node) => node.failure),
-      [undefined, undefined, undefined],
-    );
-    t.equal(cluster.settledLines().length, 21);
-  },
-);
+t.test("a node that fell behind or had an unacknowledged tail removed isn't accused of data loss", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const { leader } = cluster;
+  const [behind, other] = cluster.followers;
+  await behind?.crash();
+  drawsOf(cluster, leader, 20);
+  // The old leader writes entries that no follower gets, and must truncate them.
+  for (const node of [behind, other]) if (node !== undefined) cluster.network.cut(leader.id, node.id);
+  leader.propose("never committed");
+  await behind?.start();
+  cluster.time.until(() => cluster.nodes.some((node) => node !== leader && node.replica?.isLeader === true));
+  for (const node of [behind, other]) if (node !== undefined) cluster.network.heal(leader.id, node.id);
+  cluster.untilReady();
+  cluster.time.advance(3000);
+  t.same(
+    cluster.nodes.map((node) => node.failure),
+    [undefined, undefined, undefined],
+  );
+  t.equal(cluster.settledLines().length, 21);
+});
 
-t.test("a node without the state that its log goes on from is stopped: it is the state that is lost", async (t) => {
+t.test("a node that lacks the state its log builds on is stopped, and blames the state", async (t) => {
   const cluster = await clusterOf(1, SMALL);
   const { leader: node } = cluster;
   const early = copyOf(node.logDisk);

@@ -21,7 +21,7 @@ function timerOf({ isIdle }: { isIdle: boolean }) {
   return { time, calls, timer };
 }
 
-t.test("it calls at its interval, and seldom while there is little to do", async (t) => {
+t.test("the timer fires at its interval, and less often when idle", async (t) => {
   const busy = timerOf({ isIdle: false });
   busy.time.advance(350);
   t.same(busy.calls, [100, 200, 300]);
@@ -30,7 +30,7 @@ t.test("it calls at its interval, and seldom while there is little to do", async
   t.same(idle.calls, [100, 600, 1100]);
 });
 
-t.test("whoever begins to wait is looked after within the shorter interval, once", async (t) => {
+t.test("a new waiter makes the timer fire once within the shorter interval", async (t) => {
   const { time, calls, timer } = timerOf({ isIdle: true });
   time.advance(150);
   timer.hasten();

@@ -1,7 +1,7 @@
 import t from "tap";
 import { type Answer, VirtualCluster } from "./harness/virtual-cluster.js";
 
-t.test("three empty nodes found one cluster, elect one leader and register their sessions", async (t) => {
+t.test("three empty nodes create one cluster, elect one leader and register their sessions", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const views = cluster.nodes.map((node) => node.replica?.view());
@@ -10,7 +10,7 @@ t.test("three empty nodes found one cluster, elect one leader and register their
   t.equal(cluster.nodes.filter((node) => node.replica?.isLeader).length, 1);
 });
 
-t.test("a command of any node is applied once on all, and its origin answers", async (t) => {
+t.test("a command from any node is applied once on every node, and its origin responds", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const answers = cluster.nodes.map((node) => node.propose(`from ${node.id}`));
@@ -19,7 +19,7 @@ t.test("a command of any node is applied once on all, and its origin answers", a
   t.equal(cluster.settledLines().length, 3);
 });
 
-t.test("what arrives during a write shares the next entry", async (t) => {
+t.test("commands that arrive during a write share the next entry", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader } = cluster;
@@ -31,7 +31,7 @@ t.test("what arrives during a write shares the next entry", async (t) => {
   t.same(leader.packed, [50]);
 });
 
-t.test("the leader dies under load: the survivors answer everything, once", async (t) => {
+t.test("when the leader dies under load, the survivors answer every request exactly once", async (t) => {
   for (let seed = 1; seed <= 30; seed++) {
     const cluster = await new VirtualCluster(3, seed).start();
     cluster.untilReady();
@@ -59,7 +59,7 @@ t.test("the leader dies under load: the survivors answer everything, once", asyn
   }
 });
 
-t.test("all nodes die and come back: everything acknowledged is there", async (t) => {
+t.test("every acknowledged command survives a crash of all nodes", async (t) => {
   for (let seed = 1; seed <= 20; seed++) {
     const cluster = await new VirtualCluster(3, seed).start();
     cluster.untilReady();
@@ -80,7 +80,7 @@ t.test("all nodes die and come back: everything acknowledged is there", async (t
   }
 });
 
-t.test("a follower that stands still for five seconds changes no leader and fails nobody", async (t) => {
+t.test("a follower that stalls for five seconds causes no election and no failed request", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -124,7 +124,7 @@ t.test("a wiped voter does not vote: the cluster knows it by the store that it l
   cluster.time.until(() => second?.isReady === true);
 });
 
-t.test("a wiped node refuses draws and reads at once, certainly and with its reason", async (t) => {
+t.test("a wiped node rejects draws and reads at once, with a definite outcome and a reason", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [wiped] = cluster.followers;
@@ -163,7 +163,7 @@ t.test("reads wait for everything that was committed before them", async (t) => 
   }
 });
 
-t.test("a transfer moves leadership without failing anybody", async (t) => {
+t.test("a leadership transfer fails no requests", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const before = cluster.leader;
@@ -178,7 +178,7 @@ t.test("a transfer moves leadership without failing anybody", async (t) => {
   t.equal(cluster.settledLines().length, 180);
 });
 
-t.test("without a majority, a draw ends: not executed if it was never sent, unknown if it was", async (t) => {
+t.test("without a majority, a draw fails as not executed if never sent, and as unknown if sent", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -192,7 +192,7 @@ t.test("without a majority, a draw ends: not executed if it was never sent, unkn
   t.equal(never.failure, "NOT_EXECUTED");
 });
 
-t.test("a leader whose clock strays hands over to one whose clock does not", async (t) => {
+t.test("a leader with clock skew hands over to a node with an accurate clock", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader } = cluster;
@@ -203,7 +203,7 @@ t.test("a leader whose clock strays hands over to one whose clock does not", asy
   t.pass();
 });
 
-t.test("what was lost with a stream to the leader goes again as soon as the next stream is up", async (t) => {
+t.test("requests lost with a stream to the leader are resent as soon as it reconnects", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -222,30 +222,27 @@ t.test("what was lost with a stream to the leader goes again as soon as the next
 });
 
 // Found by the simulator (seed 4102450).
-t.test(
-  "a leader whose disk is far behind those of the others hands over: callers of the others do not wait for it",
-  async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
-    const { leader, followers } = cluster;
-    const [asked] = followers;
-    const before = asked?.propose("before");
-    cluster.time.until(() => before?.result !== undefined);
-    leader.syncMs = 60_000;
-    // The first one is on its way to the slow disk; the second is packed behind it, or by another leader.
-    for (const line of ["in flight", "behind it"]) {
-      const answer = asked?.propose(line);
-      cluster.time.until(() => answer?.result !== undefined, 2000);
-    }
-    t.notOk(leader.replica?.isLeader, "another leads");
-    t.match(leader.notices.join(), /disk is behind those of a majority: it hands over/);
-    const { term } = cluster.leader.replica?.core ?? {};
-    cluster.time.advance(10_000);
-    t.equal(cluster.leader.replica?.core?.term, term, "and goes on leading");
-  },
-);
+t.test("a leader whose disk lags far behind hands over, so other nodes' callers don't wait for it", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const { leader, followers } = cluster;
+  const [asked] = followers;
+  const before = asked?.propose("before");
+  cluster.time.until(() => before?.result !== undefined);
+  leader.syncMs = 60_000;
+  // The first one is on its way to the slow disk; the second is packed behind it, or by another leader.
+  for (const line of ["in flight", "behind it"]) {
+    const answer = asked?.propose(line);
+    cluster.time.until(() => answer?.result !== undefined, 2000);
+  }
+  t.notOk(leader.replica?.isLeader, "another leads");
+  t.match(leader.notices.join(), /disk is behind those of a majority: it hands over/);
+  const { term } = cluster.leader.replica?.core ?? {};
+  cluster.time.advance(10_000);
+  t.equal(cluster.leader.replica?.core?.term, term, "and goes on leading");
+});
 
-t.test("where all disks are slow alike nobody hands over", async (t) => {
+t.test("the leader doesn't hand over when all disks are equally slow", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader } = cluster;
@@ -257,7 +254,7 @@ t.test("where all disks are slow alike nobody hands over", async (t) => {
   t.ok(leader.replica?.isLeader);
 });
 
-t.test("an overtaken leader asks one after the other until one takes over", async (t) => {
+t.test("a lagging leader tries each successor in turn until one takes over", async (t) => {
   const cluster = await new VirtualCluster(5).start();
   cluster.untilReady();
   const { leader, followers } = cluster;

@@ -59,7 +59,7 @@ const ROWS: readonly (readonly [row: string, sites: readonly (readonly number[])
   ],
 ];
 
-t.test("draws wait over distance for as long as docs/operations/planning.md says", async (t) => {
+t.test("draw latency over a WAN matches docs/operations/planning.md", async (t) => {
   const page = readFileSync(fileURLToPath(new URL("../../../../docs/operations/planning.md", import.meta.url)), "utf8");
   for (const [row, layouts, leading] of ROWS) {
     for (const sites of layouts) {

@@ -42,47 +42,44 @@ async function drawingCluster() {
 
 const numbers = (first: number, last = first) => ({ kind: "drawn", ranges: [{ first, last }] });
 
-t.test(
-  "a snapshot without sessions, idempotency records or lastApplied: restored by one, a node repeats no number",
-  async (t) => {
-    const { cluster, answered } = await drawingCluster();
-    const away = aFollower(cluster);
-    // It has the series in memory as of number 1.
-    t.match(answered(away, draw("INV")), numbers(1));
-    // A draw of its own reaches the leader, and the answer does not come back.
-    const unanswered = ask(away, draw("INV"));
-    cluster.filter = (_from, to, messages) => (to === away.id ? [] : messages);
-    cluster.time.advance(2);
-    setApart(cluster, away, true);
-    cluster.filter = (_from, _to, messages) => messages;
-    // While it is away, a key is used, and more is drawn than the log keeps.
-    const { leader } = cluster;
-    const order = batch("INV", 3, { idempotencyKey: "order" });
-    t.match(answered(leader, order), { ...numbers(3, 5), replayed: false });
-    const awayAt = away.replica?.core?.lastIndex ?? 0;
-    let last = 5;
-    while ((leader.replica?.core?.baseIndex ?? 0) <= awayAt) {
-      answered(leader, draw("INV"));
-      last++;
-      cluster.time.advance(5);
-    }
-    t.equal(unanswered.result, undefined);
-    setApart(cluster, away, false);
-    cluster.time.until(() => unanswered.result !== undefined);
-    cluster.untilReady();
-    t.equal(fetched(away), 1, "it came with a snapshot, not with entries");
-    t.match(unanswered.result, numbers(2), "its own draw acted before the snapshot, and acts no second time");
-    t.match(answered(away, order), { ...numbers(3, 5), replayed: true }, "the key's own numbers");
-    // Each draw goes on where the one before it ended, wherever it is asked for: commands of all sessions act on all nodes.
-    t.match(answered(away, draw("INV")), numbers(last + 1));
-    t.match(answered(leader, draw("INV")), numbers(last + 2));
-    t.match(answered(away, draw("INV")), numbers(last + 3));
-    t.match(answered(leader, order), { ...numbers(3, 5), replayed: true });
-    cluster.settledLines();
-    t.equal(fetched(away), 1);
-    for (const node of cluster.nodes) {
-      t.same(node.failures, []);
-      t.same(node.divergences, []);
-    }
-  },
-);
+t.test("a snapshot restores sessions, idempotency records and lastApplied, so no number repeats", async (t) => {
+  const { cluster, answered } = await drawingCluster();
+  const away = aFollower(cluster);
+  // It has the series in memory as of number 1.
+  t.match(answered(away, draw("INV")), numbers(1));
+  // A draw of its own reaches the leader, and the answer does not come back.
+  const unanswered = ask(away, draw("INV"));
+  cluster.filter = (_from, to, messages) => (to === away.id ? [] : messages);
+  cluster.time.advance(2);
+  setApart(cluster, away, true);
+  cluster.filter = (_from, _to, messages) => messages;
+  // While it is away, a key is used, and more is drawn than the log keeps.
+  const { leader } = cluster;
+  const order = batch("INV", 3, { idempotencyKey: "order" });
+  t.match(answered(leader, order), { ...numbers(3, 5), replayed: false });
+  const awayAt = away.replica?.core?.lastIndex ?? 0;
+  let last = 5;
+  while ((leader.replica?.core?.baseIndex ?? 0) <= awayAt) {
+    answered(leader, draw("INV"));
+    last++;
+    cluster.time.advance(5);
+  }
+  t.equal(unanswered.result, undefined);
+  setApart(cluster, away, false);
+  cluster.time.until(() => unanswered.result !== undefined);
+  cluster.untilReady();
+  t.equal(fetched(away), 1, "it came with a snapshot, not with entries");
+  t.match(unanswered.result, numbers(2), "its own draw acted before the snapshot, and acts no second time");
+  t.match(answered(away, order), { ...numbers(3, 5), replayed: true }, "the key's own numbers");
+  // Each draw goes on where the one before it ended, wherever it is asked for: commands of all sessions act on all nodes.
+  t.match(answered(away, draw("INV")), numbers(last + 1));
+  t.match(answered(leader, draw("INV")), numbers(last + 2));
+  t.match(answered(away, draw("INV")), numbers(last + 3));
+  t.match(answered(leader, order), { ...numbers(3, 5), replayed: true });
+  cluster.settledLines();
+  t.equal(fetched(away), 1);
+  for (const node of cluster.nodes) {
+    t.same(node.failures, []);
+    t.same(node.divergences, []);
+  }
+});

@@ -6,7 +6,7 @@ import { type Answer, VirtualCluster } from "../replica/harness/virtual-cluster.
 // Stories about whole replicas: commands with tags, sessions, forwarding. The cluster is
 // test/raft/replica/harness/virtual-cluster.ts; time is virtual.
 
-t.test("two leaders founded the cluster: the one whose founding entry was lost is taken in again", async (t) => {
+t.test("when two leaders bootstrap the cluster, the one whose entry was lost rejoins", async (t) => {
   const cluster = new VirtualCluster(3);
   // The first leader is heard by nobody: its founding entry stays its own.
   let first = 0;
@@ -35,7 +35,7 @@ t.test("two leaders founded the cluster: the one whose founding entry was lost i
   cluster.time.until(() => answer.result !== undefined);
 });
 
-t.test("an entry of a deposed leader may still commit, so its fate is unknown, not refused", async (t) => {
+t.test("a deposed leader's entry may still commit, so its outcome is unknown, not rejected", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -52,7 +52,7 @@ t.test("an entry of a deposed leader may still commit, so its fate is unknown, n
   t.equal(cluster.settledLines().filter((line) => line === "committed by another").length, 1, "it did commit, once");
 });
 
-t.test("with time enough, the deposed leader's client gets the answer of the entry that committed", async (t) => {
+t.test("given enough time, the deposed leader's client gets the result of the committed entry", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -82,7 +82,7 @@ function passageOf(message: PeerMessage, from: number, to: number): Passage | un
   return { from, to, forwardId: message.forwardId, tags: commands.map(({ request }) => `${session}/${request}`) };
 }
 
-t.test("a forward to a node that does not lead comes back, with its tag, and is never passed on", async (t) => {
+t.test("a command forwarded to a non-leader is returned with its tag, never forwarded again", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader: former, followers } = cluster;
@@ -135,7 +135,7 @@ t.test("a forward to a node that does not lead comes back, with its tag, and is 
   t.same(cluster.settledLines(), ["to the wrong one first"], "it acted once");
 });
 
-t.test("repeated under its tag to every leader there is, a command acts once", async (t) => {
+t.test("a command retried under the same tag with every leader executes once", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [origin] = cluster.followers;
@@ -152,7 +152,7 @@ t.test("repeated under its tag to every leader there is, a command acts once", a
   t.same(cluster.settledLines().sort(), answers.map((_, round) => `line ${round}`).sort());
 });
 
-t.test("a node that was stopped reads its buffered heartbeats before it believes its timer", async (t) => {
+t.test("a paused node reads its buffered heartbeats before acting on its election timer", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -171,7 +171,7 @@ t.test("a node that was stopped reads its buffered heartbeats before it believes
   t.equal(leader.replica?.isLeader, true);
 });
 
-t.test("an answer to a read of a node's former life answers no read of its present one", async (t) => {
+t.test("a reply to a read from before a restart doesn't answer a read after it", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;

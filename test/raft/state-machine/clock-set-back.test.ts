@@ -55,7 +55,7 @@ class Cluster {
 
 const YEARLY = configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
 
-t.test("numbers are of the present again, and those of the future stay issued", async (t) => {
+t.test("after the clock is set back, numbers use today's date and future-dated ones stay issued", async (t) => {
   const cluster = new Cluster();
   cluster.run(YEARLY);
   t.equal(cluster.number("INV"), "INV2026-0001");
@@ -75,42 +75,39 @@ t.test("numbers are of the present again, and those of the future stay issued", 
   t.equal(cluster.number("INV"), "INV2027-0004");
 });
 
-t.test(
-  "a key lives as long as it was to live, and what had expired stays so, whether or not its row is there",
-  async (t) => {
-    const cluster = new Cluster();
-    cluster.drawn("P", "before");
-    cluster.clock += YEAR_MS;
-    cluster.drawn("P", "ahead");
-    const { node: swept } = cluster;
-    const lazy = new SequenceNode();
-    for (const entry of cluster.entries) lazy.apply(entry);
-    swept.checkpoint();
-    const sweeping = swept.machine.sweep(100);
-    swept.checkpoint();
-    t.match(await sweeping, { examined: 2, deleted: 1 });
+t.test("setting the clock back keeps key lifetimes, and expired keys stay expired, swept or not", async (t) => {
+  const cluster = new Cluster();
+  cluster.drawn("P", "before");
+  cluster.clock += YEAR_MS;
+  cluster.drawn("P", "ahead");
+  const { node: swept } = cluster;
+  const lazy = new SequenceNode();
+  for (const entry of cluster.entries) lazy.apply(entry);
+  swept.checkpoint();
+  const sweeping = swept.machine.sweep(100);
+  swept.checkpoint();
+  t.match(await sweeping, { examined: 2, deleted: 1 });
 
-    cluster.clock = PRESENT + 1000;
-    const applied = cluster.entries.length;
-    cluster.run(SET_BACK);
-    t.equal(cluster.drawn("P", "ahead").replayed, true);
-    t.equal(cluster.drawn("P", "before").replayed, false, "it had expired");
-    t.equal(cluster.drawn("P", "before").replayed, true);
-    t.equal(swept.machine.tables.keyUsage().total, 2);
-    cluster.clock += DAY_MS - 2000;
-    t.equal(cluster.drawn("P", "ahead").replayed, true, "a second before its day is over");
-    cluster.clock += 2000;
-    t.equal(cluster.drawn("P", "ahead").replayed, false);
-    cluster.clock += DAY_MS + 3_600_000;
-    cluster.drawn("P", "last");
-    t.equal(swept.machine.tables.keyUsage().total, 1, "no key of the future counts for a year");
+  cluster.clock = PRESENT + 1000;
+  const applied = cluster.entries.length;
+  cluster.run(SET_BACK);
+  t.equal(cluster.drawn("P", "ahead").replayed, true);
+  t.equal(cluster.drawn("P", "before").replayed, false, "it had expired");
+  t.equal(cluster.drawn("P", "before").replayed, true);
+  t.equal(swept.machine.tables.keyUsage().total, 2);
+  cluster.clock += DAY_MS - 2000;
+  t.equal(cluster.drawn("P", "ahead").replayed, true, "a second before its day is over");
+  cluster.clock += 2000;
+  t.equal(cluster.drawn("P", "ahead").replayed, false);
+  cluster.clock += DAY_MS + 3_600_000;
+  cluster.drawn("P", "last");
+  t.equal(swept.machine.tables.keyUsage().total, 1, "no key of the future counts for a year");
 
-    for (const entry of cluster.entries.slice(applied)) lazy.apply(entry);
-    t.same(lazy.replicated.digest, swept.replicated.digest);
-  },
-);
+  for (const entry of cluster.entries.slice(applied)) lazy.apply(entry);
+  t.same(lazy.replicated.digest, swept.replicated.digest);
+});
 
-t.test("a restart and a snapshot keep the order", async (t) => {
+t.test("after the clock is set back, order survives a restart and a snapshot", async (t) => {
   const cluster = new Cluster();
   cluster.clock += YEAR_MS;
   cluster.drawn("P", "ahead");
@@ -129,7 +126,7 @@ t.test("a restart and a snapshot keep the order", async (t) => {
   t.same(copy.rows(), cluster.node.rows());
 });
 
-t.test("the audit trail finds by time what came after, too", async (t) => {
+t.test("audit queries by time also find records written after the clock was set back", async (t) => {
   const world = new World();
   world.drawn(draw("P"));
   world.time += YEAR_MS;
@@ -148,7 +145,7 @@ t.test("the audit trail finds by time what came after, too", async (t) => {
   t.same(await timesOf({ from: PRESENT + DAY_MS }), [YEAR_MS, 1000 + DAY_MS]);
 });
 
-t.test("before every member knows the command, it changes nothing", async (t) => {
+t.test("setting the clock back changes nothing until every member supports the command", async (t) => {
   const cluster = new Cluster(1);
   cluster.clock += YEAR_MS;
   cluster.drawn("P");

@@ -42,7 +42,7 @@ function started(node: SequenceNode, level = 7): LogWriter {
 }
 
 for (const level of [1, 6, 7]) {
-  t.test(`at level ${level}, a command that throws changes nothing, and its neighbours go on`, async (t) => {
+  t.test(`at level ${level}, a command that throws changes nothing, and the others still run`, async (t) => {
     const node = buggyNode();
     const logged: string[] = [];
     node.machine.onFailure = ({ description }, error) => logged.push(`${description}: ${error.message}`);
@@ -81,7 +81,7 @@ t.test("the cluster's audit trail names a failed command and who sent it", async
   });
 });
 
-t.test("a fault that other nodes won't have ends the node", async (t) => {
+t.test("a fault that is local to one node stops that node", async (t) => {
   let times = 0;
   const faults = {
     "damaged storage": () => new StorageFailure("DAMAGED", "damaged storage"),
@@ -117,7 +117,7 @@ t.test("a fault that other nodes won't have ends the node", async (t) => {
   t.throws(() => node.apply(unknown), /kind/, "a command of a later version");
 });
 
-t.test("half a row from a command that threw never ends up in another", async (t) => {
+t.test("a partial row from a command that threw never leaks into another row", async (t) => {
   const node = new SequenceNode();
   const { tables } = node.machine;
   const put = tables.putDocumentDraw.bind(tables);

@@ -53,7 +53,7 @@ t.test("a digest is the same after a restart, and on a node that installed a sna
   }
 });
 
-t.test("whatever differs once shows from there on", async (t) => {
+t.test("a single difference changes every later digest", async (t) => {
   const straight = digests(history());
   const elsewhere = { ...MEMBER, address: "elsewhere:1" };
   const others: readonly (readonly [number, Entry])[] = [
@@ -75,7 +75,7 @@ t.test("whatever differs once shows from there on", async (t) => {
   }
 });
 
-t.test("another result of the same command shows, too", async (t) => {
+t.test("a different result for the same command changes the digest", async (t) => {
   const diverged = new World();
   for (const each of history().slice(0, 2)) diverged.apply(each);
   // Simulates undetected damage that changes a count.

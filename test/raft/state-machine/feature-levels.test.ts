@@ -27,7 +27,7 @@ function draw(session: number, request: number): Uint8Array {
   return group(session, 1, [[request, "draw"]], 8);
 }
 
-t.test("commands before the raise follow the old level, those after it the new one, in one entry too", async (t) => {
+t.test("commands follow the old level before a raise and the new one after it, even within one entry", async (t) => {
   const { machine, levels } = witness();
   const world = new World({ machines: [machine] });
   t.equal(world.replicated.level, FIRST_LEVEL);
@@ -38,7 +38,7 @@ t.test("commands before the raise follow the old level, those after it the new o
   t.equal(world.replicated.level, 2);
 });
 
-t.test("a node that starts again applies the rest of its log by the same levels", async (t) => {
+t.test("a restarted node replays its log at the same levels", async (t) => {
   const before = new World();
   before.apply(entry(1, 100, registrationOf(1, "this life")));
   before.checkpoint();
@@ -54,13 +54,13 @@ t.test("a node that starts again applies the rest of its log by the same levels"
   t.same(levels, [2]);
 });
 
-t.test("a raise that comes late, or again, changes nothing", async (t) => {
+t.test("a late or repeated level raise changes nothing", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, levelRaise(2), levelRaise(2), levelRaise(1)));
   t.equal(world.replicated.level, 2);
 });
 
-t.test("whoever does not know the level goes no further, and says what to start", async (t) => {
+t.test("a node that doesn't support the level stops, and says which version to run", async (t) => {
   const old = new World({ newestLevel: 1 });
   t.throws(() => old.apply(entry(1, 100, levelRaise(2))), /is at level 2.*knows levels up to 1: start the version/);
   const world = new World();
@@ -72,7 +72,7 @@ t.test("whoever does not know the level goes no further, and says what to start"
   t.throws(() => new World({ disk, newestLevel: 1 }), refusal);
 });
 
-t.test("versions without levels refuse a state above the first one, and only that", async (t) => {
+t.test("versions without levels reject only states above the first level", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, registrationOf(1, "this life")));
   world.checkpoint();

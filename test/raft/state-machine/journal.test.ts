@@ -6,7 +6,7 @@ import { entry, group, registrationOf, World } from "./world.js";
 
 const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
-t.test("a block tells every command of its entry, with its record; what did not act has none", async (t) => {
+t.test("a journal block lists every command of its entry, with a record only for those that executed", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, registrationOf(1, "this life")));
   world.apply(
@@ -42,7 +42,7 @@ t.test("a block tells every command of its entry, with its record; what did not 
   t.equal(readJournal(world.state, 3), undefined);
 });
 
-t.test("each block is linked to the one before it, over entries that left none, and over a restart", async (t) => {
+t.test("each block links to the previous one, across entries without a block and across restarts", async (t) => {
   let world = new World();
   world.apply(entry(1, 100, registrationOf(1, "this life")));
   world.apply({ index: 2, term: 1, body: { kind: "noop" } });
@@ -69,7 +69,7 @@ t.test("a block carries the entry's own bytes", async (t) => {
   t.equal(bytes && JournalBlock.decode(bytes).time, 100, "the effective time, not the stamp");
 });
 
-t.test("how far a reader of all rows is can be told from the last one", async (t) => {
+t.test("scan progress is estimated from the last key read", async (t) => {
   t.equal(scanProgress("h/header", 400), 0);
   t.equal(scanProgress(journalKey(100), 400), 0.25);
   t.equal(scanProgress(journalKey(400), 400), 1);

@@ -21,14 +21,14 @@ function founded(): World {
   return world;
 }
 
-t.test("the newest configuration that was applied is known, also after a restart", async (t) => {
+t.test("the newest applied configuration survives a restart", async (t) => {
   const world = founded();
   t.same(world.replicated.configuration, { clusterId: "c", members: FOUNDERS });
   world.checkpoint();
   t.same(world.reopened().replicated.configuration, { clusterId: "c", members: FOUNDERS });
 });
 
-t.test("a node that is removed has no session any more: its commands do nothing", async (t) => {
+t.test("a removed node loses its session, and its commands have no effect", async (t) => {
   const world = founded();
   world.apply(configuration(5, [member(1), member(3)]));
   t.same(
@@ -39,13 +39,13 @@ t.test("a node that is removed has no session any more: its commands do nothing"
   t.same(world.tally.lines, ["in time"]);
 });
 
-t.test("an id that another store takes closes the session of the store before", async (t) => {
+t.test("reassigning an id closes the previous store's session", async (t) => {
   const world = founded();
   world.apply(configuration(5, [member(1), member(2, { storeId: "a new disk" }), member(3)]));
   t.equal(world.replicated.isSessionOpen(3), false);
 });
 
-t.test("another address, promotion and a learner beside it leave sessions as they are", async (t) => {
+t.test("an address change, a promotion or a new learner doesn't affect sessions", async (t) => {
   const world = founded();
   world.apply(configuration(5, [member(1, { address: "elsewhere:1" }), member(2), member(3, { kind: "learner" })]));
   world.apply(configuration(6, [member(1), member(2), member(3), member(4, { kind: "learner" })]));
@@ -55,22 +55,19 @@ t.test("another address, promotion and a learner beside it leave sessions as the
   );
 });
 
-t.test(
-  "a store that is no member opens no session and closes none; the node that waits for it hears nothing",
-  async (t) => {
-    const world = founded();
-    t.same(world.registered, [2, 3, 4], "all three share the nonce that this world waits for");
-    world.apply(entry(5, 100, registrationOf(9, "this life")));
-    t.equal(world.replicated.isSessionOpen(5), false);
-    world.apply(configuration(6, [member(1), member(2, { storeId: "a new disk" }), member(3)]));
-    // The removed disk comes back with its old store id.
-    world.apply(entry(7, 100, registrationOf(2, "this life")));
-    t.equal(world.replicated.isSessionOpen(7), false);
-    t.same(world.registered, [2, 3, 4]);
-  },
-);
+t.test("a non-member store can't open or close a session, and its waiting node isn't notified", async (t) => {
+  const world = founded();
+  t.same(world.registered, [2, 3, 4], "all three share the nonce that this world waits for");
+  world.apply(entry(5, 100, registrationOf(9, "this life")));
+  t.equal(world.replicated.isSessionOpen(5), false);
+  world.apply(configuration(6, [member(1), member(2, { storeId: "a new disk" }), member(3)]));
+  // The removed disk comes back with its old store id.
+  world.apply(entry(7, 100, registrationOf(2, "this life")));
+  t.equal(world.replicated.isSessionOpen(7), false);
+  t.same(world.registered, [2, 3, 4]);
+});
 
-t.test("a member that was added registers as everybody does", async (t) => {
+t.test("an added member registers a session like any other", async (t) => {
   const world = founded();
   world.apply(configuration(5, [...FOUNDERS, member(4, { kind: "learner" })]));
   world.apply(entry(6, 100, registrationOf(4, "a first life")));

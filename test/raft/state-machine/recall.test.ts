@@ -22,7 +22,7 @@ function told(): World {
   return world;
 }
 
-t.test("what acted is told with the result that its apply returned", async (t) => {
+t.test("an executed command is recalled with its original result", async (t) => {
   const world = told();
   for (const [request, result] of world.settled.filter(([request]) => request >= 3)) {
     t.same(world.replicated.recall(1, request), { kind: "acted", result });
@@ -30,14 +30,14 @@ t.test("what acted is told with the result that its apply returned", async (t) =
   t.same(world.replicated.recall(2, 1), { kind: "acted", result: 1 });
 });
 
-t.test("what is below the mark, still open, or of a closed session is told apart", async (t) => {
+t.test("recall distinguishes commands below the mark, still pending, or from a closed session", async (t) => {
   const { replicated } = told();
   t.same(replicated.recall(1, 2), { kind: "finished" });
   t.same(replicated.recall(1, 9), { kind: "open" });
   t.same(replicated.recall(99, 1), { kind: "closed" });
 });
 
-t.test("a restart, and a reload, remember the same", async (t) => {
+t.test("recall gives the same results after a restart or a reload", async (t) => {
   const world = told();
   world.checkpoint();
   const again = world.reopened();
@@ -63,7 +63,7 @@ t.test("a restart, and a reload, remember the same", async (t) => {
   t.same(recalled(), before);
 });
 
-t.test("a block that was recalled is not taken for the one that a snapshot puts in its place", async (t) => {
+t.test("a cached block isn't confused with the block that a snapshot replaces it with", async (t) => {
   const world = told();
   world.checkpoint();
   t.same(world.replicated.recall(1, 4), { kind: "acted", result: 5 });

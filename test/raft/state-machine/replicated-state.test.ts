@@ -35,7 +35,7 @@ t.test("the node finds its own commands in the entry, and only those", async (t)
   t.same(world.tally.lines, ["theirs", "ours", "too"]);
 });
 
-t.test("in one entry too: what is repeated, below the mark or of no session does nothing", async (t) => {
+t.test("commands that are duplicates, below the mark or sessionless do nothing, even within one entry", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, registrationOf(1, "this life")));
   world.apply(
@@ -64,7 +64,7 @@ t.test("in one entry too: what is repeated, below the mark or of no session does
   );
 });
 
-t.test("a session that another registration closed takes nothing more, even in the next entry", async (t) => {
+t.test("a session closed by another registration accepts no more commands, even in the next entry", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, registrationOf(1, "a life before")));
   world.apply(entry(2, 100, group(1, 1, [[1, "before"]])));
@@ -75,7 +75,7 @@ t.test("a session that another registration closed takes nothing more, even in t
   t.equal(world.replicated.isSessionOpen(3), true);
 });
 
-t.test("time never goes back, whatever a leader stamps", async (t) => {
+t.test("time never goes backwards, whatever timestamp a leader assigns", async (t) => {
   const times: number[] = [];
   const world = new World();
   for (const [index, stamp] of [
@@ -103,7 +103,7 @@ t.test("two machines cannot share a number", async (t) => {
   t.throws(() => new World({ machines: [second] }), { name: "InvariantViolation" });
 });
 
-t.test("entries are applied in order, once each, with a known machine; anything else ends the process", async (t) => {
+t.test("entries are applied in order, once each, by a known machine; anything else is fatal", async (t) => {
   const world = new World();
   world.apply({ index: 1, term: 1, body: { kind: "noop" } });
   const violation = { name: "InvariantViolation" };
@@ -148,7 +148,7 @@ function contentOf(world: World): unknown {
   return world.disk.rows({ gte: '"', lt: "\x7f" }).map(([key, value]) => [key, value.toString("hex")]);
 }
 
-t.test("wherever a node dies, from its checkpoint on it comes to the very same state", async (t) => {
+t.test("after a crash at any point, replay from the checkpoint reaches the same state", async (t) => {
   const entries = history();
   const straight = new World();
   for (const each of entries) straight.apply(each);

@@ -25,23 +25,20 @@ t.test("a repeated registration finds the session it opened", async (t) => {
   t.equal(table.admit(5, 3).kind, "repeated");
 });
 
-t.test(
-  "a registration that comes late, from a life that is over, closes the session of the life after it",
-  async (t) => {
-    const table = new SessionTable([]);
-    table.register(registration(5, 1, "first life"));
-    table.register(registration(6, 1, "second life"));
-    t.equal(table.register(registration(7, 1, "first life")), 7, "it cannot be told from a new one, and gets a new id");
-    t.equal(table.admit(6, 1).kind, "closed");
-    t.equal(table.register(registration(8, 1, "second life")), 8, "the living one registers again");
-    t.same(
-      [5, 6, 7, 8].map((id) => table.isOpen(id)),
-      [false, false, false, true],
-    );
-  },
-);
+t.test("a late registration from before a restart closes the newer session", async (t) => {
+  const table = new SessionTable([]);
+  table.register(registration(5, 1, "first life"));
+  table.register(registration(6, 1, "second life"));
+  t.equal(table.register(registration(7, 1, "first life")), 7, "it cannot be told from a new one, and gets a new id");
+  t.equal(table.admit(6, 1).kind, "closed");
+  t.equal(table.register(registration(8, 1, "second life")), 8, "the living one registers again");
+  t.same(
+    [5, 6, 7, 8].map((id) => table.isOpen(id)),
+    [false, false, false, true],
+  );
+});
 
-t.test("a tag acts once, out of order too, and below the mark never", async (t) => {
+t.test("a tag executes once, even out of order, and never below the mark", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
   t.equal(table.admit(5, 2).kind, "execute");
@@ -57,7 +54,7 @@ t.test("a tag acts once, out of order too, and below the mark never", async (t) 
   t.equal(table.admit(5, 2).kind, "finished", "the mark never goes back");
 });
 
-t.test("a session that is closed, or never was, admits nothing", async (t) => {
+t.test("a closed or unknown session admits no commands", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
   table.closeForNode(1);
@@ -67,7 +64,7 @@ t.test("a session that is closed, or never was, admits nothing", async (t) => {
   t.throws(() => table.recordApplied(5, 1, { index: 6, ordinal: 0 }), { name: "InvariantViolation" });
 });
 
-t.test("what is below the mark is forgotten, so a session stays as small as what is under way", async (t) => {
+t.test("tags below the mark are forgotten, so a session only holds what is in flight", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
   for (let request = 1; request <= 10_000; request++) {
@@ -79,7 +76,7 @@ t.test("what is below the mark is forgotten, so a session stays as small as what
   t.equal(table.stored()[0]?.requests.length, 0);
 });
 
-t.test("a table that was stored and read again answers the same", async (t) => {
+t.test("the session table behaves the same after it is stored and reloaded", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
   table.register(registration(6, 2, "b"));

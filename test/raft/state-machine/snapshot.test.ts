@@ -48,7 +48,7 @@ function same(nodes: Three, entry: Entry, session: number) {
   return one;
 }
 
-t.test("a tag that acted before the snapshot acts no second time after it", async (t) => {
+t.test("a tag executed before a snapshot doesn't execute again after it", async (t) => {
   const log = founded();
   const first = log.one(2, 3, draw("INV"));
   const nodes = three(log.entries);
@@ -62,7 +62,7 @@ t.test("a tag that acted before the snapshot acts no second time after it", asyn
   }
 });
 
-t.test("an idempotency key and a document are remembered: the very same numbers, not the next", async (t) => {
+t.test("after a snapshot, a known idempotency key or document returns its original numbers", async (t) => {
   const log = founded();
   const keyed = batch("INV", 3, { idempotencyKey: "order" });
   const document = draw("INV", { documentRef: "SO-1" });
@@ -79,7 +79,7 @@ t.test("an idempotency key and a document are remembered: the very same numbers,
   t.same(again?.kind === "drawn" && fullNumbers(again), ["INV2026-0001", "INV2026-0002", "INV2026-0003"]);
 });
 
-t.test("settings, definitions, time, members, sessions and the head of the journal come along", async (t) => {
+t.test("a snapshot includes settings, definitions, time, members, sessions and the journal head", async (t) => {
   const log = founded();
   log.one(2, 3, draw("INV"));
   log.one(2, 4, configure("INV", { padding: 7 }));
@@ -105,7 +105,7 @@ t.test("settings, definitions, time, members, sessions and the head of the journ
   for (const copy of copies) t.same(copy.rows(), node.rows(), "also the journal, block by block");
 });
 
-t.test("wherever a snapshot is taken, a node that comes of it is the same node from there on", async (t) => {
+t.test("a node restored from a snapshot taken at any point behaves like the original", async (t) => {
   const property = fc.asyncProperty(
     fc.array(arbitraryEntry, { minLength: 2, maxLength: 20, size: "max" }),
     fc.double({ min: 0, max: 1, noNaN: true }),

@@ -113,14 +113,14 @@ function drawResult(result: unknown): CommandResult | undefined {
   return (result as TransactionResults).get(SEQUENCE_MACHINE_ID) as CommandResult | undefined;
 }
 
-t.test("both parts act, and the later one is told the number that the earlier one drew", async (t) => {
+t.test("both parts of a transaction execute, and the second gets the number that the first drew", async (t) => {
   const node = begun();
   const settled = node.apply([groupOf(2, [[shelfPart({ pieces: 2, key: "" })], [drawPart(), shelfPart(WITHOUT_KEY)]])]);
   t.match(drawResult(settled.get(3)), { kind: "drawn", ranges: [{ first: 1, last: 1 }], messageId: "4-1" });
   t.same(shelfResult(settled.get(3)), { left: 1, earlierOutputs: ["DN000001"], why: "" });
 });
 
-t.test("where one is refused neither acts, whichever comes first", async (t) => {
+t.test("if either part of a transaction is rejected, neither executes", async (t) => {
   const node = begun();
   for (const [request, parts] of [
     [2, [drawPart(), shelfPart(WITHOUT_KEY)]],
@@ -138,7 +138,7 @@ t.test("where one is refused neither acts, whichever comes first", async (t) => 
   t.match(next, { ranges: [{ first: 1, last: 1 }] }, "no number was lost on them");
 });
 
-t.test("the key of one part is the whole command's, for successes and refusals", async (t) => {
+t.test("one part's idempotency key covers the whole transaction, for successes and rejections", async (t) => {
   const node = begun(1);
   node.apply([groupOf(2, [[shelfPart({ pieces: 9, key: "" })]])]);
   const both = (key: string) => [drawPart(), shelfPart({ pieces: -1, key })];
@@ -194,44 +194,41 @@ class Model {
   }
 }
 
-t.test(
-  "any mixture acts wholly or not at all, the same after restarts, and is recalled as it was answered",
-  async (t) => {
-    const entries = fc.array(
-      fc.record({ commands: fc.array(arbitraryCommand, { minLength: 1, maxLength: 5 }), restarts: fc.boolean() }),
-      { maxLength: 14, size: "max" },
-    );
-    fc.assert(
-      fc.property(entries, (history) => {
-        const steady = begun();
-        let node = begun();
-        const model = new Model();
-        const answers = new Map<number, unknown>();
-        let request = 2;
-        for (const { commands, restarts } of history) {
-          const group = groupOf(request, commands.map(partsOf));
-          const settled = node.apply([group]);
-          deepEqual(steady.apply([group]), settled);
-          deepEqual(node.apply([group]), new Map(), "a repeated tag does nothing");
-          steady.apply([group]);
-          for (const command of commands) model.run(command);
-          for (const [tag, result] of settled) answers.set(tag, result);
-          request += commands.length;
-          if (restarts) node = node.restarted();
-          deepEqual(node.shelf.left, model.left);
-        }
-        for (const [tag, result] of answers) deepEqual(node.replicated.recall(1, tag), { kind: "acted", result });
-        deepEqual(node.rows(), steady.rows());
-        const next = node.apply([
-          groupOf(request, [[sequencePart(draw("OTHER")), shelfPart({ pieces: 0, key: "end" })]]),
-        ]);
-        deepEqual(drawResult(next.get(request))?.kind, "drawn");
-        const last = node.apply([groupOf(request + 1, [[drawPart()]])]).get(request + 1) as CommandResult;
-        if (last.kind === "drawn") deepEqual(last.ranges[0]?.first, model.issued + 1);
-        else deepEqual(model.issued, NUMBERS);
-      }),
-      { numRuns: 40 },
-    );
-    t.pass("in 40 histories");
-  },
-);
+t.test("any transaction is atomic, survives restarts, and is recalled with its original result", async (t) => {
+  const entries = fc.array(
+    fc.record({ commands: fc.array(arbitraryCommand, { minLength: 1, maxLength: 5 }), restarts: fc.boolean() }),
+    { maxLength: 14, size: "max" },
+  );
+  fc.assert(
+    fc.property(entries, (history) => {
+      const steady = begun();
+      let node = begun();
+      const model = new Model();
+      const answers = new Map<number, unknown>();
+      let request = 2;
+      for (const { commands, restarts } of history) {
+        const group = groupOf(request, commands.map(partsOf));
+        const settled = node.apply([group]);
+        deepEqual(steady.apply([group]), settled);
+        deepEqual(node.apply([group]), new Map(), "a repeated tag does nothing");
+        steady.apply([group]);
+        for (const command of commands) model.run(command);
+        for (const [tag, result] of settled) answers.set(tag, result);
+        request += commands.length;
+        if (restarts) node = node.restarted();
+        deepEqual(node.shelf.left, model.left);
+      }
+      for (const [tag, result] of answers) deepEqual(node.replicated.recall(1, tag), { kind: "acted", result });
+      deepEqual(node.rows(), steady.rows());
+      const next = node.apply([
+        groupOf(request, [[sequencePart(draw("OTHER")), shelfPart({ pieces: 0, key: "end" })]]),
+      ]);
+      deepEqual(drawResult(next.get(request))?.kind, "drawn");
+      const last = node.apply([groupOf(request + 1, [[drawPart()]])]).get(request + 1) as CommandResult;
+      if (last.kind === "drawn") deepEqual(last.ranges[0]?.first, model.issued + 1);
+      else deepEqual(model.issued, NUMBERS);
+    }),
+    { numRuns: 40 },
+  );
+  t.pass("in 40 histories");
+});

@@ -5,7 +5,7 @@ function levelError(message: string, code?: string): Error {
   return Object.assign(new Error(message), code === undefined ? {} : { code });
 }
 
-t.test("running out of file descriptors is no damage, and nobody is told to set the data aside", async (t) => {
+t.test("running out of file descriptors isn't reported as corruption", async (t) => {
   // As getSync throws it, without a code, and as everything else rejects with it.
   for (const code of [undefined, "LEVEL_IO_ERROR"]) {
     const error = levelError("IO error: data/state/000026.ldb: Too many open files", code);
@@ -17,7 +17,7 @@ t.test("running out of file descriptors is no damage, and nobody is told to set 
   }
 });
 
-t.test("what LevelDB calls corrupt is damaged, and so is a file that is not there any more", async (t) => {
+t.test("LevelDB corruption errors and missing files are reported as damage", async (t) => {
   const corrupt = levelError("Corruption: bad entry in block", "LEVEL_CORRUPTION");
   const missing = levelError("IO error: data/state/000026.ldb: No such file or directory");
   for (const error of [corrupt, missing]) {
@@ -27,7 +27,7 @@ t.test("what LevelDB calls corrupt is damaged, and so is a file that is not ther
   }
 });
 
-t.test("what was found out already stays what it is", async (t) => {
+t.test("an error that is already classified is passed through unchanged", async (t) => {
   const failure = damaged("data/state", "The record a fails its checksum");
   t.equal(unreadable("data/state", "The state cannot be read", failure), failure);
 });

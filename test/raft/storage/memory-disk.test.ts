@@ -49,7 +49,7 @@ t.test("a failed write of the log fails all later ones, and nothing of it is on 
   t.same(openMemoryLogStore({ disk, nodeId: 1, randomId }).recovery.terms, [1, 1]);
 });
 
-t.test("a failed checkpoint fails all later ones, and what it was to write is still read", async (t) => {
+t.test("a failed checkpoint fails all later ones, and its changes can still be read", async (t) => {
   const disk = new MemoryDisk();
   const store = openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID });
   put(store, "a", "1");

@@ -94,7 +94,7 @@ function refusalOf(chunks: readonly Uint8Array[]): string {
   return "accepted";
 }
 
-t.test("whatever rows there are come out as they went in, with what they are a snapshot of", async () => {
+t.test("any rows round-trip through a snapshot, along with its metadata", async () => {
   await fc.assert(
     fc.asyncProperty(pages, fc.integer({ min: 1, max: 500 }), async (all, pieceBytes) => {
       const wanted = JSON.stringify(plainRows(all.flat()));
@@ -111,7 +111,7 @@ t.test("whatever rows there are come out as they went in, with what they are a s
   );
 });
 
-t.test("every flip of a bit in a file is noticed", async (t) => {
+t.test("every bit flip in a snapshot file is detected", async (t) => {
   const file = await fileOf(SOME);
   let noticed = 0;
   for (let bit = 0; bit < file.length * 8; bit++) {
@@ -143,7 +143,7 @@ t.test("any changed byte of any chunk is noticed by the chunk itself", async () 
   );
 });
 
-t.test("a file that is cut off anywhere, or goes on behind its end, is told", async (t) => {
+t.test("a truncated snapshot file, or one with trailing data, is detected", async (t) => {
   const file = await fileOf(SOME);
   for (let length = 0; length < file.length; length++) {
     await t.rejects(readBack(file.subarray(0, length), 50), { name: "SnapshotDamaged" }, `cut off at ${length}`);
@@ -158,7 +158,7 @@ t.test("a file that is cut off anywhere, or goes on behind its end, is told", as
   await t.rejects(readBack(twice, 50), { message: /something that does not belong to it behind it/ });
 });
 
-t.test("chunks that are missing, repeated, swapped or of another snapshot are told in a sentence", (t) => {
+t.test("missing, repeated, swapped or foreign chunks get a clear error", (t) => {
   const [header, first, second, end] = chunksOf(SOME);
   if (header === undefined || first === undefined || second === undefined || end === undefined) throw new Error();
   t.match(refusalOf([header, second, end]), /Chunk 1 of the snapshot is missing: chunk 2 is in its place/);
@@ -190,7 +190,7 @@ function sealed(number: number, kind: number, body: Uint8Array): Buffer {
   return chunk;
 }
 
-t.test("what a later version may write is told apart from damage", async (t) => {
+t.test("a later version's format is distinguished from damage", async (t) => {
   const json = (fields: unknown) => sealed(0, 0, Buffer.from(JSON.stringify(fields)));
   t.match(refusalOf([json({ format: 3 })]), /of format 3, and this version of Folio reads formats up to 2/);
   t.match(refusalOf([json({ format: "1" })]), /no number format/);
@@ -224,7 +224,7 @@ t.test("chunks are made in order, and nothing follows the end", (t) => {
   t.end();
 });
 
-t.test("a reader that stops early lets the file go", async (t) => {
+t.test("a reader that stops early closes the file", async (t) => {
   const path = join(await temporaryDirectory(t), "backup");
   await writeFile(path, await fileOf([[{ key: "a", value: Buffer.alloc(1_000_000) }]]));
   const stream = createReadStream(path);

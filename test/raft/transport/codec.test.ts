@@ -27,7 +27,7 @@ function appendOf(payload: Uint8Array): AppendRequest {
   return { type: "appendRequest", ...ENDS, ...terms, entries };
 }
 
-t.test("whatever is encoded is decoded to the same messages in the same order", async (t) => {
+t.test("encoding and decoding preserves messages and their order", async (t) => {
   const property = fc.property(fc.array(peerMessage, { maxLength: 6 }), fc.maxSafeNat(), (messages, clock) => {
     const decoded = decodeFrame(encodeOne(messages, clock), ENDS);
     assert.deepEqual(decoded, { messages, clock, unknownCount: 0 });
@@ -44,7 +44,7 @@ t.test("frames have the bytes that earlier versions send", async (t) => {
   );
 });
 
-t.test("bytes that are no frame are malformed, and nothing worse", async (t) => {
+t.test("bytes that aren't a frame are only ever reported as malformed", async (t) => {
   const refused = (bytes: Uint8Array): void => {
     try {
       decodeFrame(bytes, ENDS);
@@ -93,7 +93,7 @@ t.test("an entry of a kind that this version cannot store is malformed, not skip
   t.equal(decodeFrame(wire(1), ENDS).messages.length, 1);
 });
 
-t.test("a message and fields of a newer version are passed over and counted", async (t) => {
+t.test("unknown messages and fields from a newer version are skipped and counted", async (t) => {
   const known = encodeOne([{ type: "timeoutNow", ...ENDS, term: 4 }]);
   const newMessage = Buffer.from([0x0a, 0x05, 0xfa, 0x01, 0x02, 0x08, 0x01]);
   const newFields = Buffer.concat([
@@ -109,7 +109,7 @@ t.test("a message and fields of a newer version are passed over and counted", as
   t.strictSame(decodeFrame(replyWithoutOutcome, ENDS), { messages: [], clock: 0, unknownCount: 1 });
 });
 
-t.test("a forward refused for a reason that is not known yet is refused all the same", async (t) => {
+t.test("a forward rejected for an unknown reason still counts as rejected", async (t) => {
   const value = { forwardId: 5, reason: 17, leaderId: 0 };
   const bytes = Frame.encode({ messages: [{ body: { $case: "forwardRejected", value } }], clock: 0 }).finish();
   const [message] = decodeFrame(bytes, ENDS).messages;
@@ -127,7 +127,7 @@ t.test("frames are filled up to the limit, and a message that is larger travels 
   );
 });
 
-t.test("frames put end to end read as one frame with the messages of all and the last clock", async (t) => {
+t.test("concatenated frames decode as one frame with all messages and the last clock", async (t) => {
   const joined = Buffer.concat([encodeOne([forwardOf(3, 1)], 10), encodeOne([forwardOf(3, 2)], 20)]);
   const messages = [forwardOf(3, 1), forwardOf(3, 2)];
   t.strictSame(decodeFrame(joined, ENDS), { messages, clock: 20, unknownCount: 0 });
@@ -148,7 +148,7 @@ t.test("a payload keeps at most twice its own size alive", async (t) => {
   }
 });
 
-t.test("what cannot be a number of the protocol is a broken invariant, never wrong bytes", async (t) => {
+t.test("encoding an out-of-range number violates an invariant instead of writing wrong bytes", async (t) => {
   for (const forwardId of [-1, 0.5, Number.NaN, 2 ** 53]) {
     t.throws(() => encodeFrames([forwardOf(1, forwardId)], CLOCK, LIMIT_BYTES), /cannot be encoded/);
   }

@@ -3,7 +3,7 @@ import t from "tap";
 import { worldOf } from "./grpc-world.js";
 import { Witness } from "./witness.js";
 
-t.test("two processes that call themselves the same node are told, and so is who hears them in turns", async (t) => {
+t.test("a duplicate node id is reported by both processes and by the peer they connect to", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const twins = [await world.start(2, new Witness()), await world.start(2, new Witness(), { port: 0 })];
@@ -14,7 +14,7 @@ t.test("two processes that call themselves the same node are told, and so is who
   for (const { notices } of twins) t.match(told(notices), [/take turns at node 1: stop one/]);
 });
 
-t.test("a node that comes back, however often, is one process", async (t) => {
+t.test("a node that restarts repeatedly isn't reported as a duplicate", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   for (let life = 1; life <= 4; life += 1) {

@@ -43,7 +43,7 @@ async function server(answer: Buffer | undefined) {
   return { address: `127.0.0.1:${port}`, stop: () => server.forceShutdown() };
 }
 
-t.test("nonsense is refused with a sentence, and the host is not asked", async (t) => {
+t.test("an invalid call is rejected with a clear message before it reaches the host", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const add = { level: 0, nodeId: 4, leastNodeId: 0, replaces: false, storeId: "s", address: "a:1" };
@@ -67,7 +67,7 @@ t.test("nonsense is refused with a sentence, and the host is not asked", async (
   t.strictSame(one.witness.log, []);
 });
 
-t.test("changes of membership wait in a bounded number, and one that is answered makes room", async (t) => {
+t.test("pending membership changes are limited, and a completed one frees a slot", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const answers: (() => void)[] = [];
@@ -86,14 +86,14 @@ t.test("changes of membership wait in a bounded number, and one that is answered
   await Promise.all([...first, next]);
 });
 
-t.test("a node of a version that does not know the question has done nothing", async (t) => {
+t.test("a call that an older version doesn't implement counts as not executed", async (t) => {
   const old = await server(undefined);
   t.teardown(old.stop);
   const asked = new PeerClient().changeMembers(old.address, { kind: "remove", nodeId: 2 }, 10_000);
   await t.rejects(asked, { kind: "refused", message: new RegExp(`^${old.address} refused: `) });
 });
 
-t.test("what only a newer version can say is not known here", async (t) => {
+t.test("a reply that only a newer version can send is treated as unknown", async (t) => {
   // outcome: 17
   const newer = await server(Buffer.from([0x08, 0x11]));
   t.teardown(newer.stop);

@@ -49,7 +49,7 @@ async function impersonate(name: Metadata, onCall: (call: ServerWritableStream<B
   return { address: `127.0.0.1:${port}`, stop: () => server.forceShutdown() };
 }
 
-t.test("a receiver that does not say who it is, or says nonsense, is refused", async (t) => {
+t.test("a snapshot receiver with a missing or invalid identity is rejected", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   for (const [metadata, code] of [
@@ -68,7 +68,7 @@ t.test("a receiver that does not say who it is, or says nonsense, is refused", a
   t.strictSame(one.witness.log, []);
 });
 
-t.test("a sender that answers under another name is not listened to", async (t) => {
+t.test("a snapshot sender with an unexpected identity is ignored", async (t) => {
   const world = worldOf(t);
   const two = await world.start(2, new Witness());
   for (const [name, words] of [
@@ -100,7 +100,7 @@ t.test("malformed chunks end the transfer", async (t) => {
   t.equal(basket.count, 1);
 });
 
-t.test("a sender that says nothing is given up, before the first chunk and after it", async (t) => {
+t.test("a silent sender times out, before and after the first chunk", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const two = await world.start(2, new Witness(), { snapshotIdleMs: 150 });
@@ -123,7 +123,7 @@ t.test("a sender that says nothing is given up, before the first chunk and after
   t.equal(source.closed, 1);
 });
 
-t.test("what the sink keeps for long is not silence of the sender", async (t) => {
+t.test("time spent in the sink doesn't count as sender silence", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const two = await world.start(2, new Witness(), { snapshotIdleMs: 150 });
@@ -135,7 +135,7 @@ t.test("what the sink keeps for long is not silence of the sender", async (t) =>
   t.equal(await basket.untilEnded(), "whole");
 });
 
-t.test("a receiver that is slower than its sender gets the last chunk, too, and then hears of the end", async (t) => {
+t.test("a slow receiver still gets the last chunk before the end of the stream", async (t) => {
   const world = worldOf(t);
   const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
   await connect(one, two);
@@ -157,7 +157,7 @@ t.test("a receiver that is slower than its sender gets the last chunk, too, and 
   }
 });
 
-t.test("a receiver that takes nothing for too long is hung up on, and the source is closed", async (t) => {
+t.test("a receiver that stalls too long is disconnected, and the source is closed", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness(), { snapshotStallMs: 150 });
   const two = await world.start(2, new Witness());
@@ -173,7 +173,7 @@ t.test("a receiver that takes nothing for too long is hung up on, and the source
   t.match(await basket.untilEnded(), /the receiver took nothing for 150 ms/);
 });
 
-t.test("each fetch goes to the address that the peer has then", async (t) => {
+t.test("each fetch uses the peer's current address", async (t) => {
   const world = worldOf(t);
   const two = await world.start(2, new Witness());
   two.transport.setPeers([{ id: 3, address: "127.0.0.1:1" }]);
@@ -188,21 +188,18 @@ t.test("each fetch goes to the address that the peer has then", async (t) => {
   t.equal(await found.untilEnded(), "whole");
 });
 
-t.test(
-  "a transfer outlives the stream between the two, and that the sender drops the receiver from its peers",
-  async (t) => {
-    const world = worldOf(t);
-    const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
-    await connect(one, two);
-    const [source, basket] = [new CountingSource({ chunks: 50 }), new Basket()];
-    offers(one.witness, source);
-    const held = gate();
-    basket.hold = (number) => (number === 3 ? held.opened : undefined);
-    two.transport.fetchSnapshot(1, 5, basket);
-    await basket.until(() => basket.count === 4);
-    one.transport.setPeers([]);
-    await two.witness.untilSaw("disconnected 1");
-    held.open();
-    t.equal(await basket.untilEnded(), "whole");
-  },
-);
+t.test("a transfer survives the peer stream closing and the sender dropping the receiver as a peer", async (t) => {
+  const world = worldOf(t);
+  const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
+  await connect(one, two);
+  const [source, basket] = [new CountingSource({ chunks: 50 }), new Basket()];
+  offers(one.witness, source);
+  const held = gate();
+  basket.hold = (number) => (number === 3 ? held.opened : undefined);
+  two.transport.fetchSnapshot(1, 5, basket);
+  await basket.until(() => basket.count === 4);
+  one.transport.setPeers([]);
+  await two.witness.untilSaw("disconnected 1");
+  held.open();
+  t.equal(await basket.untilEnded(), "whole");
+});

@@ -103,14 +103,14 @@ t.test("bytes that are not even HTTP/2 do the node no harm", async (t) => {
   t.strictSame(one.witness.log, ["connected 2"]);
 });
 
-t.test("a connection that nobody calls on ends", async (t) => {
+t.test("a connection with no calls is closed", async (t) => {
   const one = await worldOf(t).start(1, new Witness());
   const session = connectHttp2(`http://127.0.0.1:${one.transport.port}`);
   await new Promise<void>((resolve) => session.on("close", resolve));
   t.ok(session.destroyed);
 });
 
-t.test("a caller that does not say who it is, or says nonsense, is refused with a status", async (t) => {
+t.test("a caller with a missing or invalid identity is rejected with a status", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const cases = [[], ["0"], ["-3"], ["two"], ["1e3"], [" 4"], ["4294967296"], ["99999999999999999999"], ["2", "3"]];
@@ -131,7 +131,7 @@ t.test("a caller that does not say who it is, or says nonsense, is refused with 
   t.strictSame(one.witness.log, []);
 });
 
-t.test("strangers are accepted up to a bound, and one that leaves makes room", async (t) => {
+t.test("unknown peers are accepted up to a limit, and one that leaves frees a slot", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   one.transport.setPeers([{ id: 2, address: "127.0.0.1:1" }]);
@@ -166,7 +166,7 @@ t.test("a newer stream of a peer replaces the older one", async (t) => {
   t.equal(one.transport.stats.peersConnected, 1);
 });
 
-t.test("a node that answers under another name is not talked to, and the operator reads why", async (t) => {
+t.test("a peer with an unexpected identity is rejected, and the operator is told why", async (t) => {
   const world = worldOf(t);
   const [one, three] = [await world.start(1, new Witness()), await world.start(3, new Witness())];
   three.transport.setPeers([{ id: 2, address: one.address }]);
@@ -191,38 +191,32 @@ t.test("a peer whose address changes is dialled at the new one", async (t) => {
   await two.witness.untilSaw("disconnected 3");
 });
 
-t.test(
-  "a joiner with a lower id is answered by a member that does not know it, and stays when it is known",
-  async (t) => {
-    const world = worldOf(t);
-    const [joiner, member] = [await world.start(2, new Witness()), await world.start(3, new Witness())];
-    member.transport.setPeers([]);
-    joiner.transport.setPeers([member]);
-    await Promise.all([member.witness.untilSaw("connected 2"), joiner.witness.untilSaw("connected 3")]);
-    member.transport.setPeers([joiner]);
-    member.transport.send(2, [forward(1)]);
-    await joiner.witness.untilSaw("frame 3");
-    t.strictSame(joiner.witness.log, ["connected 3", "frame 3"]);
-    t.strictSame(member.witness.log, ["connected 2"]);
-  },
-);
+t.test("a joiner with a lower id can connect before the member knows it, and stays connected after", async (t) => {
+  const world = worldOf(t);
+  const [joiner, member] = [await world.start(2, new Witness()), await world.start(3, new Witness())];
+  member.transport.setPeers([]);
+  joiner.transport.setPeers([member]);
+  await Promise.all([member.witness.untilSaw("connected 2"), joiner.witness.untilSaw("connected 3")]);
+  member.transport.setPeers([joiner]);
+  member.transport.send(2, [forward(1)]);
+  await joiner.witness.untilSaw("frame 3");
+  t.strictSame(joiner.witness.log, ["connected 3", "frame 3"]);
+  t.strictSame(member.witness.log, ["connected 2"]);
+});
 
-t.test(
-  "a member with a lower id that moved calls those who look for it where it was, and is readdressed",
-  async (t) => {
-    const world = worldOf(t);
-    const [one, three] = [await world.start(1, new Witness()), await world.start(3, new Witness())];
-    three.transport.setPeers([{ id: 1, address: "127.0.0.1:1" }]);
-    one.transport.setPeers([three]);
-    await Promise.all([one.witness.untilSaw("connected 3"), three.witness.untilSaw("connected 1")]);
-    three.transport.setPeers([one]);
-    three.transport.send(1, [forward(1)]);
-    await one.witness.untilSaw("frame 3");
-    t.strictSame(three.witness.log, ["connected 1"], "the stream that came in is no stream to the old address");
-  },
-);
+t.test("a member with a lower id that moved dials its peers, and its address is updated", async (t) => {
+  const world = worldOf(t);
+  const [one, three] = [await world.start(1, new Witness()), await world.start(3, new Witness())];
+  three.transport.setPeers([{ id: 1, address: "127.0.0.1:1" }]);
+  one.transport.setPeers([three]);
+  await Promise.all([one.witness.untilSaw("connected 3"), three.witness.untilSaw("connected 1")]);
+  three.transport.setPeers([one]);
+  three.transport.send(1, [forward(1)]);
+  await one.witness.untilSaw("frame 3");
+  t.strictSame(three.witness.log, ["connected 1"], "the stream that came in is no stream to the old address");
+});
 
-t.test("a member that moved and calls from its new place keeps that stream when the others learn of it", async (t) => {
+t.test("a member that moved keeps its new stream when the others learn its address", async (t) => {
   const world = worldOf(t);
   const [one, three] = [await world.start(1, new Witness()), await world.start(3, new Witness())];
   one.transport.setPeers([{ id: 3, address: "127.0.0.1:1" }]);
@@ -234,7 +228,7 @@ t.test("a member that moved and calls from its new place keeps that stream when 
   t.strictSame(one.witness.log, ["connected 3"]);
 });
 
-t.test("where both dial, the stream of the node with the higher id stays on both sides", async (t) => {
+t.test("when both sides dial, both keep the stream of the node with the higher id", async (t) => {
   const world = worldOf(t);
   const [two, three] = [await world.start(2, new Witness()), await world.start(3, new Witness())];
   two.transport.setPeers([]);
@@ -271,7 +265,7 @@ t.test("where both dial, the stream of the node with the higher id stays on both
   t.strictSame(two.witness.log, ["connected 3", "connected 4"]);
 });
 
-t.test("peers come and go at any time, above and below, and leave the others alone", async (t) => {
+t.test("adding and removing peers with higher or lower ids doesn't affect the others", async (t) => {
   const world = worldOf(t);
   const start = (id: number) => world.start(id, new Witness());
   const [four, two, six, one, five] = [await start(4), await start(2), await start(6), await start(1), await start(5)];
@@ -286,7 +280,7 @@ t.test("peers come and go at any time, above and below, and leave the others alo
   t.equal(four.transport.stats.peersConnected, 3);
 });
 
-t.test("a name that does not resolve is tried on, and a right one then connects", async (t) => {
+t.test("an unresolvable name is retried, and a corrected one connects", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   let tell: (message: string) => void = () => {};
@@ -305,7 +299,7 @@ const hasIpv6 = Object.values(networkInterfaces()).some((addresses) =>
   addresses?.some(({ address }) => address === "::1"),
 );
 
-t.test("IPv6 addresses stand in brackets", { skip: hasIpv6 ? false : "no IPv6 loopback here" }, async (t) => {
+t.test("IPv6 addresses are written in brackets", { skip: hasIpv6 ? false : "no IPv6 loopback here" }, async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness(), { host: "::1" });
   const two = await world.start(2, new Witness());
@@ -313,7 +307,7 @@ t.test("IPv6 addresses stand in brackets", { skip: hasIpv6 ? false : "no IPv6 lo
   await two.witness.untilSaw("connected 1");
 });
 
-t.test("a listener that cannot bind rejects with a sentence that names the address", async (t) => {
+t.test("a listener that can't bind fails with an error that names the address", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const { port } = one.transport;
@@ -334,7 +328,7 @@ t.test("a stopped node's port is free again, and its connections are gone", asyn
   t.equal(one.transport.stats.peersConnected, 0);
 });
 
-t.test("what a peer does not take is buffered up to a bound, and dropped beyond it", async (t) => {
+t.test("messages to a slow peer are buffered up to a limit, then dropped", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const sleeper = callRaw(one.address, identify(4));
@@ -349,7 +343,7 @@ t.test("what a peer does not take is buffered up to a bound, and dropped beyond 
   t.equal(one.transport.stats.framesDropped, framesDropped + 1, "so is what is sent to a node without a stream");
 });
 
-t.test("a message that is larger than can be sent is dropped, the operator told, and the stream lives", async (t) => {
+t.test("an oversized message is dropped and reported, and the stream stays open", async (t) => {
   const world = worldOf(t);
   const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
   await connect(one, two);
@@ -360,7 +354,7 @@ t.test("a message that is larger than can be sent is dropped, the operator told,
   t.match(two.notices, [/a message to node 1 is too large/]);
 });
 
-t.test("a peer that falls silent is dialled anew beside the silent stream, which is then replaced", async (t) => {
+t.test("a silent peer is redialled, and the new stream replaces the silent one", async (t) => {
   const world = worldOf(t);
   const mute = await impersonate(1, () => {});
   t.teardown(mute.stop);
@@ -370,7 +364,7 @@ t.test("a peer that falls silent is dialled anew beside the silent stream, which
   t.strictSame(two.witness.log, ["connected 1", "disconnected 1", "connected 1"]);
 });
 
-t.test("idle peers stay connected: they tell each other that they live", async (t) => {
+t.test("idle peers stay connected through keepalives", async (t) => {
   const world = worldOf(t);
   const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
   await connect(one, two);
@@ -382,7 +376,7 @@ t.test("idle peers stay connected: they tell each other that they live", async (
   t.strictSame([one.witness.log, two.witness.log], [["connected 2"], ["connected 1"]]);
 });
 
-t.test("a stream counts what went over it", async (t) => {
+t.test("a stream counts its traffic", async (t) => {
   const world = worldOf(t);
   const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
   meet(one, two);

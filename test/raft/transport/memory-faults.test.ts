@@ -73,7 +73,7 @@ t.test("each chunk takes the link's time, there and back", async (t) => {
   t.equal(world.nowMs, 420);
 });
 
-t.test("a cut ends the transfers over that link, and no others", async (t) => {
+t.test("cutting a link ends only the transfers over that link", async (t) => {
   const world = new VirtualWorld();
   const { basket, source, two } = transferring(world);
   const three = world.start(3);
@@ -104,7 +104,7 @@ t.test("a lost step ends the transfer on both sides", async (t) => {
   }
 });
 
-t.test("a source that never answers is given up after 10 s of the network's clock", async (t) => {
+t.test("a source that never responds times out after 10 s of simulated time", async (t) => {
   const world = new VirtualWorld();
   const [one, two] = [world.start(1), world.start(2)];
   const [source, basket] = [new InstantSource({ chunks: 20 }), new Basket()];
@@ -116,7 +116,7 @@ t.test("a source that never answers is given up after 10 s of the network's cloc
   t.strictSame([source.closed, world.nowMs], [1, 10_001]);
 });
 
-t.test("calls fail on a cut link, and those under way when it is cut or loses them", async (t) => {
+t.test("calls fail on a cut link, as do in-flight calls that are cut off or lost", async (t) => {
   const world = new VirtualWorld();
   const one = world.start(1);
   one.witness.onMembersChange = () => {};
@@ -141,46 +141,43 @@ t.test("calls fail on a cut link, and those under way when it is cut or loses th
   t.equal(one.witness.count("change remove"), 2);
 });
 
-t.test(
-  "whatever is lost, cancelled or stopped, and when: a source is closed once, a sink hears one end, or none",
-  async (t) => {
-    const fault = fc.constantFrom("none", "cancel", "cut", "lose", "stopSender", "stopReceiver");
-    const property = fc.property(
-      fc.infiniteStream(fc.nat(20)),
-      fault,
-      fc.nat(400),
-      fc.boolean(),
-      (delays, what, atMs, late) => {
-        const world = new VirtualWorld(() => 1 + (delays.next().value ?? 0));
-        const [one, two] = [world.start(1), world.start(2)];
-        const [source, basket] = [new InstantSource({ chunks: 20 }), new Basket()];
-        one.witness.onSnapshot = (_from, _least, done) => {
-          if (late) world.after(100, () => done({ source }));
-          else done({ source });
-        };
-        const fetch = two.transport.fetchSnapshot(1, 5, basket);
-        world.after(atMs, () => {
-          if (what === "cancel") fetch.cancel();
-          else if (what === "cut") world.network.cut(1, 2);
-          else if (what === "lose") world.loses = () => true;
-          else if (what === "stopSender") void one.transport.stop();
-          else if (what === "stopReceiver") void two.transport.stop();
-        });
-        world.run();
-        const wasGiven = one.witness.count("snapshot 2 5") === 1;
-        if (source.closed !== (wasGiven ? 1 : 0)) throw new Error(`closed ${source.closed} times`);
-        const isSilent = what === "cancel" || what === "stopReceiver";
-        if (basket.endings.length !== 1 && !(isSilent && basket.endings.length === 0)) {
-          throw new Error(`ends: ${basket.endings.join("; ")}`);
-        }
-        if (basket.endings[0] === "whole" && basket.count !== 20) throw new Error(`whole after ${basket.count} chunks`);
-      },
-    );
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
-  },
-);
+t.test("under any loss, cancellation or stop, a source is closed once and a sink ends at most once", async (t) => {
+  const fault = fc.constantFrom("none", "cancel", "cut", "lose", "stopSender", "stopReceiver");
+  const property = fc.property(
+    fc.infiniteStream(fc.nat(20)),
+    fault,
+    fc.nat(400),
+    fc.boolean(),
+    (delays, what, atMs, late) => {
+      const world = new VirtualWorld(() => 1 + (delays.next().value ?? 0));
+      const [one, two] = [world.start(1), world.start(2)];
+      const [source, basket] = [new InstantSource({ chunks: 20 }), new Basket()];
+      one.witness.onSnapshot = (_from, _least, done) => {
+        if (late) world.after(100, () => done({ source }));
+        else done({ source });
+      };
+      const fetch = two.transport.fetchSnapshot(1, 5, basket);
+      world.after(atMs, () => {
+        if (what === "cancel") fetch.cancel();
+        else if (what === "cut") world.network.cut(1, 2);
+        else if (what === "lose") world.loses = () => true;
+        else if (what === "stopSender") void one.transport.stop();
+        else if (what === "stopReceiver") void two.transport.stop();
+      });
+      world.run();
+      const wasGiven = one.witness.count("snapshot 2 5") === 1;
+      if (source.closed !== (wasGiven ? 1 : 0)) throw new Error(`closed ${source.closed} times`);
+      const isSilent = what === "cancel" || what === "stopReceiver";
+      if (basket.endings.length !== 1 && !(isSilent && basket.endings.length === 0)) {
+        throw new Error(`ends: ${basket.endings.join("; ")}`);
+      }
+      if (basket.endings[0] === "whole" && basket.count !== 20) throw new Error(`whole after ${basket.count} chunks`);
+    },
+  );
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
+});
 
-t.test("the same delays and faults give the same course", async (t) => {
+t.test("the same delays and faults give the same run", async (t) => {
   const course = (): string => {
     let seed = 7;
     const world = new VirtualWorld(() => {

@@ -46,7 +46,7 @@ transportContract(t, "memory", () => new MemoryWorld());
 snapshotContract(t, "memory", () => new MemoryWorld());
 callsContract(t, "memory", () => new MemoryWorld());
 
-t.test("nodes that are cut apart are disconnected, and connected again when the cut is healed", async (t) => {
+t.test("partitioned nodes disconnect, and reconnect when the partition heals", async (t) => {
   const world = new MemoryWorld();
   t.teardown(() => world.end());
   const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
@@ -62,7 +62,7 @@ t.test("nodes that are cut apart are disconnected, and connected again when the 
   t.strictSame(two.witness.forwardIds(1), [3], "what was under way when the stream was cut is lost");
 });
 
-t.test("a filter decides what of a frame arrives", async (t) => {
+t.test("a filter decides which messages of a frame arrive", async (t) => {
   const world = new MemoryWorld((from, _to, messages) =>
     messages.filter((message) => from === 2 && message.type === "forward" && message.forwardId % 2 === 0),
   );

@@ -36,40 +36,37 @@ async function listen(refusal?: { readonly code: status; readonly details: strin
   return { address: `127.0.0.1:${port}`, calls, untilCalled, stop: () => server.forceShutdown() };
 }
 
-t.test(
-  "a node with a lower id that has just started calls at its first tick; later it leaves others time",
-  async (t) => {
-    const two = await listen();
-    t.teardown(two.stop);
-    const witness = new Witness();
-    const link = new PeerLink({
-      self: 1,
-      peer: 2,
-      wall: () => 0,
-      security: PLAIN_PEERS,
-      random: () => 0.5,
-      notice: () => {},
-      counters: newCounters(),
-      events: () => witness,
-      ended: () => {},
-    });
-    t.teardown(() => link.close({ code: 1, details: "the test is over" }));
-    link.dialAt(two.address);
-    link.dial();
-    t.equal(two.calls.length, 0);
-    link.tick();
-    await two.untilCalled(1);
-    await witness.untilSaw("connected 2");
+t.test("a node with a lower id dials on its first tick after startup, but waits before redialling", async (t) => {
+  const two = await listen();
+  t.teardown(two.stop);
+  const witness = new Witness();
+  const link = new PeerLink({
+    self: 1,
+    peer: 2,
+    wall: () => 0,
+    security: PLAIN_PEERS,
+    random: () => 0.5,
+    notice: () => {},
+    counters: newCounters(),
+    events: () => witness,
+    ended: () => {},
+  });
+  t.teardown(() => link.close({ code: 1, details: "the test is over" }));
+  link.dialAt(two.address);
+  link.dial();
+  t.equal(two.calls.length, 0);
+  link.tick();
+  await two.untilCalled(1);
+  await witness.untilSaw("connected 2");
 
-    two.calls[0]?.end();
-    await witness.untilSaw("disconnected 2");
-    for (let tick = 0; tick < 3; tick++) link.tick();
-    t.equal(link.connected, false);
-    t.equal(two.calls.length, 1);
-    link.tick();
-    await two.untilCalled(2);
-  },
-);
+  two.calls[0]?.end();
+  await witness.untilSaw("disconnected 2");
+  for (let tick = 0; tick < 3; tick++) link.tick();
+  t.equal(link.connected, false);
+  t.equal(two.calls.length, 1);
+  link.tick();
+  await two.untilCalled(2);
+});
 
 for (const { code, times, notices } of [
   { code: status.ALREADY_EXISTS, times: 1, notices: 0 },

@@ -47,14 +47,14 @@ async function speak(one: Site, two: Site): Promise<void> {
   await Promise.all([one, two].map(({ witness }) => witness.until(() => witness.messages.length > 0)));
 }
 
-t.test("nodes with certificates of one authority speak with each other, and are asked by address", async (t) => {
+t.test("nodes with certificates from the same CA connect, and can be called by address", async (t) => {
   const { nodes, start } = await world(t);
   const [one, two] = [await start(1), await start(2)];
   await speak(one, two);
   t.match(await nodes.calls.describe(two.address, 5000), { version: "test" });
 });
 
-t.test("a node is refused that calls itself otherwise than its certificate", async (t) => {
+t.test("a node whose id doesn't match its certificate is rejected", async (t) => {
   const { files, start } = await world(t);
   const one = await start(1);
   const second = files.get(2);
@@ -68,7 +68,7 @@ t.test("a node is refused that calls itself otherwise than its certificate", asy
   t.equal(one.witness.count("connected 3"), 0);
 });
 
-t.test("a caller's certificate, none at all, another authority's and a plain connection open nothing", async (t) => {
+t.test("a client certificate, no certificate, a foreign CA and plaintext are all rejected", async (t) => {
   const { start } = await world(t);
   const one = await start(1);
   const other = await testAuthority();
@@ -96,7 +96,7 @@ t.test("a caller's certificate, none at all, another authority's and a plain con
   t.strictSame(one.witness.log, []);
 });
 
-t.test("whoever dials refuses a node whose certificate is another's", async (t) => {
+t.test("a dialling node rejects a peer that presents another node's certificate", async (t) => {
   const { files, start } = await world(t);
   const two = await start(2);
   const first = files.get(1);
@@ -109,7 +109,7 @@ t.test("whoever dials refuses a node whose certificate is another's", async (t) 
   t.match(await exchange(two.address, peers, { as: 1, to: 2 }), { code: status.OK });
 });
 
-t.test("a joiner's certificate is for ids that the cluster assigns, and for no other node's", async (t) => {
+t.test("a joiner's certificate is valid only for ids that the cluster assigns", async (t) => {
   const { nodes, files, start } = await world(t);
   const one = await start(1);
   files.set(10_000, await watched(t, "joiner", await certify(authority, JOINER_NAME), ca));
@@ -125,7 +125,7 @@ t.test("a joiner's certificate is for ids that the cluster assigns, and for no o
   }
 });
 
-t.test("new files serve the next connection; half of them leave the old ones in force", async (t) => {
+t.test("new certificate files apply to the next connection, and a partial update keeps the old ones", async (t) => {
   const { files, start } = await world(t);
   const one = await start(1);
   const first = files.get(1);
@@ -171,7 +171,7 @@ t.test("new files serve the next connection; half of them leave the old ones in 
   t.match(older, /PROTOCOL_VERSION|ECONNRESET/, "the least version outlasts the change");
 });
 
-t.test("streams end once the authority of the other side counts no more", async (t) => {
+t.test("streams close once the peer's CA is no longer trusted", async (t) => {
   const { files, start } = await world(t);
   const [one, two] = [await start(1), await start(2)];
   await speak(one, two);
@@ -184,36 +184,33 @@ t.test("streams end once the authority of the other side counts no more", async 
   t.equal(one.witness.count("connected 2"), 1);
 });
 
-t.test(
-  "nodes change over to TLS one after the other, and are in touch at every step; then plain is refused",
-  async (t) => {
-    type Speech = "plain" | "both" | "TLS";
-    const speech = new Map<number, Speech>([1, 2].map((id) => [id, "plain"]));
-    const files = new Map<number, Watched>();
-    for (const id of speech.keys()) files.set(id, await watched(t, `node-${id}`, await certifyNode(authority, id), ca));
-    const nodes = new GrpcWorld((id) => {
-      const certificates = files.get(id)?.watch;
-      if (speech.get(id) === "plain" || certificates === undefined) return PLAIN_PEERS;
-      return new SecurePeers({ certificates, isChangingOver: speech.get(id) === "both" });
-    });
-    t.teardown(() => nodes.end());
-    let [one, two] = [await nodes.start(1, new Witness()), await nodes.start(2, new Witness())];
-    await speak(one, two);
-    for (const next of ["both", "TLS"] as const) {
-      for (const id of speech.keys()) {
-        speech.set(id, next);
-        await (id === 1 ? one : two).transport.stop();
-        const other = id === 1 ? two : one;
-        const met = other.witness.count(`connected ${id}`);
-        const restarted = await nodes.start(id, new Witness());
-        meet(restarted, other);
-        await other.witness.untilSaw(`connected ${id}`, met + 1);
-        other.witness.messages.length = 0;
-        await speak(restarted, other);
-        [one, two] = id === 1 ? [restarted, two] : [one, restarted];
-        t.pass(`node ${id} speaks ${next}`);
-      }
+t.test("nodes switch to TLS one at a time without losing contact, then reject plaintext", async (t) => {
+  type Speech = "plain" | "both" | "TLS";
+  const speech = new Map<number, Speech>([1, 2].map((id) => [id, "plain"]));
+  const files = new Map<number, Watched>();
+  for (const id of speech.keys()) files.set(id, await watched(t, `node-${id}`, await certifyNode(authority, id), ca));
+  const nodes = new GrpcWorld((id) => {
+    const certificates = files.get(id)?.watch;
+    if (speech.get(id) === "plain" || certificates === undefined) return PLAIN_PEERS;
+    return new SecurePeers({ certificates, isChangingOver: speech.get(id) === "both" });
+  });
+  t.teardown(() => nodes.end());
+  let [one, two] = [await nodes.start(1, new Witness()), await nodes.start(2, new Witness())];
+  await speak(one, two);
+  for (const next of ["both", "TLS"] as const) {
+    for (const id of speech.keys()) {
+      speech.set(id, next);
+      await (id === 1 ? one : two).transport.stop();
+      const other = id === 1 ? two : one;
+      const met = other.witness.count(`connected ${id}`);
+      const restarted = await nodes.start(id, new Witness());
+      meet(restarted, other);
+      await other.witness.untilSaw(`connected ${id}`, met + 1);
+      other.witness.messages.length = 0;
+      await speak(restarted, other);
+      [one, two] = id === 1 ? [restarted, two] : [one, restarted];
+      t.pass(`node ${id} speaks ${next}`);
     }
-    t.match(await exchange(one.address, PLAIN_PEERS, { as: 2, to: 1 }), { code: status.UNAVAILABLE });
-  },
-);
+  }
+  t.match(await exchange(one.address, PLAIN_PEERS, { as: 2, to: 1 }), { code: status.UNAVAILABLE });
+});

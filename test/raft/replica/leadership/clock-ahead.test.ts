@@ -1,7 +1,7 @@
 import t from "tap";
 import { ClockAhead } from "../../../../src/raft/replica/health/guards.js";
 
-t.test("the log says once that the cluster's clock is ahead, and once that it is not any more", (t) => {
+t.test("the node logs once when the cluster clock is ahead, and once when it recovers", (t) => {
   let wall = 1_000_000;
   const notices: string[] = [];
   const time = new ClockAhead({

@@ -22,7 +22,7 @@ function soundWall(node: VirtualNode): number {
   return node.time.wall() - node.time.wallOffsetMs;
 }
 
-t.test("a node whose clock is ahead stamps nothing when it comes to lead: time could never go back", async (t) => {
+t.test("a new leader whose clock is ahead doesn't use it for timestamps", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [ahead] = cluster.followers;
@@ -38,7 +38,7 @@ t.test("a node whose clock is ahead stamps nothing when it comes to lead: time c
   t.notOk(answers.some(({ failure }) => failure === "OUTCOME_UNKNOWN"));
 });
 
-t.test("a leader whose clock leaps ahead stamps nothing with it, from the very next entry on", async (t) => {
+t.test("a leader whose clock jumps ahead stops using it for timestamps from the next entry on", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader } = cluster;
@@ -49,7 +49,7 @@ t.test("a leader whose clock leaps ahead stamps nothing with it, from the very n
   t.ok(newestTime(cluster) <= soundWall(leader), "no entry is stamped with the time to come");
 });
 
-t.test("a peer's clock is known by its truest sample: delays only make it look late", async (t) => {
+t.test("a peer's clock is estimated from its least delayed sample", async (t) => {
   const watch = new ClockOffsets({ windowMs: 1600 });
   // The peer is 100 ms ahead; frames take from 1 to 400 ms.
   for (const [now, delay] of [
@@ -64,7 +64,7 @@ t.test("a peer's clock is known by its truest sample: delays only make it look l
   t.equal(watch.offsetOf(2, { now: 9000, wall: 59_000 }), undefined, "not heard lately");
 });
 
-t.test("the median says nothing without a majority, and in doubt it speaks for the leader", async (t) => {
+t.test("the median clock needs a majority, and favours the leader when in doubt", async (t) => {
   const watch = new ClockOffsets({ windowMs: 1600 });
   const at = { now: 1000, wall: 51_000 };
   t.equal(watch.medianOffset(1, [1, 2, 3], at), 0);

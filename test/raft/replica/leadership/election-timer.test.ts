@@ -15,7 +15,7 @@ const SILENT: ReplicaObserver = {
   notice: () => undefined,
 };
 
-t.test("nodes whose timers are always late elect a leader all the same: silence is excused once", async (t) => {
+t.test("nodes whose timers always fire late still elect a leader", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -27,7 +27,7 @@ t.test("nodes whose timers are always late elect a leader all the same: silence 
   t.equal(answer?.result, 1);
 });
 
-t.test("a node that stood still believes its timer only after it has read what came meanwhile", async (t) => {
+t.test("a stalled node reads pending input before acting on its election timer", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -62,23 +62,20 @@ function handDriven() {
   return { timer, loop };
 }
 
-t.test(
-  "a stall may end just when the timer is due: input is read twice before any timer is believed (seeds 2001177, 2003288)",
-  (t) => {
-    const { timer, loop } = handDriven();
-    timer.arm(300);
-    loop.now = 310;
-    loop.fire();
-    for (let round = 1; round <= 2; round++) {
-      t.equal(loop.isBelieved, false, `not before round ${round} of reading`);
-      loop.rounds.shift()?.();
-    }
-    t.equal(loop.isBelieved, true);
-    t.end();
-  },
-);
+t.test("input is read twice before a timer that is due right after a stall counts (seeds 2001177, 2003288)", (t) => {
+  const { timer, loop } = handDriven();
+  timer.arm(300);
+  loop.now = 310;
+  loop.fire();
+  for (let round = 1; round <= 2; round++) {
+    t.equal(loop.isBelieved, false, `not before round ${round} of reading`);
+    loop.rounds.shift()?.();
+  }
+  t.equal(loop.isBelieved, true);
+  t.end();
+});
 
-t.test("a timer whose deadline has moved on meanwhile is armed again, and nothing else happens", (t) => {
+t.test("a timer whose deadline was postponed is only rearmed", (t) => {
   const { timer, loop } = handDriven();
   timer.arm(300);
   timer.arm(600);
@@ -92,65 +89,59 @@ t.test("a timer whose deadline has moved on meanwhile is armed again, and nothin
   t.end();
 });
 
-t.test(
-  "a stall between reading and the turn that ticks: input is read again, once (seeds 20000283, 20010370)",
-  async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
-    const core = cluster.followers[0]?.replica?.core;
-    if (core === undefined) throw new Error("a follower has a core");
-    const { timer, loop } = handDriven();
-    const readTwice = () => {
-      for (let round = 1; round <= 2; round++) loop.rounds.shift()?.();
-    };
-    timer.arm(300);
-    loop.now = core.nextDeadline;
-    loop.fire();
-    readTwice();
-    // The process stands still just before its turn.
-    loop.now += 600;
-    loop.isBelieved = false;
-    const deadlineBefore = core.nextDeadline;
-    timer.tick(core, loop.now);
-    t.equal(core.nextDeadline, deadlineBefore, "no tick on unread input");
-    t.equal(loop.rounds.length, 1, "input is read again");
-    readTwice();
-    t.equal(loop.isBelieved, true);
-    // A loop that is always that slow ticks all the same.
-    loop.now += 600;
-    timer.tick(core, loop.now);
-    t.not(core.nextDeadline, deadlineBefore);
-  },
-);
+t.test("input is read once more after a stall between reading and ticking (seeds 20000283, 20010370)", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const core = cluster.followers[0]?.replica?.core;
+  if (core === undefined) throw new Error("a follower has a core");
+  const { timer, loop } = handDriven();
+  const readTwice = () => {
+    for (let round = 1; round <= 2; round++) loop.rounds.shift()?.();
+  };
+  timer.arm(300);
+  loop.now = core.nextDeadline;
+  loop.fire();
+  readTwice();
+  // The process stands still just before its turn.
+  loop.now += 600;
+  loop.isBelieved = false;
+  const deadlineBefore = core.nextDeadline;
+  timer.tick(core, loop.now);
+  t.equal(core.nextDeadline, deadlineBefore, "no tick on unread input");
+  t.equal(loop.rounds.length, 1, "input is read again");
+  readTwice();
+  t.equal(loop.isBelieved, true);
+  // A loop that is always that slow ticks all the same.
+  loop.now += 600;
+  timer.tick(core, loop.now);
+  t.not(core.nextDeadline, deadlineBefore);
+});
 
-t.test(
-  "each term has its excuse: who stood still under an earlier leader may stand still again (seed 3107057)",
-  async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
-    const [node] = cluster.followers;
-    const core = node?.replica?.core;
-    if (core === undefined) throw new Error("a follower has a core");
-    const { timer, loop } = handDriven();
-    const standStill = () => {
-      timer.arm(core.nextDeadline);
-      loop.now = core.nextDeadline + 600;
-      loop.fire();
-      for (let round = 1; round <= 2; round++) loop.rounds.shift()?.();
-      timer.tick(core, loop.now);
-    };
-    standStill();
-    t.equal(core.roleName, "follower", "excused");
-    // A node campaigns at the leader's request, and then goes silent.
-    const [from, term] = [cluster.leader.id, core.term + 1];
-    const last = { lastLogIndex: core.lastIndex, lastLogTerm: term - 1, preVote: false, leadershipTransfer: true };
-    core.receive({ type: "voteRequest", from, to: core.id, term, ...last }, loop.now);
-    t.equal(core.term, term);
-    // A vote that is on its way to the disk is waited for in any case.
-    core.persisted(core.takeWrite()?.ticket ?? 0, loop.now);
-    standStill();
-    t.equal(core.roleName, "follower", "excused again: the silence of this term has only begun");
-    standStill();
-    t.equal(core.roleName, "preCandidate", "once in a term");
-  },
-);
+t.test("a stall is excused once per term (seed 3107057)", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const [node] = cluster.followers;
+  const core = node?.replica?.core;
+  if (core === undefined) throw new Error("a follower has a core");
+  const { timer, loop } = handDriven();
+  const standStill = () => {
+    timer.arm(core.nextDeadline);
+    loop.now = core.nextDeadline + 600;
+    loop.fire();
+    for (let round = 1; round <= 2; round++) loop.rounds.shift()?.();
+    timer.tick(core, loop.now);
+  };
+  standStill();
+  t.equal(core.roleName, "follower", "excused");
+  // A node campaigns at the leader's request, and then goes silent.
+  const [from, term] = [cluster.leader.id, core.term + 1];
+  const last = { lastLogIndex: core.lastIndex, lastLogTerm: term - 1, preVote: false, leadershipTransfer: true };
+  core.receive({ type: "voteRequest", from, to: core.id, term, ...last }, loop.now);
+  t.equal(core.term, term);
+  // A vote that is on its way to the disk is waited for in any case.
+  core.persisted(core.takeWrite()?.ticket ?? 0, loop.now);
+  standStill();
+  t.equal(core.roleName, "follower", "excused again: the silence of this term has only begun");
+  standStill();
+  t.equal(core.roleName, "preCandidate", "once in a term");
+});

@@ -77,7 +77,7 @@ for (const [nodes, syncMs] of [
 }
 
 // Found by the simulator (seed 40017307).
-t.test("two of equal right do not split the votes of every term, though the third one's votes get lost", async (t) => {
+t.test("two equal candidates don't split the vote in every term when the third node's votes are lost", async (t) => {
   for (let seed = 1; seed <= 30; seed++) {
     const cluster = await new VirtualCluster(3, seed).start();
     cluster.untilReady();
@@ -93,31 +93,28 @@ t.test("two of equal right do not split the votes of every term, though the thir
 });
 
 // Found by the simulator (seed 110003281): the repetition of a registration took an entry, and so a write, before all draws.
-t.test(
-  "a node that has just started waits for its registration at a slow leader, and not for its repetitions",
-  async (t) => {
-    const syncMs = 3000;
-    const cluster = new VirtualCluster(3, 7);
-    cluster.options = { requestDeadlineMs: 60_000 };
-    await cluster.start();
-    cluster.untilReady();
-    const { leader, followers } = cluster;
-    for (const node of followers) await node.crash();
-    leader.syncMs = syncMs;
-    leader.propose("keeps the disk busy", 60_000);
-    cluster.time.advance(5);
-    const [restarted] = followers;
-    await restarted?.start();
-    const beganAt = cluster.time.now;
-    const answer = restarted?.propose("drawn", 60_000);
-    cluster.time.until(() => answer?.result !== undefined, 60_000);
-    const writes = Math.round((cluster.time.now - beganAt) / syncMs);
-    t.equal(writes, 3, "the one in flight, the registration's and its own");
-  },
-);
+t.test("a starting node waits for its first registration at a slow leader, not for the retries", async (t) => {
+  const syncMs = 3000;
+  const cluster = new VirtualCluster(3, 7);
+  cluster.options = { requestDeadlineMs: 60_000 };
+  await cluster.start();
+  cluster.untilReady();
+  const { leader, followers } = cluster;
+  for (const node of followers) await node.crash();
+  leader.syncMs = syncMs;
+  leader.propose("keeps the disk busy", 60_000);
+  cluster.time.advance(5);
+  const [restarted] = followers;
+  await restarted?.start();
+  const beganAt = cluster.time.now;
+  const answer = restarted?.propose("drawn", 60_000);
+  cluster.time.until(() => answer?.result !== undefined, 60_000);
+  const writes = Math.round((cluster.time.now - beganAt) / syncMs);
+  t.equal(writes, 3, "the one in flight, the registration's and its own");
+});
 
 for (const role of ["follower", "leader"]) {
-  t.test(`a ${role} whose disk hangs says so and takes no commands until the disk is back`, async (t) => {
+  t.test(`a ${role} whose disk hangs reports it and rejects commands until the disk recovers`, async (t) => {
     const cluster = await new VirtualCluster(3, 7).start();
     cluster.untilReady();
     const node = role === "leader" ? cluster.leader : (cluster.followers[0] as VirtualNode);

@@ -187,7 +187,7 @@ class Founding {
   }
 }
 
-t.test("however founders start, restart and are wiped, no second cluster can commit beside the first", async (t) => {
+t.test("no second cluster can commit, however the initial members start, restart or are wiped", async (t) => {
   let founded = 0;
   for (let seed = 1; seed <= 600; seed++) {
     const founding = new Founding(seed);
@@ -208,26 +208,23 @@ t.test("however founders start, restart and are wiped, no second cluster can com
   t.ok(founded > 400, `${founded} of 600 founded`);
 });
 
-t.test(
-  "a founder that is wiped while the others are founding hears that the cluster knows it by another store",
-  async (t) => {
-    const cluster = new VirtualCluster(3);
-    const [slow, other, wiped] = cluster.nodes;
-    if (slow === undefined || other === undefined || wiped === undefined) throw new Error("there are three nodes");
-    for (const node of [slow, other]) node.syncMs = 50;
-    await cluster.start();
-    // The slow nodes have made up their minds, and are writing.
-    cluster.time.advance(10);
-    await wiped.crash();
-    wiped.wipe();
-    await wiped.start();
-    cluster.time.until(() => slow.isReady && other.isReady);
-    cluster.time.advance(1000);
-    t.match(wiped.replica?.view().reason, /the cluster knows node 3 by store/);
-  },
-);
+t.test("an initial member wiped during bootstrap learns that the cluster knows it by another store", async (t) => {
+  const cluster = new VirtualCluster(3);
+  const [slow, other, wiped] = cluster.nodes;
+  if (slow === undefined || other === undefined || wiped === undefined) throw new Error("there are three nodes");
+  for (const node of [slow, other]) node.syncMs = 50;
+  await cluster.start();
+  // The slow nodes have made up their minds, and are writing.
+  cluster.time.advance(10);
+  await wiped.crash();
+  wiped.wipe();
+  await wiped.start();
+  cluster.time.until(() => slow.isReady && other.isReady);
+  cluster.time.advance(1000);
+  t.match(wiped.replica?.view().reason, /the cluster knows node 3 by store/);
+});
 
-t.test("a founder says whom it waits for, and why", async (t) => {
+t.test("an initial member reports which peers it is waiting for, and why", async (t) => {
   const cluster = new VirtualCluster(3);
   await cluster.node(1).start();
   cluster.time.advance(100);
@@ -237,7 +234,7 @@ t.test("a founder says whom it waits for, and why", async (t) => {
   t.match(cluster.node(1).replica?.view().reason, /: node 2 has not reached 3 yet; node 3 has not answered yet/);
 });
 
-t.test("founders whose PEERS differ found nothing, and say so", async (t) => {
+t.test("initial members with different PEERS create no cluster, and report why", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.node(3).founders = [...cluster.founders, { id: 4, address: "node-4:7070" }];
   cluster.node(1).founders = cluster.founders.slice(0, 2);
@@ -251,7 +248,7 @@ t.test("founders whose PEERS differ found nothing, and say so", async (t) => {
   t.notOk(cluster.nodes.some((node) => node.replica?.core !== undefined));
 });
 
-t.test("founders that begin with other sequences found nothing, and say so", async (t) => {
+t.test("initial members with different sequences create no cluster, and report why", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.node(1).sequencesHash = "5e1f";
   cluster.node(2).sequencesHash = "c0de";
@@ -270,7 +267,7 @@ t.test("founders that begin with other sequences found nothing, and say so", asy
   cluster.untilReady();
 });
 
-t.test("a single node founds its cluster alone", async (t) => {
+t.test("a single node bootstraps its own cluster", async (t) => {
   const cluster = await new VirtualCluster(1).start();
   cluster.untilReady();
   const answer = cluster.node(1).propose("first");
@@ -278,7 +275,7 @@ t.test("a single node founds its cluster alone", async (t) => {
   t.equal(cluster.leader.id, 1);
 });
 
-t.test("a single founder whose disk was wiped stays out of the cluster that grew from it (seed 101627)", async (t) => {
+t.test("a wiped sole initial member stays out of the cluster that grew from it (seed 101627)", async (t) => {
   const cluster = await new VirtualCluster(1).start();
   cluster.untilReady();
   for (const nodeId of [2, 3]) {
@@ -300,7 +297,7 @@ t.test("a single founder whose disk was wiped stays out of the cluster that grew
   t.match(founder.replica?.view().reason, /the cluster knows node 1 by store .*it was wiped or replaced/);
 });
 
-t.test("an address in PEERS counts for a member, whatever was founded: machines move", async (t) => {
+t.test("a member's address in PEERS overrides the one recorded at bootstrap", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [node] = cluster.nodes;
@@ -315,7 +312,7 @@ t.test("an address in PEERS counts for a member, whatever was founded: machines 
   ]);
 });
 
-t.test("a founder that hears of a name before it has committed is not bound by it", async (t) => {
+t.test("an initial member isn't bound by a cluster name that hasn't committed", async (t) => {
   for (const isBackFirst of [false, true]) {
     const cluster = new VirtualCluster(3);
     const [first, second, late] = [cluster.node(2), cluster.node(1), cluster.node(3)];

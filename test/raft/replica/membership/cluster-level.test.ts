@@ -51,7 +51,7 @@ t.test("a cluster is upgraded node by node under load: the level rises with the 
   );
 });
 
-t.test("one member that holds the level keeps the way back open, until it is started without that", async (t) => {
+t.test("one member that holds the level keeps rollback possible until it restarts without the hold", async (t) => {
   const cluster = await mixedCluster(3, 3);
   const [first, second, third] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
   third.holdsLevel = true;
@@ -78,7 +78,7 @@ t.test("one member that holds the level keeps the way back open, until it is sta
   t.equal(load.violation(), undefined);
 });
 
-t.test("who joins is let in though it holds the level, also after a restart before it has caught up", async (t) => {
+t.test("a joiner that holds the level is admitted, even if it restarts before catching up", async (t) => {
   const cluster = new VirtualCluster(3, 1);
   await cluster.start();
   cluster.untilReady();
@@ -95,7 +95,7 @@ t.test("who joins is let in though it holds the level, also after a restart befo
   t.equal(joiner.replica?.level, NEWEST_LEVEL);
 });
 
-t.test("a new cluster has no way back, and is held by nobody", async (t) => {
+t.test("a new cluster starts at the newest level even if its nodes hold the level", async (t) => {
   const cluster = new VirtualCluster(3, 1);
   for (const node of cluster.nodes) node.holdsLevel = true;
   await cluster.start();
@@ -125,7 +125,7 @@ t.test("among members of three versions, the cluster stays at the level of the o
   cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
 });
 
-t.test("a member that is away holds the level back: nobody knows what it will come back with", async (t) => {
+t.test("an offline member holds the level back, because its version is unknown", async (t) => {
   const cluster = await mixedCluster(3, 1);
   const [, , old] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
   await old.crash();
@@ -138,32 +138,29 @@ t.test("a member that is away holds the level back: nobody knows what it will co
   cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
 });
 
-t.test(
-  "without the member that an upgrade waits for, the cluster goes on, and has it back once upgraded",
-  async (t) => {
-    const cluster = await mixedCluster(4, 1);
-    const old = cluster.nodes[3] as VirtualNode;
-    cluster.changed({ kind: "remove", nodeId: 4 });
-    cluster.time.until(() => cluster.leader.replica?.level === NEWEST_LEVEL);
-    cluster.time.advance(3000);
-    t.same(old.failures, [], "it never saw the command that it does not know");
-    const { storeId, address } = old;
-    const asked = cluster.leader.change({ kind: "add", nodeId: 4, storeId, address, level: 1 });
-    cluster.time.until(() => asked.reply !== undefined);
-    t.match(asked.reply, {
-      outcome: "refused",
-      reason: new RegExp(
-        `The newcomer runs a version of Folio that knows levels up to 1, and the cluster is at level ${NEWEST_LEVEL}: start it`,
-      ),
-    });
-    await upgrade(old);
-    cluster.changed({ kind: "add", nodeId: 4, storeId, address, level: NEWEST_LEVEL });
-    cluster.time.until(() => old.isReady);
-    t.equal(old.replica?.level, NEWEST_LEVEL);
-  },
-);
+t.test("an upgrade proceeds once the blocking member is removed, and it can rejoin when upgraded", async (t) => {
+  const cluster = await mixedCluster(4, 1);
+  const old = cluster.nodes[3] as VirtualNode;
+  cluster.changed({ kind: "remove", nodeId: 4 });
+  cluster.time.until(() => cluster.leader.replica?.level === NEWEST_LEVEL);
+  cluster.time.advance(3000);
+  t.same(old.failures, [], "it never saw the command that it does not know");
+  const { storeId, address } = old;
+  const asked = cluster.leader.change({ kind: "add", nodeId: 4, storeId, address, level: 1 });
+  cluster.time.until(() => asked.reply !== undefined);
+  t.match(asked.reply, {
+    outcome: "refused",
+    reason: new RegExp(
+      `The newcomer runs a version of Folio that knows levels up to 1, and the cluster is at level ${NEWEST_LEVEL}: start it`,
+    ),
+  });
+  await upgrade(old);
+  cluster.changed({ kind: "add", nodeId: 4, storeId, address, level: NEWEST_LEVEL });
+  cluster.time.until(() => old.isReady);
+  t.equal(old.replica?.level, NEWEST_LEVEL);
+});
 
-t.test("a newcomer of an old version is let in while the cluster is at its level, and holds it there", async (t) => {
+t.test("a joiner on an old version is admitted while the cluster is at its level, and holds it there", async (t) => {
   const cluster = await mixedCluster(3, 1);
   const joiner = cluster.joiner(4);
   joiner.newestLevel = 1;

@@ -27,7 +27,7 @@ async function goAlone(node: VirtualNode): Promise<void> {
   await log.close();
 }
 
-t.test("a node that went on alone and the cluster that it left never hear each other", async (t) => {
+t.test("a node recovered on its own and its former cluster ignore each other", async (t) => {
   for (let seed = 1; seed <= 6; seed++) {
     const cluster = new VirtualCluster(3, seed);
     cluster.options = seed % 2 === 0 ? { logEntriesMax: 10, logTailEntries: 2 } : {};
@@ -133,7 +133,7 @@ function clusterIdOf(cluster: VirtualCluster): string {
   return cluster.leader.replica?.view().clusterId ?? "";
 }
 
-t.test("a lone directory of another cluster serves nobody, and says whose it is and what to do", async (t) => {
+t.test("a lone data directory of another cluster serves no requests, and explains what to do", async (t) => {
   const foreign = await clusterOf(1);
   const ids = { own: clusterIdOf(foreign), theirs: "" };
   const { cluster, node } = await swapped(foreign);
@@ -165,24 +165,21 @@ t.test("a lone directory of another cluster serves nobody, and says whose it is 
   cluster.time.until(() => node.isReady, 1000);
 });
 
-t.test(
-  "a lone voter that finds out while it serves ends what waits with the truth, and proposes no more",
-  async (t) => {
-    const foreign = await clusterOf(1);
-    const { cluster, node } = await swapped(foreign);
-    cluster.time.until(() => node.isReady, 4000);
-    const underway = node.propose("under way");
-    cluster.time.advance(0.1);
-    node.replica?.noteCluster("node-3:7070", "theirs");
-    const late = node.propose("too late");
-    cluster.time.until(() => [underway, late].every(({ result, failure }) => (result ?? failure) !== undefined), 1000);
-    t.equal(underway.failure, undefined, "its entry was in the log");
-    t.equal(late.failure, "NOT_EXECUTED");
-    t.equal(node.isReady, false);
-  },
-);
+t.test("a lone voter that discovers another cluster fails pending calls accurately and stops proposing", async (t) => {
+  const foreign = await clusterOf(1);
+  const { cluster, node } = await swapped(foreign);
+  cluster.time.until(() => node.isReady, 4000);
+  const underway = node.propose("under way");
+  cluster.time.advance(0.1);
+  node.replica?.noteCluster("node-3:7070", "theirs");
+  const late = node.propose("too late");
+  cluster.time.until(() => [underway, late].every(({ result, failure }) => (result ?? failure) !== undefined), 1000);
+  t.equal(underway.failure, undefined, "its entry was in the log");
+  t.equal(late.failure, "NOT_EXECUTED");
+  t.equal(node.isReady, false);
+});
 
-t.test("a lone founder whose directory was lost stands back when those call who have it as a member", async (t) => {
+t.test("a lone initial member that lost its data stops serving when its old peers connect", async (t) => {
   const cluster = await clusterOf(1);
   const lost = cluster.node(1);
   const others = [2, 3].map((id) => cluster.joiner(id));
@@ -242,7 +239,7 @@ async function strangerTo(cluster: VirtualCluster) {
   return { call, hangUp: () => stranger.stop() };
 }
 
-t.test("who called as a member of another cluster and comes back without one speaks against nobody", async (t) => {
+t.test("a peer of another cluster stops blocking a node once it reconnects without a cluster", async (t) => {
   const cluster = await clusterOf(1);
   const node = cluster.node(1);
   const members = [{ id: 1, kind: "voter", storeId: "other", address: "node-1:7070" }] as const;
@@ -255,7 +252,7 @@ t.test("who called as a member of another cluster and comes back without one spe
   t.ok(node.isReady);
 });
 
-t.test("whoever PEERS names need not be asked for its cluster while it keeps a stream", async (t) => {
+t.test("a peer in PEERS needs no probe for its cluster while its stream is open", async (t) => {
   const cluster = await clusterOf(1);
   cluster.options = { named: ["node-5:7070"] };
   const node = cluster.node(1);
@@ -272,7 +269,7 @@ t.test("whoever PEERS names need not be asked for its cluster while it keeps a s
   cluster.time.until(() => isHeard() === false);
 });
 
-t.test("a directory of another cluster that finds no majority says whose it is", async (t) => {
+t.test("a data directory of another cluster that finds no majority names its cluster", async (t) => {
   const { cluster, node } = await swapped(await clusterOf(2));
   node.replica?.noteCluster("node-2:7070", "theirs");
   cluster.time.advance(3000);
@@ -298,7 +295,7 @@ t.test("a lone voter whose named peers are silent, or of its own cluster, serves
   t.ok(node.isReady, "all have answered, so it listens no more");
 });
 
-t.test("a cluster with its majority stays in service, whoever answers at an address of PEERS", async (t) => {
+t.test("a cluster with a majority keeps serving, whichever node answers at a PEERS address", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.options = { named: NAMED };
   await cluster.start();

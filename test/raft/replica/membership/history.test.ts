@@ -81,7 +81,7 @@ for (const olderLevel of [8, 9]) {
   );
 }
 
-t.test("a learner of an older cluster stops nothing", async (t) => {
+t.test("a learner of an older cluster doesn't stop a new one", async (t) => {
   const { cluster, founders } = await afterLostVolumes({ kind: "learner" });
   for (const node of founders) t.equal(write(cluster, node), "done");
 });

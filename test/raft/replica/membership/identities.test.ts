@@ -70,12 +70,12 @@ function heardOf(identities: Identities, from: Hello): { readonly asks: boolean;
   return { asks: asks.has(true), counts: counts.has(true) };
 }
 
-t.test("the store of a member is heard with everything", async (t) => {
+t.test("all messages from a member's store are accepted", async (t) => {
   t.same(heardOf(identitiesOf(THREE), hello(2)), { asks: true, counts: true });
   t.equal(identitiesOf(THREE).admits(2, "appendRequest"), false, "not before it has said who it is");
 });
 
-t.test("a wiped voter never counts, and is not heard at all before it has joined", async (t) => {
+t.test("a wiped voter never counts, and is ignored until it has joined", async (t) => {
   const wiped = hello(2, { storeId: "empty", clusterId: "", empty: true, configuration: undefined });
   t.same(heardOf(identitiesOf(THREE), wiped), { asks: false, counts: false });
   t.match(identitiesOf(THREE).refusal(2), undefined);
@@ -84,7 +84,7 @@ t.test("a wiped voter never counts, and is not heard at all before it has joined
   t.match(identities.refusal(2), /holds store empty, which is not a member/);
 });
 
-t.test("another store under a member's id never counts, whatever it says of itself", async (t) => {
+t.test("another store using a member's id never counts, whatever it claims", async (t) => {
   const replaced = configuration([member(1), member(2, "new"), member(3)]);
   t.same(heardOf(identitiesOf(THREE), hello(2, { storeId: "new", configuration: replaced })), {
     asks: true,
@@ -92,17 +92,17 @@ t.test("another store under a member's id never counts, whatever it says of itse
   });
 });
 
-t.test("a leader outside of this node's configuration is heard, and its answers do not count (§4.1)", async (t) => {
+t.test("a leader outside this node's configuration is accepted, but its replies don't count (§4.1)", async (t) => {
   const grown = configuration([...THREE.members, member(4)]);
   t.same(heardOf(identitiesOf(THREE), hello(4, { configuration: grown })), { asks: true, counts: false });
 });
 
-t.test("a leader that removes itself is heard to the end", async (t) => {
+t.test("messages from a leader that is removing itself are accepted to the end", async (t) => {
   const shrunk = configuration([member(1), member(3)]);
   t.same(heardOf(identitiesOf(shrunk), hello(2, { configuration: shrunk })), { asks: true, counts: false });
 });
 
-t.test("a store that knows its id to be another's is not heard", async (t) => {
+t.test("a store that knows its id belongs to another store is ignored", async (t) => {
   const replaced = configuration([member(1), member(2, "new"), member(3)]);
   t.same(heardOf(identitiesOf(replaced), hello(2, { configuration: replaced })), { asks: false, counts: false });
 });
@@ -118,43 +118,37 @@ t.test("two clusters never mix, not even where a store is a member of both", asy
   t.match(identities.refusal(2), /belongs to cluster c2, this node to c1/);
 });
 
-t.test(
-  "before a name has committed, the store alone decides: two foundings of one cluster have to be mended",
-  async (t) => {
-    const founding = configuration(THREE.members, "mine, uncommitted");
-    const identities = identitiesOf(founding, { isNamed: false });
-    t.equal(identities.hello().clusterId, "", "a name that has not committed is told to nobody");
-    t.same(heardOf(identities, hello(2, { clusterId: "" })), { asks: true, counts: true });
-    t.same(heardOf(identities, hello(4, { clusterId: "theirs" })), { asks: false, counts: false });
-    t.same(heardOf(identities, hello(2, { clusterId: "theirs" })), { asks: true, counts: true });
-  },
-);
+t.test("until the cluster name commits, only the store id decides, so that two bootstraps can merge", async (t) => {
+  const founding = configuration(THREE.members, "mine, uncommitted");
+  const identities = identitiesOf(founding, { isNamed: false });
+  t.equal(identities.hello().clusterId, "", "a name that has not committed is told to nobody");
+  t.same(heardOf(identities, hello(2, { clusterId: "" })), { asks: true, counts: true });
+  t.same(heardOf(identities, hello(4, { clusterId: "theirs" })), { asks: false, counts: false });
+  t.same(heardOf(identities, hello(2, { clusterId: "theirs" })), { asks: true, counts: true });
+});
 
-t.test(
-  "a node that does not know yet that its name has committed hears a leader outside of its founding",
-  async (t) => {
-    const grown = configuration([...THREE.members, member(4)]);
-    const leader = hello(4, { configuration: grown });
-    t.same(
-      heardOf(identitiesOf(THREE, { isNamed: false }), leader),
-      { asks: true, counts: false },
-      "the name that has committed there stands in this log",
-    );
-    const late = identitiesOf(configuration(THREE.members, ""), { isNamed: false });
-    t.same(heardOf(late, leader), { asks: false, counts: false }, "anybody could say so");
-    late.received(hello(2));
-    t.same(heardOf(late, leader), { asks: true, counts: false }, "a member of its founding says so");
-    late.received(hello(3, { clusterId: "c2" }));
-    t.same(heardOf(late, leader), { asks: false, counts: false }, "they are not of one mind");
-  },
-);
+t.test("a node unaware that its cluster name has committed accepts a leader that joined later", async (t) => {
+  const grown = configuration([...THREE.members, member(4)]);
+  const leader = hello(4, { configuration: grown });
+  t.same(
+    heardOf(identitiesOf(THREE, { isNamed: false }), leader),
+    { asks: true, counts: false },
+    "the name that has committed there stands in this log",
+  );
+  const late = identitiesOf(configuration(THREE.members, ""), { isNamed: false });
+  t.same(heardOf(late, leader), { asks: false, counts: false }, "anybody could say so");
+  late.received(hello(2));
+  t.same(heardOf(late, leader), { asks: true, counts: false }, "a member of its founding says so");
+  late.received(hello(3, { clusterId: "c2" }));
+  t.same(heardOf(late, leader), { asks: false, counts: false }, "they are not of one mind");
+});
 
-t.test("a cluster that was recovered under a new name does not hear the old one, from the start", async (t) => {
+t.test("a cluster recovered under a new name ignores the old one from the start", async (t) => {
   const identities = identitiesOf(configuration([member(1)], "new name"));
   t.same(heardOf(identities, hello(2)), { asks: false, counts: false });
 });
 
-t.test("what is meant for a member does not go out to another store", async (t) => {
+t.test("messages for a member are never sent to another store", async (t) => {
   const replaced = configuration([member(1), member(2, "new"), member(3)]);
   const identities = identitiesOf(replaced);
   t.equal(identities.maySendTo(2), true, "who has not said yet who it is may be it");
@@ -166,7 +160,7 @@ t.test("what is meant for a member does not go out to another store", async (t) 
   t.equal(identities.maySendTo(4), true, "who departs is told so");
 });
 
-t.test("a node finds itself in whichever hello names it, and waits otherwise", async (t) => {
+t.test("a node learns its membership from any hello that names it, and otherwise waits", async (t) => {
   const joining = identitiesOf(undefined, { storeId: "joins", empty: true });
   t.same(joining.membershipState(), { kind: "joining" });
   joining.received(hello(2));
@@ -176,7 +170,7 @@ t.test("a node finds itself in whichever hello names it, and waits otherwise", a
   t.same(joining.membershipState(), { kind: "member", configuration: grown });
 });
 
-t.test("a node that was removed is told from one whose id was given away", async (t) => {
+t.test("a removed node is distinguished from one whose id was reassigned", async (t) => {
   const without = configuration([member(2), member(3)]);
   t.same(identitiesOf(without).membershipState(), { kind: "removed" });
   t.equal(identitiesOf(without).isMember, false);
@@ -197,7 +191,7 @@ t.test("a peer counts this store only if its own configuration does", async (t) 
 });
 
 t.test(
-  "the store that was a member last is heard with its answers, and counts nowhere; another one is not",
+  "replies from a former member's last store are accepted but don't count; other stores are ignored",
   async (t) => {
     const identities = new Identities({
       self: { nodeId: 1, storeId: "store-1", address: "node-1:7070", version: "test", level: 1 },

@@ -29,7 +29,7 @@ function add(node: VirtualNode, nodeId = node.id) {
   return { kind: "add", nodeId, storeId: node.storeId, address: node.address } as const;
 }
 
-t.test("only the leader changes members; others name it", async (t) => {
+t.test("only the leader changes membership, and other nodes redirect to it", async (t) => {
   const cluster = await readyCluster(3);
   const asked = aFollower(cluster).change({ kind: "remove", nodeId: 1 });
   cluster.time.until(() => asked.reply !== undefined);
@@ -39,7 +39,7 @@ t.test("only the leader changes members; others name it", async (t) => {
   t.match(joiner.change({ kind: "promote", nodeId: 1 }).reply, { outcome: "notLeader", leaderAddress: "" });
 });
 
-t.test("the leader gives out ids: the same store the same one, another store another one", async (t) => {
+t.test("the leader assigns the same id to the same store, and a new id to another store", async (t) => {
   const cluster = await readyCluster(3);
   const { leader } = cluster;
   const requests = ["first", "second", "first", "third"].map((storeId) =>
@@ -62,7 +62,7 @@ t.test("the leader gives out ids: the same store the same one, another store ano
   t.equal(cluster.changed(certified).nodeId, 10_000, "none below the least that may be");
 });
 
-t.test("an id is above all that were seen; at the end of all ids, the least free one", async (t) => {
+t.test("a new id exceeds all known ids, or is the lowest free one when the range is used up", async (t) => {
   t.equal(freeId([1, 2, 3], 0), 4);
   t.equal(freeId([1, 2, 3], 9), 10);
   t.equal(freeId([0, 1, 2, 65_535], 3), 3);
@@ -71,7 +71,7 @@ t.test("an id is above all that were seen; at the end of all ids, the least free
   t.equal(freeId([1, 10_000, 65_535], 3, 10_000), 10_001);
 });
 
-t.test("what the cluster will not have is refused in a sentence", async (t) => {
+t.test("an invalid membership change is rejected with a clear message", async (t) => {
   const cluster = await readyCluster(3);
   const { leader } = cluster;
   const told = (request: Parameters<VirtualNode["change"]>[0]) => {
@@ -113,7 +113,7 @@ t.test("what the cluster will not have is refused in a sentence", async (t) => {
   t.match(asked.reply, { outcome: "refused", reason: /last voter/ });
 });
 
-t.test("a store removes itself and nobody else, and hears of it once that has committed", async (t) => {
+t.test("a store can remove only itself, and gets its response once the removal commits", async (t) => {
   const cluster = await readyCluster(3);
   const { leader } = cluster;
   const memberOf = (nodeId: number) => leader.replica?.core?.configuration.members.find(({ id }) => id === nodeId);
@@ -135,7 +135,7 @@ t.test("a store removes itself and nobody else, and hears of it once that has co
   t.match(again.reply, { outcome: "refused", reason: "Another change of membership is under way." });
 });
 
-t.test("changes asked for at once are carried out one after the other", async (t) => {
+t.test("concurrent membership changes run one at a time", async (t) => {
   const cluster = await readyCluster(5);
   const { leader } = cluster;
   const requests = [
@@ -147,7 +147,7 @@ t.test("changes asked for at once are carried out one after the other", async (t
   t.equal(leader.replica?.core?.configuration.members.length, 6);
 });
 
-t.test("what cannot commit in time ends as unknown, and what could not begin as refused", async (t) => {
+t.test("a change that can't commit in time is unknown, and one that couldn't start is rejected", async (t) => {
   const cluster = await readyCluster(3);
   const { leader } = cluster;
   // Votes are heard, entries are not: the leader goes on, and nothing commits.
@@ -164,7 +164,7 @@ t.test("what cannot commit in time ends as unknown, and what could not begin as 
   t.equal(cluster.changed({ kind: "add", nodeId: 4, storeId: "a", address: "x:1" }).outcome, "done");
 });
 
-t.test("a change that another leader replaces never happened, and whoever asked is told so", async (t) => {
+t.test("a change overwritten by another leader is reported as not executed", async (t) => {
   const cluster = await readyCluster(3);
   const before = cluster.leader;
   for (const node of cluster.followers) cluster.network.cut(before.id, node.id);
@@ -179,7 +179,7 @@ t.test("a change that another leader replaces never happened, and whoever asked 
   cluster.time.until(() => before.isReady);
 });
 
-t.test("leadership goes where it is asked to go, or somewhere", async (t) => {
+t.test("leadership moves to the requested node, or to any node if none is named", async (t) => {
   const cluster = await readyCluster(3);
   for (const nodeId of [1, 2, 3, 1]) {
     t.match(cluster.changed({ kind: "transfer", nodeId }), { outcome: "done", leaderId: nodeId });
@@ -196,7 +196,7 @@ t.test("leadership goes where it is asked to go, or somewhere", async (t) => {
   t.match(vain.reply, { outcome: "refused", reason: `Node ${before.id} did not take over leadership in time.` });
 });
 
-t.test("a member that says it is reached elsewhere is entered there", async (t) => {
+t.test("a member that advertises a new address has it recorded", async (t) => {
   const cluster = await readyCluster(3);
   const moved = aFollower(cluster);
   await moved.crash();
@@ -212,7 +212,7 @@ t.test("a member that says it is reached elsewhere is entered there", async (t) 
   t.equal(entered(), "moved:7070", "that is no address");
 });
 
-t.test("PEERS is tried first, and the configuration's address in turn with it", async (t) => {
+t.test("dialling alternates between the PEERS address and the configured one, PEERS first", async (t) => {
   const cluster = await readyCluster(3);
   const node = cluster.node(3);
   await node.crash();
@@ -267,7 +267,7 @@ t.test("a wiped voter stays out, and is replaced under its own id", async (t) =>
   t.equal(load.violation(), undefined);
 });
 
-t.test("a node that stops answers whoever waits for a change", async (t) => {
+t.test("a stopping node responds to callers that are waiting for a membership change", async (t) => {
   const cluster = await readyCluster(3);
   const { leader } = cluster;
   cluster.filter = (_from, _to, messages) =>
@@ -282,7 +282,7 @@ t.test("a node that stops answers whoever waits for a change", async (t) => {
   t.match(leader.change({ kind: "remove", nodeId: 2 }).reply, { outcome: "refused", reason: /shutting down/ });
 });
 
-t.test("a change whose entry was replaced may still commit, so its fate is open until another one has", async (t) => {
+t.test("a change whose entry was replaced stays undecided until another entry commits", async (t) => {
   const cluster = await readyCluster(5);
   const { leader } = cluster;
   const [bystander, usurper] = cluster.followers as [VirtualNode, VirtualNode];
@@ -309,7 +309,7 @@ t.test("a change whose entry was replaced may still commit, so its fate is open 
   t.equal(left.configuration.members.length, 6);
 });
 
-t.test("a node that is far behind when it is removed is served until it knows", async (t) => {
+t.test("a lagging node that is removed is replicated to until it learns of its removal", async (t) => {
   const cluster = await readyCluster(3);
   const { leader } = cluster;
   const [gone, stays] = cluster.followers as [VirtualNode, VirtualNode];
@@ -325,28 +325,25 @@ t.test("a node that is far behind when it is removed is served until it knows", 
   t.same([leader.failure, gone.failure], [undefined, undefined]);
 });
 
-t.test(
-  "a leader is not removed where a voter is dead: whoever it hands over to knows as little of that one",
-  async (t) => {
-    for (const [size, dead] of [
-      [3, 1],
-      [5, 2],
-    ] as const) {
-      const cluster = await readyCluster(size);
-      for (const node of cluster.followers.slice(0, dead)) await node.crash();
-      cluster.time.advance(5000);
-      const live = cluster.nodes.filter((node) => node.replica !== undefined);
-      const goes = cluster.leader;
-      const request = { kind: "remove", nodeId: goes.id } as const;
-      let asked = goes.change(request);
-      // Follow the redirect, as a caller would.
-      cluster.time.until(() => {
-        if (asked.reply?.outcome === "notLeader") asked = cluster.leader.change(request);
-        return asked.reply?.outcome === "refused";
-      });
-      t.match(asked.reply?.reason, /Too few of the voters that there would be answer/);
-      const answers = live.map((node) => node.propose("goes on"));
-      cluster.time.until(() => answers.every(({ result }) => result !== undefined));
-    }
-  },
-);
+t.test("removing the leader is rejected if dead voters would leave no majority, even after a handover", async (t) => {
+  for (const [size, dead] of [
+    [3, 1],
+    [5, 2],
+  ] as const) {
+    const cluster = await readyCluster(size);
+    for (const node of cluster.followers.slice(0, dead)) await node.crash();
+    cluster.time.advance(5000);
+    const live = cluster.nodes.filter((node) => node.replica !== undefined);
+    const goes = cluster.leader;
+    const request = { kind: "remove", nodeId: goes.id } as const;
+    let asked = goes.change(request);
+    // Follow the redirect, as a caller would.
+    cluster.time.until(() => {
+      if (asked.reply?.outcome === "notLeader") asked = cluster.leader.change(request);
+      return asked.reply?.outcome === "refused";
+    });
+    t.match(asked.reply?.reason, /Too few of the voters that there would be answer/);
+    const answers = live.map((node) => node.propose("goes on"));
+    cluster.time.until(() => answers.every(({ result }) => result !== undefined));
+  }
+});

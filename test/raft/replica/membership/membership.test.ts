@@ -90,7 +90,7 @@ t.test("a learner that has caught up is promoted, and its vote counts from then 
   t.same(load.failed, []);
 });
 
-t.test("a node that is told to stop, and leaves, warns nobody of its removal", async (t) => {
+t.test("a node that leaves on shutdown logs no warning about its removal", async (t) => {
   const cluster = await readyCluster(4);
   const warned = cluster.followers.map((node, place) => {
     if (place === 0) node.replica?.drain();
@@ -101,7 +101,7 @@ t.test("a node that is told to stop, and leaves, warns nobody of its removal", a
   t.same(warned, [false, true, true]);
 });
 
-t.test("a follower is removed: it says so, its waiters end as not executed, and it disturbs nobody", async (t) => {
+t.test("a removed follower reports it, fails pending calls as not executed, and disrupts no other node", async (t) => {
   const cluster = await readyCluster(3);
   const [removed] = cluster.followers;
   if (removed === undefined) throw new Error("there is no follower");
@@ -124,7 +124,7 @@ t.test("a follower is removed: it says so, its waiters end as not executed, and 
   t.equal(cluster.changed({ kind: "remove", nodeId: removed.id }).outcome, "done", "to ask again does no harm");
 });
 
-t.test("commands under way at a node that is removed end with the truth", async (t) => {
+t.test("commands in flight on a removed node end with an accurate outcome", async (t) => {
   for (let seed = 1; seed <= 20; seed++) {
     const cluster = await readyCluster(3, seed);
     const [removed] = cluster.followers;
@@ -144,7 +144,7 @@ t.test("commands under way at a node that is removed end with the truth", async 
   }
 });
 
-t.test("the leader is removed: it hands over first, and whoever asked is told where to go on", async (t) => {
+t.test("a leader that is being removed hands over first and redirects the caller", async (t) => {
   const cluster = await readyCluster(3);
   const before = cluster.leader;
   const load = new Load(cluster);
@@ -186,7 +186,7 @@ t.test("a leader that cannot hand over removes itself, and leads until that has 
   t.equal(load.violation(), undefined);
 });
 
-t.test("a removed node is let in again, with its old store or with an empty one", async (t) => {
+t.test("a removed node can rejoin with its old store or an empty one", async (t) => {
   for (const isWiped of [false, true]) {
     for (const isAway of [false, true]) {
       const cluster = await readyCluster(3);
@@ -270,7 +270,7 @@ t.test("a cluster grows from one to five and shrinks to three: no draw fails, no
 });
 
 // Found by a random run (random-lives, seed 2282).
-t.test("a founder that lost its state, but not its log, hears a leader that came later", async (t) => {
+t.test("an initial member that lost its state but not its log accepts a leader that joined later", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.options = SMALL;
   await cluster.start();
@@ -330,25 +330,22 @@ t.test("a node with an old configuration follows a leader that has a newer store
   t.equal(load.violation(), undefined);
 });
 
-t.test(
-  "a node that was removed while it was away says so, instead of waiting for a leader without a word",
-  async (t) => {
-    const cluster = await readyCluster(3);
-    // In this network the node with the higher id dials.
-    const node = cluster.followers.at(-1);
-    if (node === undefined) throw new Error("there is no follower");
-    await node.crash();
-    cluster.changed({ kind: "remove", nodeId: node.id });
-    cluster.time.advance(2000);
-    await node.start();
-    cluster.time.until(() => /it was removed while it was away/.test(node.replica?.view().reason ?? ""));
-    t.match(node.replica?.view().reason, `\`folio members add ${node.id} ${node.address} --voter\``);
-    cluster.changed({ kind: "add", nodeId: node.id, storeId: node.storeId, address: node.address });
-    cluster.time.until(() => node.isReady);
-  },
-);
+t.test("a node removed while offline reports it instead of silently waiting for a leader", async (t) => {
+  const cluster = await readyCluster(3);
+  // In this network the node with the higher id dials.
+  const node = cluster.followers.at(-1);
+  if (node === undefined) throw new Error("there is no follower");
+  await node.crash();
+  cluster.changed({ kind: "remove", nodeId: node.id });
+  cluster.time.advance(2000);
+  await node.start();
+  cluster.time.until(() => /it was removed while it was away/.test(node.replica?.view().reason ?? ""));
+  t.match(node.replica?.view().reason, `\`folio members add ${node.id} ${node.address} --voter\``);
+  cluster.changed({ kind: "add", nodeId: node.id, storeId: node.storeId, address: node.address });
+  cluster.time.until(() => node.isReady);
+});
 
-t.test("a founder that was removed says how it comes back, if it is started with PEERS", async (t) => {
+t.test("a removed initial member started with PEERS explains how to rejoin", async (t) => {
   const cluster = await readyCluster(3);
   const node = cluster.followers.at(-1);
   if (node === undefined) throw new Error("there is no follower");

@@ -25,7 +25,7 @@ async function restartEmpty(node: VirtualNode): Promise<void> {
   await node.start();
 }
 
-t.test("an empty node replaces its old store only after a silence, and the list is true meanwhile", async (t) => {
+t.test("an empty node replaces its old store only once that is silent, and is listed correctly", async (t) => {
   const cluster = await clusterOf(3, { autoRejoin: true, awaitsVote: true });
   const lost = cluster.leader;
   cluster.time.advance(2000);
@@ -78,7 +78,7 @@ t.test("only silent learners with automatic ids expire", async (t) => {
   t.equal(members(cluster), "1v 2v 3v 4l 6l 7v");
 });
 
-t.test("empty founders never create a cluster once one of them has met a survivor", async (t) => {
+t.test("empty initial members never create a cluster once one of them has met a survivor", async (t) => {
   const cluster = await clusterOf(3, { autoRejoin: true });
   const survivor = cluster.joiner(4);
   await survivor.start();
@@ -100,7 +100,7 @@ t.test("empty founders never create a cluster once one of them has met a survivo
   );
 });
 
-t.test("founders create no cluster while the last of them is still listening for a survivor", async (t) => {
+t.test("initial members create no cluster while one of them is still listening for a survivor", async (t) => {
   const cluster = await clusterOf(3, { autoRejoin: true });
   const survivor = cluster.joiner(4);
   await survivor.start();

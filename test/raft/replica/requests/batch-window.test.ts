@@ -1,7 +1,7 @@
 import t from "tap";
 import { BatchWindow } from "../../../../src/raft/replica/requests/dispatcher.js";
 
-t.test("callers that were just answered are waited for, and no longer than they take", (t) => {
+t.test("a batch waits for recently answered callers, but only until they return", (t) => {
   const gathering = new BatchWindow();
   t.notOk(gathering.waits(1, 0), "nobody was answered");
   gathering.answered(3, 0);
@@ -15,7 +15,7 @@ t.test("callers that were just answered are waited for, and no longer than they 
   t.end();
 });
 
-t.test("nobody waits for callers that stay away", (t) => {
+t.test("a batch doesn't wait for callers that don't return", (t) => {
   const gathering = new BatchWindow();
   gathering.answered(9, 0);
   const turns = Array.from({ length: 10 }, () => gathering.waits(1, 0));

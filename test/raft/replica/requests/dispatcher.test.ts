@@ -11,7 +11,7 @@ function settledOnce(answers: readonly Answer[]): boolean {
   return answers.every(({ result, failure }) => result !== undefined || failure !== undefined);
 }
 
-t.test("what waits at a leader that hands over goes on to the next one, and acts once", async (t) => {
+t.test("commands pending during a handover move to the next leader and execute once", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -30,7 +30,7 @@ t.test("what waits at a leader that hands over goes on to the next one, and acts
   t.equal(new Set(cluster.settledLines()).size, 51);
 });
 
-t.test("a draining leader whose successor does not take over goes on leading, and answers", async (t) => {
+t.test("a draining leader keeps leading and responding if its successor doesn't take over", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -45,23 +45,20 @@ t.test("a draining leader whose successor does not take over goes on leading, an
   t.equal(leader.propose("too late").failure, "NOT_EXECUTED");
 });
 
-t.test(
-  "commands that were taken before there is a session wait for it, and end as not executed without one",
-  async (t) => {
-    const cluster = new VirtualCluster(3);
-    await cluster.node(1).start();
-    const early = cluster.node(1).propose("early");
-    const tooEarly = cluster.node(1).propose("too early", 200);
-    cluster.time.until(() => tooEarly.failure !== undefined);
-    t.equal(tooEarly.failure, "NOT_EXECUTED");
-    await cluster.node(2).start();
-    await cluster.node(3).start();
-    cluster.time.until(() => early.result !== undefined);
-    t.same(cluster.settledLines(), ["early"]);
-  },
-);
+t.test("commands accepted before a session exists wait for one, or fail as not executed", async (t) => {
+  const cluster = new VirtualCluster(3);
+  await cluster.node(1).start();
+  const early = cluster.node(1).propose("early");
+  const tooEarly = cluster.node(1).propose("too early", 200);
+  cluster.time.until(() => tooEarly.failure !== undefined);
+  t.equal(tooEarly.failure, "NOT_EXECUTED");
+  await cluster.node(2).start();
+  await cluster.node(3).start();
+  cluster.time.until(() => early.result !== undefined);
+  t.same(cluster.settledLines(), ["early"]);
+});
 
-t.test("commands near the size of an entry go one by one, from any node", async (t) => {
+t.test("commands near the entry size limit are sent one at a time, from any node", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const sizes = [900_000, 1_048_000, 10, 700_000, 1_100_000];
@@ -71,47 +68,44 @@ t.test("commands near the size of an entry go one by one, from any node", async 
   t.equal(cluster.settledLines().length, 15);
 });
 
-t.test(
-  "a session closed by a late registration of the life before is replaced, and what waits acts once",
-  async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
-    const [node] = cluster.followers;
-    if (node === undefined) throw new Error("there is no follower");
-    const { leader } = cluster;
-    // The registration of its first life is kept back, and comes again in the middle of the second life.
-    let keptBack: readonly Parameters<typeof cluster.filter>[2][number][] = [];
-    cluster.filter = (from, _to, messages) => {
-      const forwards = messages.filter(({ type }) => type === "forward");
-      if (from === node.id && keptBack.length === 0 && forwards.length > 0) keptBack = forwards;
-      return messages;
-    };
-    await node.crash();
-    await node.start();
-    cluster.untilReady();
-    await node.crash();
-    await node.start();
-    cluster.untilReady();
-    t.equal(keptBack.length, 1);
-    let isPlayed = false;
-    cluster.filter = (from, to, messages) => {
-      if (isPlayed || from !== node.id || to !== leader.id) return messages;
-      isPlayed = true;
-      return [...keptBack, ...messages];
-    };
-    const answers: Answer[] = [];
-    for (let round = 0; round < 40; round++) {
-      answers.push(node.propose(`line ${round}`));
-      cluster.time.advance(0.4);
-    }
-    cluster.time.until(() => settledOnce(answers));
-    t.notOk(answers.some(({ failure }) => failure !== undefined));
-    t.same(cluster.settledLines().toSorted(), answers.map((_, round) => `line ${round}`).toSorted());
-    t.equal(isPlayed, true);
-  },
-);
+t.test("a session closed by a late pre-restart registration is replaced, and pending commands run once", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const [node] = cluster.followers;
+  if (node === undefined) throw new Error("there is no follower");
+  const { leader } = cluster;
+  // The registration of its first life is kept back, and comes again in the middle of the second life.
+  let keptBack: readonly Parameters<typeof cluster.filter>[2][number][] = [];
+  cluster.filter = (from, _to, messages) => {
+    const forwards = messages.filter(({ type }) => type === "forward");
+    if (from === node.id && keptBack.length === 0 && forwards.length > 0) keptBack = forwards;
+    return messages;
+  };
+  await node.crash();
+  await node.start();
+  cluster.untilReady();
+  await node.crash();
+  await node.start();
+  cluster.untilReady();
+  t.equal(keptBack.length, 1);
+  let isPlayed = false;
+  cluster.filter = (from, to, messages) => {
+    if (isPlayed || from !== node.id || to !== leader.id) return messages;
+    isPlayed = true;
+    return [...keptBack, ...messages];
+  };
+  const answers: Answer[] = [];
+  for (let round = 0; round < 40; round++) {
+    answers.push(node.propose(`line ${round}`));
+    cluster.time.advance(0.4);
+  }
+  cluster.time.until(() => settledOnce(answers));
+  t.notOk(answers.some(({ failure }) => failure !== undefined));
+  t.same(cluster.settledLines().toSorted(), answers.map((_, round) => `line ${round}`).toSorted());
+  t.equal(isPlayed, true);
+});
 
-t.test("a refusal that was meant for a node's former life refuses nothing of its present one", async (t) => {
+t.test("a rejection meant for a node before its restart doesn't affect it afterwards", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader: old, followers } = cluster;
@@ -181,7 +175,7 @@ function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwa
 
 const REASONS: readonly ForwardRejected["reason"][] = ["notLeader", "clockSkew", "overloaded"];
 for (const reason of REASONS) {
-  t.test(`a node that is refused (${reason}) asks again after a heartbeat, and not in every turn`, async (t) => {
+  t.test(`a rejected node (${reason}) retries after a heartbeat, not on every turn`, async (t) => {
     const { dispatch, forwards } = withUncertainCommand();
     let refused = forwards.length;
     for (let now = 1; now <= 1000; now++) {

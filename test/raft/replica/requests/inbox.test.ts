@@ -13,7 +13,7 @@ const LIMIT = { commands: 100, bytes: 10_000 };
 const taken = (inbox: Inbox) => inbox.take(LIMIT).map(({ bytes }) => new TextDecoder().decode(bytes));
 
 // Found by the simulator (seed 10232).
-t.test("of a node's repeated registrations only the newest waits, where the first one did", async (t) => {
+t.test("only a node's newest registration is queued, in the position of the first", async (t) => {
   const inbox = new Inbox();
   inbox.add(group(1, "one registers", true));
   inbox.add(group(2, "two draws"));
@@ -26,7 +26,7 @@ t.test("of a node's repeated registrations only the newest waits, where the firs
 });
 
 // Found by the simulator (seed 110003281): with a disk that takes seconds, each part is seconds more.
-t.test("a registration does not part what the others sent, and is next", async (t) => {
+t.test("a registration doesn't split other nodes' batch, and is taken right after it", async (t) => {
   const inbox = new Inbox();
   inbox.add(group(2, "two draws"));
   inbox.add(group(1, "one registers", true));

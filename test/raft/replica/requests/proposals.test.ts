@@ -43,7 +43,7 @@ t.test("requests are numbered from 1 and packed in order, as many as fit", async
   t.equal(desk.proposals.pack(SESSION, ROOM, 0), undefined);
 });
 
-t.test("a single command that is larger than the room goes alone", async (t) => {
+t.test("a command larger than the batch limit is sent on its own", async (t) => {
   const desk = new Desk();
   desk.submit("x".repeat(500));
   desk.submit("y");
@@ -51,7 +51,7 @@ t.test("a single command that is larger than the room goes alone", async (t) => 
   t.same(desk.pack({ commands: 10, bytes: 100 }).requests, [2]);
 });
 
-t.test("the parts of a command go together, whatever the room, and again under the same tag", async (t) => {
+t.test("a command's parts are sent together regardless of size, and retried under the same tag", async (t) => {
   const desk = new Desk();
   desk.submit("a");
   const part = (machine: number, text: string) => ({ machine, payload: new TextEncoder().encode(text) });
@@ -90,7 +90,7 @@ t.test("the low-water mark stops at the oldest request that still waits", async 
   t.equal(desk.pack().lowWater, 4);
 });
 
-t.test("a waiter is called once, whatever follows", async (t) => {
+t.test("a waiter is called exactly once", async (t) => {
   const desk = new Desk();
   desk.submit("a");
   const { attempt } = desk.pack();
@@ -104,7 +104,7 @@ t.test("a waiter is called once, whatever follows", async (t) => {
   t.equal(desk.proposals.hasQueued, false);
 });
 
-t.test("a refused attempt is certain: refused each time, a command ends as not executed", async (t) => {
+t.test("a command whose every attempt is rejected fails as not executed", async (t) => {
   const desk = new Desk();
   desk.submit("a", 500);
   desk.proposals.refused(desk.pack().attempt);
@@ -113,7 +113,7 @@ t.test("a refused attempt is certain: refused each time, a command ends as not e
   t.same(desk.calls, ["a: NOT_EXECUTED"]);
 });
 
-t.test("one attempt of unknown fate makes the outcome unknown, whatever is refused later", async (t) => {
+t.test("one attempt with an unknown outcome makes the result unknown, despite later rejections", async (t) => {
   const desk = new Desk();
   desk.submit("a", 500);
   desk.pack();
@@ -127,7 +127,7 @@ t.test("one attempt of unknown fate makes the outcome unknown, whatever is refus
   t.same(desk.calls, ["a: OUTCOME_UNKNOWN"]);
 });
 
-t.test("a refusal that comes twice, or of an attempt that was repeated meanwhile, changes nothing", async (t) => {
+t.test("a duplicate rejection, or one for an attempt already retried, changes nothing", async (t) => {
   const desk = new Desk();
   desk.submit("a", 500);
   const first = desk.pack();
@@ -142,7 +142,7 @@ t.test("a refusal that comes twice, or of an attempt that was repeated meanwhile
   t.same(desk.calls, ["a: OUTCOME_UNKNOWN"]);
 });
 
-t.test("of a refused attempt, what was never tried otherwise ends, and the rest goes again", async (t) => {
+t.test("when an attempt is rejected, commands with no other attempt fail and the rest are retried", async (t) => {
   const desk = new Desk();
   desk.submit("old");
   desk.pack();
@@ -153,7 +153,7 @@ t.test("of a refused attempt, what was never tried otherwise ends, and the rest 
   t.same(desk.pack().requests, [1]);
 });
 
-t.test("what is not answered for long goes again, each time after twice as long", async (t) => {
+t.test("unanswered commands are retried with exponential backoff", async (t) => {
   const desk = new Desk();
   desk.submit("a", 100_000);
   desk.pack(ROOM, 0);
@@ -169,7 +169,7 @@ t.test("what is not answered for long goes again, each time after twice as long"
   t.same(desk.pack(ROOM, 3000).requests, [1]);
 });
 
-t.test("what waited when its session was closed gets a new number, and its fate is certain again", async (t) => {
+t.test("a command pending when its session closed is renumbered, and its outcome is certain again", async (t) => {
   const desk = new Desk();
   for (const name of ["a", "b"]) desk.submit(name, 500);
   desk.pack();
@@ -181,7 +181,7 @@ t.test("what waited when its session was closed gets a new number, and its fate 
   t.same(desk.calls, ["a: one", "b: NOT_EXECUTED"]);
 });
 
-t.test("a long time without a leader does not close the node: numbers of finished requests are given up", async (t) => {
+t.test("a long leaderless period doesn't block the node, because finished request numbers are released", async (t) => {
   const desk = new Desk();
   const burst = LIMITS.waitersMax;
   for (let submitted = 0; submitted < LIMITS.requestSpanMax + burst; submitted += burst) {
@@ -196,7 +196,7 @@ t.test("a long time without a leader does not close the node: numbers of finishe
 });
 
 t.test(
-  "beyond its limits a node refuses: too many waiters, or one that holds the mark back for too long",
+  "a node rejects commands with too many waiters, or one that holds back the low-water mark too long",
   async (t) => {
     const desk = new Desk();
     for (let place = 0; place < LIMITS.waitersMax; place++) desk.submit("x");
@@ -215,7 +215,7 @@ t.test(
   },
 );
 
-t.test("a waiter that asks again at once is not asked in the same round", async (t) => {
+t.test("a waiter that resubmits immediately isn't handled in the same round", async (t) => {
   const desk = new Desk();
   const ended: FailureCode[] = [];
   let again = 3;
@@ -234,7 +234,7 @@ t.test("a waiter that asks again at once is not asked in the same round", async 
   t.equal(ended.length, 2);
 });
 
-t.test("of thousands of attempts refused with thirty thousand waiting, none is lost", async (t) => {
+t.test("no command is lost when thousands of attempts are rejected with 30,000 pending", async (t) => {
   const desk = new Desk();
   const attempts: number[] = [];
   for (let place = 0; place < 30_000; place++) {
@@ -245,7 +245,7 @@ t.test("of thousands of attempts refused with thirty thousand waiting, none is l
   t.equal(desk.pack({ commands: 100_000, bytes: 10_000_000 }).requests.length, 30_000);
 });
 
-t.test("what was passed over with a snapshot is answered, goes again, or is said to be unknown", async (t) => {
+t.test("commands covered by a snapshot are answered, retried or reported as unknown", async (t) => {
   const desk = new Desk();
   for (const name of ["acted", "open", "closed"]) desk.submit(name, 500);
   desk.pack();
@@ -258,7 +258,7 @@ t.test("what was passed over with a snapshot is answered, goes again, or is said
   t.same(desk.pack().requests, [2, 4], "under their tags: the session is asked next whether it is open");
 });
 
-t.test("what certainly did not act waits on for the next session, when its own was closed meanwhile", async (t) => {
+t.test("a command that certainly didn't execute waits for the next session if its own was closed", async (t) => {
   const desk = new Desk();
   desk.submit("refused", 500);
   desk.proposals.refused(desk.pack().attempt);
@@ -269,7 +269,7 @@ t.test("what certainly did not act waits on for the next session, when its own w
   t.same(desk.pack().requests, [3, 4]);
 });
 
-t.test("what ended at its deadline is not kept in the queue: without a leader nobody ever packs", async (t) => {
+t.test("expired commands leave the queue even when there is no leader", async (t) => {
   const desk = new Desk();
   desk.submit("late", 100);
   desk.submit("later", 300);

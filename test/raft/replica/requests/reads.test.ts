@@ -19,7 +19,7 @@ class Desk {
   }
 }
 
-t.test("what is asked in one turn shares one read index, and waits until it is applied", async (t) => {
+t.test("reads from one turn share a read index and wait until it is applied", async (t) => {
   const both = new Desk();
   t.equal(both.reads.nextAsk(0), undefined);
   both.add("a");
@@ -34,7 +34,7 @@ t.test("what is asked in one turn shares one read index, and waits until it is a
   t.equal(both.reads.count, 0);
 });
 
-t.test("an answer counts for what was asked before it, never for what came later", async (t) => {
+t.test("a read index only serves reads made before it was requested", async (t) => {
   const desk = new Desk();
   desk.add("a");
   const first = desk.reads.nextAsk(0) ?? 0;
@@ -47,7 +47,7 @@ t.test("an answer counts for what was asked before it, never for what came later
   t.equal(desk.reads.count, 1);
 });
 
-t.test("a refused read is asked again, but not in every turn", async (t) => {
+t.test("a rejected read is retried, but not on every turn", async (t) => {
   const desk = new Desk();
   desk.add("a");
   const first = desk.reads.nextAsk(0) ?? 0;
@@ -59,7 +59,7 @@ t.test("a refused read is asked again, but not in every turn", async (t) => {
   t.equal(desk.reads.nextAsk(301), first + 2, "at once when a leader is known");
 });
 
-t.test("an answer that is lost is asked for again, and an answer to the first asking counts no more", async (t) => {
+t.test("a read whose reply is lost is retried, and a late reply to the first attempt is ignored", async (t) => {
   const desk = new Desk();
   desk.add("a");
   const first = desk.reads.nextAsk(0) ?? 0;
@@ -75,7 +75,7 @@ t.test("an answer that is lost is asked for again, and an answer to the first as
   t.same(desk.calls, ["a: ready"]);
 });
 
-t.test("wherever a read waits, its deadline ends it, once", async (t) => {
+t.test("a read times out exactly once, at whichever stage it is waiting", async (t) => {
   const desk = new Desk();
   desk.add("confirmed", 500);
   desk.reads.outcome({ readId: desk.reads.nextAsk(0) ?? 0, kind: "ready", readIndex: 9 }, 0);
@@ -92,7 +92,7 @@ t.test("wherever a read waits, its deadline ends it, once", async (t) => {
   t.equal(desk.reads.count, 0);
 });
 
-t.test("a reader that asks again as its read ends is not lost", async (t) => {
+t.test("a read started from another read's callback is not lost", async (t) => {
   const reads = new Reads({ retryMs: 300, firstId: FIRST });
   const calls: string[] = [];
   reads.add(

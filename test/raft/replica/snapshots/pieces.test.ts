@@ -3,7 +3,7 @@ import { ChunkJoiner, splitChunk } from "../../../../src/raft/replica/snapshots/
 import { Random } from "../../../simulation/engine/random.js";
 import { aFollower, clusterOf, fetched } from "../harness/lagging-node.js";
 
-t.test("chunks of any size are joined to what was split", async (t) => {
+t.test("chunks of any size are reassembled to the original", async (t) => {
   const random = new Random(1, "pieces");
   const joiner = new ChunkJoiner();
   const sizes = [9, 65_536, 65_537, 131_072, ...Array.from({ length: 30 }, () => random.integer(9, 400_000))];
@@ -15,7 +15,7 @@ t.test("chunks of any size are joined to what was split", async (t) => {
   t.same(wrong, []);
 });
 
-t.test("pieces that break off or never end are damage", async (t) => {
+t.test("truncated or endless pieces are reported as corruption", async (t) => {
   const [first = Buffer.of()] = splitChunk(Buffer.alloc(100_000));
   const broken = new ChunkJoiner();
   broken.take(first);

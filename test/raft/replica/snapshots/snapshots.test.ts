@@ -31,7 +31,7 @@ t.test("a node that was away past compaction fetches a snapshot and catches up u
   }
 });
 
-t.test("the leader dies while it sends a snapshot: the next one sends its own", async (t) => {
+t.test("if the leader dies while sending a snapshot, the next leader sends its own", async (t) => {
   const cluster = await clusterOf(5, SLOW);
   const away = aFollower(cluster);
   const load = new Load(cluster, LARGE_LINES);
@@ -55,35 +55,32 @@ t.test("the leader dies while it sends a snapshot: the next one sends its own", 
   t.equal(load.violation(), undefined);
 });
 
-t.test(
-  "the leader stands still while it sends a snapshot: the next one does not wait for it (seed 100198)",
-  async (t) => {
-    const cluster = await clusterOf(3, SLOW);
-    const away = aFollower(cluster);
-    const load = new Load(cluster, LARGE_LINES);
-    await away.crash();
-    load.run(
-      cluster.nodes.filter((node) => node !== away),
-      300,
-    );
-    load.untilAnswered();
-    await away.start();
-    cluster.time.until(() => isFetching(away));
-    const { leader } = cluster;
-    load.run([leader], 20);
-    load.untilAnswered();
-    t.ok(isFetching(away), "it is on its way");
-    leader.time.pause();
-    // Without the one that was away the other has no majority: it has to come in before anything can be drawn.
-    cluster.time.until(() => fetched(away) === 1, LIMITS.snapshotStallMs / 2);
-    t.ok(away.snapshots.some(({ peer, failure }) => peer === leader.id && failure !== undefined));
-    leader.time.resume();
-    cluster.untilReady();
-    t.equal(load.violation(), undefined);
-  },
-);
+t.test("if the leader stalls while sending a snapshot, the next leader doesn't wait (seed 100198)", async (t) => {
+  const cluster = await clusterOf(3, SLOW);
+  const away = aFollower(cluster);
+  const load = new Load(cluster, LARGE_LINES);
+  await away.crash();
+  load.run(
+    cluster.nodes.filter((node) => node !== away),
+    300,
+  );
+  load.untilAnswered();
+  await away.start();
+  cluster.time.until(() => isFetching(away));
+  const { leader } = cluster;
+  load.run([leader], 20);
+  load.untilAnswered();
+  t.ok(isFetching(away), "it is on its way");
+  leader.time.pause();
+  // Without the one that was away the other has no majority: it has to come in before anything can be drawn.
+  cluster.time.until(() => fetched(away) === 1, LIMITS.snapshotStallMs / 2);
+  t.ok(away.snapshots.some(({ peer, failure }) => peer === leader.id && failure !== undefined));
+  leader.time.resume();
+  cluster.untilReady();
+  t.equal(load.violation(), undefined);
+});
 
-t.test("members change while a snapshot is on its way; the joiner dies under it, and comes back", async (t) => {
+t.test("a joiner recovers from a crash and a membership change during its snapshot transfer", async (t) => {
   const cluster = await clusterOf(3, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   const founders = [...cluster.nodes];
@@ -146,7 +143,7 @@ t.test("two snapshots are sent at once, others wait for their turn", async (t) =
   t.equal(load.violation(), undefined);
 });
 
-t.test("a snapshot that nobody takes any more ends by itself, and its place is free again", async (t) => {
+t.test("an abandoned snapshot transfer ends by itself and frees its slot", async (t) => {
   const cluster = await clusterOf(3, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   load.run(cluster.nodes, 300);
@@ -171,7 +168,7 @@ t.test("a snapshot that nobody takes any more ends by itself, and its place is f
   t.equal(leader.snapshots.length, 3);
 });
 
-t.test("stopping ends what is on its way, on either side, and leaves nothing behind", async (t) => {
+t.test("stopping either side cancels a snapshot transfer and cleans up", async (t) => {
   for (const side of ["sender", "receiver"] as const) {
     const cluster = await clusterOf(3, SLOW);
     const load = new Load(cluster, LARGE_LINES);
@@ -200,7 +197,7 @@ t.test("stopping ends what is on its way, on either side, and leaves nothing beh
   }
 });
 
-t.test("parts of a snapshot that get lost only cost time", async (t) => {
+t.test("lost snapshot chunks only delay the transfer", async (t) => {
   const cluster = await clusterOf(3, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   const away = aFollower(cluster);
@@ -227,7 +224,7 @@ t.test("parts of a snapshot that get lost only cost time", async (t) => {
   t.equal(load.violation(), undefined);
 });
 
-t.test("who is slow to catch up behind its snapshot needs no other: the log waits for it, up to a limit", async (t) => {
+t.test("the log is kept, up to a limit, for a node that is slow to catch up after a snapshot", async (t) => {
   const entriesMax = 1200;
   const cluster = await clusterOf(3, {
     logEntriesMax: entriesMax,
@@ -278,7 +275,7 @@ t.test("a node that cannot fetch its snapshot does not fill the log with registr
   cluster.untilReady();
 });
 
-t.test("a store whose id is given to another during a write still records that, and stops when told to", async (t) => {
+t.test("a store whose id is reassigned during a write still records that, and stops on request", async (t) => {
   const cluster = await clusterOf(3, {});
   const node = aFollower(cluster);
   const core = node.replica?.core;

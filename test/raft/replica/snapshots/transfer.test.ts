@@ -92,7 +92,7 @@ function chunks(header = HEADER): [Uint8Array, Uint8Array, Uint8Array] {
   return [encoder.header(header), encoder.rows(ROWS), encoder.end()];
 }
 
-t.test("a whole snapshot is built, and told once", async (t) => {
+t.test("a complete snapshot is built and reported once", async (t) => {
   const receiving = new Receiving().give(...chunks());
   receiving.sink.ended(undefined);
   receiving.sink.ended(undefined);
@@ -105,7 +105,7 @@ t.test("a whole snapshot is built, and told once", async (t) => {
   t.equal(receiving.isCancelled, false);
 });
 
-t.test("what is of another cluster, too old, or known already is not let in", async (t) => {
+t.test("a snapshot that is from another cluster, too old or already known is rejected", async (t) => {
   const other = new Receiving({ clusterId: "c2" }).give(chunks()[0]);
   t.match(other.outcomes, [/it is of cluster c1, and this node belongs to c2/]);
   t.equal(other.isCancelled, true);
@@ -132,7 +132,7 @@ t.test("a damaged, reordered or cut snapshot is refused", async (t) => {
   t.match(lost.outcomes, ["the connection broke"]);
 });
 
-t.test("a disk that refuses ends it, at any point", async (t) => {
+t.test("a disk error at any point ends the snapshot transfer", async (t) => {
   const receiving = new Receiving();
   receiving.builder.failure = new Failure("WRITE_FAILED", "no space left");
   receiving.give(...chunks());
@@ -144,7 +144,7 @@ t.test("a disk that refuses ends it, at any point", async (t) => {
   t.same(late.outcomes, ["no space left"]);
 });
 
-t.test("silence of the sender ends it, slowness of this node does not", async (t) => {
+t.test("a snapshot transfer times out on a silent sender, but not on a slow receiver", async (t) => {
   const receiving = new Receiving();
   receiving.now = 14_000;
   receiving.transfer.endIfStalled(receiving.now);

@@ -5,7 +5,7 @@ import { Load } from "../harness/load.js";
 // Commands and reads that are pending when a snapshot replaces entries.
 
 t.test(
-  "what a node waited for while it was away is answered from the snapshot, or goes again and acts once",
+  "commands pending while a node was offline are answered from the snapshot or retried, and run once",
   async (t) => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = await clusterOf(3, SMALL, seed);
@@ -42,7 +42,7 @@ t.test(
 );
 
 t.test(
-  "a session closed while its node was away: what may have acted ends as unknown, and never acts twice",
+  "if a session closed while its node was offline, doubtful commands end as unknown and never run twice",
   async (t) => {
     const cluster = await clusterOf(3, SMALL);
     const away = aFollower(cluster);
@@ -71,42 +71,39 @@ t.test(
   },
 );
 
-t.test(
-  "whenever a node dies while it installs a snapshot, it comes back with the old state or the new one",
-  async (t) => {
-    let diedInstalled = 0;
-    let diedBefore = 0;
-    for (let moment = 0; moment < 40; moment++) {
-      const cluster = await clusterOf(3, SMALL);
-      const away = aFollower(cluster);
-      const others = cluster.nodes.filter((node) => node !== away);
-      const load = new Load(cluster);
-      await away.crash();
-      load.run(others, 200);
-      load.untilAnswered();
-      await away.start();
-      const appliedBefore = away.replica?.appliedIndex ?? 0;
-      cluster.time.until(() => isFetching(away));
-      cluster.time.advance(moment * 0.15);
-      await away.crash(moment % 2 === 0 ? "durable" : "lost");
-      await away.start();
-      const appliedAfter = away.replica?.appliedIndex ?? 0;
-      if (appliedAfter > appliedBefore) diedInstalled++;
-      else {
-        diedBefore++;
-        t.equal(appliedAfter, appliedBefore, "the old state, as it was");
-      }
-      cluster.untilReady();
-      load.run(cluster.nodes, 10);
-      load.untilAnswered();
-      t.equal(load.violation(), undefined);
-      t.equal(away.stateDisks.generations.length, 1, "nothing is left over");
+t.test("a crash during a snapshot install leaves either the old state or the new one", async (t) => {
+  let diedInstalled = 0;
+  let diedBefore = 0;
+  for (let moment = 0; moment < 40; moment++) {
+    const cluster = await clusterOf(3, SMALL);
+    const away = aFollower(cluster);
+    const others = cluster.nodes.filter((node) => node !== away);
+    const load = new Load(cluster);
+    await away.crash();
+    load.run(others, 200);
+    load.untilAnswered();
+    await away.start();
+    const appliedBefore = away.replica?.appliedIndex ?? 0;
+    cluster.time.until(() => isFetching(away));
+    cluster.time.advance(moment * 0.15);
+    await away.crash(moment % 2 === 0 ? "durable" : "lost");
+    await away.start();
+    const appliedAfter = away.replica?.appliedIndex ?? 0;
+    if (appliedAfter > appliedBefore) diedInstalled++;
+    else {
+      diedBefore++;
+      t.equal(appliedAfter, appliedBefore, "the old state, as it was");
     }
-    t.ok(diedInstalled > 5 && diedBefore > 5, `${diedBefore} died before the switch, ${diedInstalled} after`);
-  },
-);
+    cluster.untilReady();
+    load.run(cluster.nodes, 10);
+    load.untilAnswered();
+    t.equal(load.violation(), undefined);
+    t.equal(away.stateDisks.generations.length, 1, "nothing is left over");
+  }
+  t.ok(diedInstalled > 5 && diedBefore > 5, `${diedBefore} died before the switch, ${diedInstalled} after`);
+});
 
-t.test("a node that is told to stop while a snapshot is put in force stops with the new state", async (t) => {
+t.test("a node stopped during a snapshot install shuts down with the new state", async (t) => {
   const cluster = await clusterOf(3, SMALL);
   const load = new Load(cluster);
   const away = aFollower(cluster);

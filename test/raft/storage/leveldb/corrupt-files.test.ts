@@ -26,31 +26,25 @@ async function sample(t: Test, harm: Harm, count: number): Promise<readonly Dama
   return outcomes;
 }
 
-t.test(
-  "a flipped bit in any file ends in the same content, a refusal, or the loss of the very last write",
-  async (t) => {
-    const outcomes = await sample(t, "flip", COUNT);
-    for (const { result, lost, file } of outcomes) {
-      if (result !== "shortened") continue;
-      t.match(file, /\.log$/, "only where a torn write would look the same");
-      t.equal(lost, 1, "and only that one write");
-    }
-    t.ok(outcomes.some(({ result }) => result === "refused"));
-  },
-);
+t.test("a flipped bit in any file is harmless, is rejected, or loses only the last write", async (t) => {
+  const outcomes = await sample(t, "flip", COUNT);
+  for (const { result, lost, file } of outcomes) {
+    if (result !== "shortened") continue;
+    t.match(file, /\.log$/, "only where a torn write would look the same");
+    t.equal(lost, 1, "and only that one write");
+  }
+  t.ok(outcomes.some(({ result }) => result === "refused"));
+});
 
-t.test(
-  "a file that is cut short anywhere ends in a refusal, or in what the store held at an earlier write",
-  async (t) => {
-    const outcomes = await sample(t, "truncate", Math.ceil(COUNT / 2));
-    for (const { result, file } of outcomes) {
-      if (result === "shortened")
-        t.match(file, /\.log$/, "LevelDB's write-ahead log just ends: the replica compares it with the state");
-    }
-  },
-);
+t.test("a truncated file is rejected, or yields the store's content at an earlier write", async (t) => {
+  const outcomes = await sample(t, "truncate", Math.ceil(COUNT / 2));
+  for (const { result, file } of outcomes) {
+    if (result === "shortened")
+      t.match(file, /\.log$/, "LevelDB's write-ahead log just ends: the replica compares it with the state");
+  }
+});
 
-t.test("a file that is gone ends in a refusal, unless it is one that nothing is lost with", async (t) => {
+t.test("a missing file is rejected unless no data is lost with it", async (t) => {
   const outcomes = await sample(t, "remove", Math.ceil(COUNT / 3));
   for (const { result, file } of outcomes) {
     if (result === "same") t.match(file, /^LO(CK|G)/, "LevelDB's lock and its own diary");

@@ -52,92 +52,89 @@ async function refusal(directory: string) {
 
 const BODY_AT = 22;
 
-t.test(
-  "every kind of damage to a record stops the open, and the message names the entry and the way out",
-  async (t) => {
-    const cases: { what: string; says: RegExp; change: Parameters<typeof tamper>[1] }[] = [
-      {
-        what: "a flipped bit in the payload",
-        says: /entry 3 fails its checksum/,
-        change: (level) => flipBit(level, recordKey(3), BODY_AT),
+t.test("any damage to a record fails the open, with a message that names the entry and the fix", async (t) => {
+  const cases: { what: string; says: RegExp; change: Parameters<typeof tamper>[1] }[] = [
+    {
+      what: "a flipped bit in the payload",
+      says: /entry 3 fails its checksum/,
+      change: (level) => flipBit(level, recordKey(3), BODY_AT),
+    },
+    {
+      what: "a flipped bit in the framing",
+      says: /entry 4 fails its checksum/,
+      change: (level) => flipBit(level, recordKey(4), 11),
+    },
+    {
+      what: "a record cut short",
+      says: /entry 2 is cut short/,
+      change: async (level) => level.put(recordKey(2), (await stored(level, recordKey(2))).subarray(0, 10)),
+    },
+    {
+      what: "a hole",
+      says: /entry 3 is missing, though the row entry\/0+4 /,
+      change: (level) => level.del(recordKey(3)),
+    },
+    { what: "a missing first entry", says: /entry 1 is missing/, change: (level) => level.del(recordKey(1)) },
+    {
+      what: "a record beyond a gap",
+      says: /entry 6 is missing, though the row entry\/0+9 /,
+      change: (level) => level.put(recordKey(9), encodeRecord(command(9, 1), 0)),
+    },
+    {
+      what: "a lost end, though its head is there",
+      says: /ends at entry 4, though its last write ended at entry 5/,
+      change: (level) => level.del(recordKey(5)),
+    },
+    {
+      what: "an intact record that does not continue the one before it",
+      says: /entry 3 does not continue the entry 2 before it \(broken link\)/,
+      change: (level) => level.put(recordKey(3), encodeRecord(command(3, 1), 12345)),
+    },
+    {
+      what: "an intact last record that is another than was written",
+      says: /another entry 5 than its last write/,
+      change: async (level) => {
+        const link = (await stored(level, recordKey(5))).readUInt32BE(4);
+        await level.put(recordKey(5), encodeRecord(command(5, 1, "other"), link));
       },
-      {
-        what: "a flipped bit in the framing",
-        says: /entry 4 fails its checksum/,
-        change: (level) => flipBit(level, recordKey(4), 11),
-      },
-      {
-        what: "a record cut short",
-        says: /entry 2 is cut short/,
-        change: async (level) => level.put(recordKey(2), (await stored(level, recordKey(2))).subarray(0, 10)),
-      },
-      {
-        what: "a hole",
-        says: /entry 3 is missing, though the row entry\/0+4 /,
-        change: (level) => level.del(recordKey(3)),
-      },
-      { what: "a missing first entry", says: /entry 1 is missing/, change: (level) => level.del(recordKey(1)) },
-      {
-        what: "a record beyond a gap",
-        says: /entry 6 is missing, though the row entry\/0+9 /,
-        change: (level) => level.put(recordKey(9), encodeRecord(command(9, 1), 0)),
-      },
-      {
-        what: "a lost end, though its head is there",
-        says: /ends at entry 4, though its last write ended at entry 5/,
-        change: (level) => level.del(recordKey(5)),
-      },
-      {
-        what: "an intact record that does not continue the one before it",
-        says: /entry 3 does not continue the entry 2 before it \(broken link\)/,
-        change: (level) => level.put(recordKey(3), encodeRecord(command(3, 1), 12345)),
-      },
-      {
-        what: "an intact last record that is another than was written",
-        says: /another entry 5 than its last write/,
-        change: async (level) => {
-          const link = (await stored(level, recordKey(5))).readUInt32BE(4);
-          await level.put(recordKey(5), encodeRecord(command(5, 1, "other"), link));
-        },
-      },
-      {
-        what: "a record under another entry's key",
-        says: /entry 2 is really entry 3/,
-        change: async (level) => level.put(recordKey(2), await stored(level, recordKey(3))),
-      },
-      {
-        what: "a damaged hard state",
-        says: /hard state .*fails its checksum/,
-        change: (level) => flipBit(level, "head", 3),
-      },
-      { what: "a lost hard state", says: /hard state .*missing.*entry 5/, change: (level) => level.del("head") },
-      {
-        what: "a damaged base",
-        says: /base of the log fails its checksum/,
-        change: (level) => flipBit(level, "base", -1),
-      },
-      { what: "a lost base", says: /base of the log is missing/, change: (level) => level.del("base") },
-      { what: "a damaged identity", says: /identity .*damaged/, change: (level) => flipBit(level, "!identity", 8) },
-      { what: "a lost identity", says: /identity .*missing/, change: (level) => level.del("!identity") },
-    ];
-    const original = await closedLog(t);
-    for (const { what, says, change } of cases) {
-      const directory = `${original}-copy`;
-      await cp(original, directory, { recursive: true });
-      await tamper(directory, change);
-      const { code, message } = await refusal(directory);
-      t.equal(code, "DAMAGED", what);
-      t.match(message, says, what);
-      t.match(message, /rejoin the cluster/, "the way out");
-      await rm(directory, { recursive: true });
-    }
-    const store = await open(original);
-    t.equal(store.recovery.terms.length, 5, "the original opens");
-    await store.close();
-  },
-);
+    },
+    {
+      what: "a record under another entry's key",
+      says: /entry 2 is really entry 3/,
+      change: async (level) => level.put(recordKey(2), await stored(level, recordKey(3))),
+    },
+    {
+      what: "a damaged hard state",
+      says: /hard state .*fails its checksum/,
+      change: (level) => flipBit(level, "head", 3),
+    },
+    { what: "a lost hard state", says: /hard state .*missing.*entry 5/, change: (level) => level.del("head") },
+    {
+      what: "a damaged base",
+      says: /base of the log fails its checksum/,
+      change: (level) => flipBit(level, "base", -1),
+    },
+    { what: "a lost base", says: /base of the log is missing/, change: (level) => level.del("base") },
+    { what: "a damaged identity", says: /identity .*damaged/, change: (level) => flipBit(level, "!identity", 8) },
+    { what: "a lost identity", says: /identity .*missing/, change: (level) => level.del("!identity") },
+  ];
+  const original = await closedLog(t);
+  for (const { what, says, change } of cases) {
+    const directory = `${original}-copy`;
+    await cp(original, directory, { recursive: true });
+    await tamper(directory, change);
+    const { code, message } = await refusal(directory);
+    t.equal(code, "DAMAGED", what);
+    t.match(message, says, what);
+    t.match(message, /rejoin the cluster/, "the way out");
+    await rm(directory, { recursive: true });
+  }
+  const store = await open(original);
+  t.equal(store.recovery.terms.length, 5, "the original opens");
+  await store.close();
+});
 
-t.test("a log of another node is foreign, whatever else is in it", async (t) => {
+t.test("another node's log is rejected as foreign, whatever it contains", async (t) => {
   const directory = await closedLog(t);
   const other = openLevelLogStore({ directory, nodeId: 3, randomId: () => OTHER_STORE_ID });
   const { code, message } = await failureOf(other);
@@ -164,7 +161,7 @@ t.test("a directory that another process has open, or that a newer version wrote
   t.equal((await refusal(blocked)).code, "OPEN_FAILED");
 });
 
-t.test("a directory without LevelDB's own index of files is not taken for a new one", async (t) => {
+t.test("a directory without LevelDB's file index isn't mistaken for a new one", async (t) => {
   const directory = await closedLog(t);
   await rm(join(directory, "CURRENT"));
   const before = await readdir(directory);
@@ -189,7 +186,7 @@ t.test("LevelDB uses the options that it is given: one write-ahead log up to the
   await store.close();
 });
 
-t.test("a directory whose creation was cut off is still a new one", async (t) => {
+t.test("a directory whose creation was interrupted still counts as new", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
   const level = new Level(directory);
   await level.open();
@@ -231,7 +228,7 @@ t.test("a torn last write is dropped as a whole: the log ends before it", async 
   await again.close();
 });
 
-t.test("a write-ahead log that lost its middle, which LevelDB keeps quiet about, is damage", async (t) => {
+t.test("a gap in the write-ahead log, which LevelDB ignores, is reported as damage", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
   const store = await open(directory);
   await fillLog(store, 200, "x".repeat(1000));
@@ -248,7 +245,7 @@ t.test("a write-ahead log that lost its middle, which LevelDB keeps quiet about,
   t.match((await refusal(lost)).message, /Log entry \d+ is missing, though the row entry\/\d+ is there/);
 });
 
-t.test("a cut that was lost from the middle is told by every later write", async (t) => {
+t.test("a compaction lost from the middle of the log is revealed by every later write", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
   const store = await open(directory);
   await foundLog(store, FOUNDING);
@@ -266,7 +263,7 @@ t.test("a cut that was lost from the middle is told by every later write", async
   t.match(message, /base of the log is missing, or another one than the log's last write knew/);
 });
 
-t.test("records of the version before are read, and a later version's are not taken for damage", async (t) => {
+t.test("records of the previous version are read, and a later version's aren't mistaken for damage", async (t) => {
   const directory = await closedLog(t);
   const asBefore = async (level: Database, key: string, change: (body: Buffer) => Buffer) => {
     const body = change(Buffer.from(rowValue(await stored(level, key))));
@@ -313,7 +310,7 @@ t.test("a vote whose write was lost from the middle survives in the head of ever
   await again.close();
 });
 
-t.test("a read checks again: a record that changed since the open is damage", async (t) => {
+t.test("a read detects a record that was damaged after the store was opened", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
   const store = await open(directory);
   await writeLog(store, { hardState: { term: 1, votedFor: 1 }, entries: [] });

@@ -60,7 +60,7 @@ t.test("a damaged value is found by get and by scan, and the message names its k
   await store.close();
 });
 
-t.test("a value under another key than its own is damage", async (t) => {
+t.test("a value stored under the wrong key is reported as damage", async (t) => {
   const directory = await closedState(t);
   await tamper(directory, async (level) => level.put("b", await stored(level, "a")));
   const store = await open(directory);
@@ -77,7 +77,7 @@ t.test("a torn last checkpoint is dropped as a whole", async (t) => {
   await store.close();
 });
 
-t.test("a checkpoint lost from the middle, which LevelDB keeps quiet about, stops the open", async (t) => {
+t.test("a checkpoint lost from the middle, which LevelDB ignores, fails the open", async (t) => {
   const directory = await unclosedState(t, 300);
   await loseBatch(directory, 150);
   const { code, message } = await failureOf(open(directory));
@@ -85,7 +85,7 @@ t.test("a checkpoint lost from the middle, which LevelDB keeps quiet about, stop
   t.match(message, /State checkpoint \d+ was lost, though checkpoint \d+ is there/);
 });
 
-t.test("a page that ends before its range does still reports a block that could not be read", async (t) => {
+t.test("a page that ends before its range still reports an unreadable block", async (t) => {
   const directory = join(await temporaryDirectory(t), "state");
   const store = await open(directory);
   for (let row = 0; row < 2000; row++) put(store, `row/${String(row).padStart(6, "0")}`, `${row * 7919}`.repeat(20));
@@ -99,7 +99,7 @@ t.test("a page that ends before its range does still reports a block that could 
   await damagedStore.close();
 });
 
-t.test("a damaged or missing marker of a checkpoint stops the open", async (t) => {
+t.test("a damaged or missing checkpoint marker fails the open", async (t) => {
   const missing = await closedState(t);
   await tamper(missing, (level) => level.del("!checkpoint/0000000000000002"));
   t.match((await failureOf(open(missing))).message, /checkpoint 2 was lost, though checkpoint 3 is there/);

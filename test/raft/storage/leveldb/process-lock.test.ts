@@ -21,7 +21,7 @@ async function othersGetIn(directory: string): Promise<boolean> {
   return stdout.trim() === "true";
 }
 
-t.test("a folder stays locked for others, whatever this process tries with it", async (t) => {
+t.test("a folder stays locked against other processes, whatever this process does with it", async (t) => {
   const directory = join(t.testdir(), "log");
   const disk = await LevelDisk.open({ directory, ...SIZES });
   await t.rejects(LevelDisk.open({ directory, ...SIZES }), /open in this process already/);
@@ -32,7 +32,7 @@ t.test("a folder stays locked for others, whatever this process tries with it", 
   t.ok(await othersGetIn(directory));
 });
 
-t.test("what a killed process left behind keeps nobody out", async (t) => {
+t.test("a lock left by a killed process blocks no other process", async (t) => {
   const directory = t.testdir();
   await writeFile(join(directory, "OPEN-0123456789abcdef"), "");
   const disk = await LevelDisk.open({ directory, ...SIZES });
@@ -42,7 +42,7 @@ t.test("what a killed process left behind keeps nobody out", async (t) => {
   t.equal(await claims(), 0);
 });
 
-t.test("the claim of another thread counts until that thread has ended", async (t) => {
+t.test("another thread's lock holds until that thread exits", async (t) => {
   const options = { directory: t.testdir(), ...SIZES };
   const program = `
     const { parentPort, workerData } = require("node:worker_threads");

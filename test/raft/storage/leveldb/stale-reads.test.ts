@@ -57,7 +57,7 @@ async function stateBeforeMerge(t: Test): Promise<string> {
   return directory;
 }
 
-t.test("a row that changed beside an open view is read as it was written last", async (t) => {
+t.test("a row changed while a view is open is read with its latest value", async (t) => {
   const directory = await stateBeforeMerge(t);
   const store = await open(directory);
   const view = store.openView();
@@ -99,7 +99,7 @@ async function misled(t: Test): Promise<string> {
   return directory;
 }
 
-t.test("a state of before, in which get finds an older value, is mended when it is opened", async (t) => {
+t.test("an old state in which get returns a stale value is repaired on open", async (t) => {
   // LevelDB merges when it likes, and so may mend it by itself before anybody looks.
   let directory = "";
   for (let attempt = 1, isMisled = false; !isMisled; attempt++) {

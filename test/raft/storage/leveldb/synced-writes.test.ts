@@ -7,7 +7,7 @@ import { fillLog, noNotice, STORE_ID, temporaryDirectory } from "../fixtures.js"
 
 // A process that is killed leaves its writes to the system. Only a power cut shows which of them were on the disk.
 
-t.test("a write is answered when it is on the disk itself: a power cut takes nothing back", async (t) => {
+t.test("a write is acknowledged only once it is synced, so it survives a power cut", async (t) => {
   const writes = t.capture(AbstractChainedBatch.prototype, "write", AbstractChainedBatch.prototype.write);
   const folder = await temporaryDirectory(t);
   const log = await openLevelLogStore({ directory: join(folder, "log"), nodeId: 1, randomId: () => STORE_ID });

@@ -88,19 +88,16 @@ t.test("every kind of element of a compressed block is read", (t) => {
   t.end();
 });
 
-t.test(
-  "a sound directory verifies: all of its tables, compressed indexes included, closed and while it is open",
-  async (t) => {
-    const directory = await tables(t);
-    const found = await verifyLevel(directory);
-    const names = (await readdir(directory)).filter((name) => name.endsWith(".ldb"));
-    t.equal(found.tables, names.length);
-    t.ok(found.tables >= 2 && found.bytes > 1_000_000, `${found.tables} tables, ${found.bytes} bytes`);
-    const level = await openLevel(directory);
-    t.ok((await verifyTables(directory, { pause: noPause })).tables >= 2);
-    await level.close();
-  },
-);
+t.test("an intact directory passes verification, open or closed, including compressed indexes", async (t) => {
+  const directory = await tables(t);
+  const found = await verifyLevel(directory);
+  const names = (await readdir(directory)).filter((name) => name.endsWith(".ldb"));
+  t.equal(found.tables, names.length);
+  t.ok(found.tables >= 2 && found.bytes > 1_000_000, `${found.tables} tables, ${found.bytes} bytes`);
+  const level = await openLevel(directory);
+  t.ok((await verifyTables(directory, { pause: noPause })).tables >= 2);
+  await level.close();
+});
 
 t.test("any flipped bit of a table is noticed, wherever it is", async (t) => {
   const table = await oneTable(await tables(t));
@@ -138,14 +135,14 @@ function tableWithIndexRow(value: readonly number[]): Buffer {
   return Buffer.concat([sealed(Buffer.alloc(8, 1)), sealed(restarts), sealed(index), footer]);
 }
 
-t.test("a row of the index holds the place of a block and nothing else", async (t) => {
+t.test("an index row holds a block handle and nothing else", async (t) => {
   const check = (table: Buffer) => [...checkTable(table)];
   t.same(check(tableWithIndexRow([0, 8])), []);
   t.throws(() => check(tableWithIndexRow([0, 8, 0])), { message: /no place of a block/ });
   t.throws(() => check(tableWithIndexRow([0])), Malformed);
 });
 
-t.test("a table that is damaged, cut, or gone while others have it open is told by name", async (t) => {
+t.test("a damaged, truncated or missing table of an open store is reported by name", async (t) => {
   const original = await tables(t);
   const [name = ""] = await tableNames(original);
   const cases: { what: RegExp; change: (file: string) => Promise<void> }[] = [
@@ -176,13 +173,13 @@ async function flipped(file: string, at: number): Promise<void> {
   await writeFile(file, bytes);
 }
 
-t.test("a table that a crash left behind half written, and that nothing names, is no damage", async (t) => {
+t.test("a half-written, unreferenced table left by a crash isn't reported as damage", async (t) => {
   const directory = await tables(t);
   await writeFile(join(directory, "999999.ldb"), "half a tab");
   await verifyLevel(directory);
 });
 
-t.test("tables may come and go while they are verified in the background; damage among them is found", async (t) => {
+t.test("background verification tolerates tables being added and removed, and still finds damage", async (t) => {
   const directory = await tables(t);
   const level = await openLevel(directory);
   const before = new Set(await tableNames(directory));
@@ -225,7 +222,7 @@ function sameRecords(found: readonly Buffer[], wanted: readonly Buffer[]): boole
   return found.length === wanted.length && found.every((record, i) => record.equals(wanted[i] ?? Buffer.alloc(0)));
 }
 
-t.test("damage before the last record is told apart from a torn last one, wherever it is", async () => {
+t.test("damage anywhere before the last record is distinguished from a torn last record", async () => {
   const sizes = fc.array(fc.oneof(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 30_000, max: 70_000 })), {
     minLength: 2,
     maxLength: 6,
@@ -261,7 +258,7 @@ function auditEntryOf(file: Buffer): number | "damaged" {
   }
 }
 
-t.test("a MANIFEST that holds nothing or something unknown is refused", (t) => {
+t.test("an empty or unrecognised MANIFEST is rejected", (t) => {
   t.throws(() => readManifest(Buffer.alloc(0)), Malformed);
   t.throws(() => readManifest(Buffer.from("not a manifest at all")), Malformed);
   t.throws(() => readManifest(recordLog([Buffer.from([99, 1])])), /a field \(99\)/);

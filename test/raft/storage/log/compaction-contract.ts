@@ -26,7 +26,7 @@ async function filled(place: LogPlace, count: number): Promise<LogStore> {
 const LATER = { ...FOUNDING, clusterId: "later" };
 
 function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
-  t.test("a cut removes what lies at or below it, keeps the tail, and says what is in force there", async (t) => {
+  t.test("compaction removes entries up to its index, keeps the tail, and records the configuration", async (t) => {
     const place = await makePlace(t);
     const store = await filled(place, 6);
     const base = { position: { index: 4, term: 1 }, configuration: LATER, keepsTail: true };
@@ -50,7 +50,7 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await third.close();
   });
 
-  t.test("a configuration below the cut is not recovered, one behind it is", async (t) => {
+  t.test("recovery finds a configuration after the compaction point, but not one before it", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     const body = { kind: "configuration", configuration: LATER } as const;
@@ -68,7 +68,7 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await again.close();
   });
 
-  t.test("everything can be cut, and the log goes on from there", async (t) => {
+  t.test("the whole log can be compacted, and appends continue from there", async (t) => {
     const place = await makePlace(t);
     const store = await filled(place, 3);
     await writeLog(store, {
@@ -92,7 +92,7 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await third.close();
   });
 
-  t.test("entries that are about to be cut are not read any more, those behind are", async (t) => {
+  t.test("entries about to be compacted can't be read, but later ones can", async (t) => {
     const store = await filled(await makePlace(t), 4);
     const base = { position: { index: 2, term: 1 }, configuration: FOUNDING, keepsTail: true };
     const writing = writeLog(store, { base, truncateFrom: 4, entries: [command(4, 1, "new")] });
@@ -104,7 +104,7 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await store.close();
   });
 
-  t.test("cuts that no correct core makes are broken invariants, and change nothing", async (t) => {
+  t.test("invalid compactions violate an invariant and change nothing", async (t) => {
     const place = await makePlace(t);
     const store = await filled(place, 5);
     await writeLog(store, {
@@ -154,7 +154,7 @@ function installing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await again.close();
   });
 
-  t.test("a snapshot beyond the end of the log, or of an empty store, begins it anew", async (t) => {
+  t.test("a snapshot beyond the end of the log, or in an empty store, starts a new log", async (t) => {
     for (const count of [0, 3]) {
       for (const keepsTail of [false, true]) {
         const place = await makePlace(t);
@@ -172,7 +172,7 @@ function installing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     }
   });
 
-  t.test("a snapshot that the log holds the position of keeps what follows, and switches the state", async (t) => {
+  t.test("a snapshot at a position in the log keeps later entries and switches the state", async (t) => {
     const place = await makePlace(t);
     const store = await filled(place, 5);
     const base = { position: { index: 3, term: 1 }, configuration: LATER, keepsTail: true, stateGeneration: 7 };

@@ -153,7 +153,7 @@ function truncating(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
 }
 
 function founding(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
-  t.test("the founding configuration is the base of the log for good", async (t) => {
+  t.test("the bootstrap configuration is stored permanently as the log's base", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     await writeLog(store, { hardState: { term: 0, votedFor: undefined }, entries: [] });
@@ -175,7 +175,7 @@ function founding(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
 }
 
 function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
-  t.test("a completion comes exactly once and never within the call; only one write is in flight", async (t) => {
+  t.test("a write completes exactly once and asynchronously, and only one is in flight", async (t) => {
     const store = await (await makePlace(t)).open();
     let completions = 0;
     const first = new Promise<void>((resolve) => {
@@ -196,7 +196,7 @@ function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await store.close();
   });
 
-  t.test("the next write may begin within the completion of the one before", async (t) => {
+  t.test("the next write may start in the previous write's callback", async (t) => {
     const store = await (await makePlace(t)).open();
     await new Promise<void>((resolve) => {
       store.write({ hardState: { term: 1, votedFor: 1 }, entries: [command(1, 1)] }, () => {
@@ -207,7 +207,7 @@ function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await store.close();
   });
 
-  t.test("writes that no correct core makes are broken invariants, and change nothing", async (t) => {
+  t.test("invalid writes violate an invariant and change nothing", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     const entries = [command(1, 2), command(2, 2)];
@@ -275,7 +275,7 @@ function reading(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await (await place.open(1)).close();
   });
 
-  t.test("two stores do not have one disk open at a time", async (t) => {
+  t.test("two stores can't open the same disk at once", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     await t.rejects(place.open());

@@ -179,7 +179,7 @@ const strict: Tester = {
 
 const randomId = () => STORE_ID;
 
-t.test("any sequence of writes and reopens leaves what an array would hold, in memory", async () => {
+t.test("the in-memory log matches an array after any sequence of writes and reopens", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
       const disk = new MemoryDisk();
@@ -189,7 +189,7 @@ t.test("any sequence of writes and reopens leaves what an array would hold, in m
   );
 });
 
-t.test("any sequence of writes and reopens leaves what an array would hold, on LevelDB", async (t) => {
+t.test("the LevelDB log matches an array after any sequence of writes and reopens", async (t) => {
   const parent = await temporaryDirectory(t);
   let run = 0;
   await fc.assert(
@@ -201,7 +201,7 @@ t.test("any sequence of writes and reopens leaves what an array would hold, on L
   );
 });
 
-t.test("after a crash the write in flight is there as a whole or not at all", async () => {
+t.test("after a crash, the in-flight write is either complete or absent", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 20 }), fc.boolean(), async (steps, durable) => {
       const disk = new MemoryDisk();

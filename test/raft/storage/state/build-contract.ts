@@ -55,7 +55,7 @@ function numbered(count: number, value: string): string[] {
 
 function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): void {
   t.test(
-    "a view is the last checkpoint, whole and in order, whatever is changed and checkpointed meanwhile",
+    "a view shows the last checkpoint, complete and in order, despite later changes and checkpoints",
     async (t) => {
       const store = await (await makePlace(t)).open(0);
       const rows = numbered(500, "old");
@@ -95,7 +95,7 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
   });
 
   t.test(
-    "a view is read one call at a time, never synchronously, not during a checkpoint, not after its end",
+    "a view is read asynchronously, one call at a time, and not during a checkpoint or after it ends",
     async (t) => {
       const store = await (await makePlace(t)).open(0);
       put(store, "a", "1");
@@ -127,7 +127,7 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
 }
 
 function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): void {
-  t.test("a state that is built aside shows nowhere before it is adopted", async (t) => {
+  t.test("a state under construction is invisible until it is adopted", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     put(store, "a", "old");
@@ -148,7 +148,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await again.close();
   });
 
-  t.test("an abandoned build is gone, and the next one begins empty, also over the leftovers of a crash", async (t) => {
+  t.test("an abandoned build is removed, and the next one starts empty, even after a crash", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     const first = await build(store, 1);
@@ -169,7 +169,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await store.close();
   });
 
-  t.test("a state that was not finished, or is another generation, or is not there, is never opened", async (t) => {
+  t.test("an unfinished, missing or wrong-generation state is never opened", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     put(store, "a", "old");
@@ -187,26 +187,23 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await (await place.open(0)).close();
   });
 
-  t.test(
-    "the first generation is not made anew where a later one is: a log that names it has lost its end",
-    async (t) => {
-      const place = await makePlace(t);
-      const store = await place.open(0);
-      const builder = await build(store, 1);
-      await add(builder, "a=1");
-      await finish(builder);
-      store.adopt(builder);
-      await store.close();
-      await (await place.open(1)).close();
-      const missing = await failureOf(place.open(0));
-      t.equal(missing.code, "DAMAGED");
-      t.match(missing.message, /generation 0, which the log names, is missing/);
-      t.same(await place.generations(), [1], "nothing is made, and nothing is removed");
-      await (await place.open(1)).close();
-    },
-  );
+  t.test("the first generation isn't recreated if a later one exists", async (t) => {
+    const place = await makePlace(t);
+    const store = await place.open(0);
+    const builder = await build(store, 1);
+    await add(builder, "a=1");
+    await finish(builder);
+    store.adopt(builder);
+    await store.close();
+    await (await place.open(1)).close();
+    const missing = await failureOf(place.open(0));
+    t.equal(missing.code, "DAMAGED");
+    t.match(missing.message, /generation 0, which the log names, is missing/);
+    t.same(await place.generations(), [1], "nothing is made, and nothing is removed");
+    await (await place.open(1)).close();
+  });
 
-  t.test("calls that no correct host makes are broken invariants", async (t) => {
+  t.test("misuse of the state store violates an invariant", async (t) => {
     const store = await (await makePlace(t)).open(0);
     t.throws(() => store.build(0, () => t.fail("never called")), InvariantViolation, "not a later generation");
     const builder = await build(store, 1);
@@ -240,7 +237,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
 }
 
 function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): void {
-  t.test("what was built is the store's content from the very call on, and the old state goes", async (t) => {
+  t.test("an adopted build becomes the store's content immediately, and the old state is removed", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     put(store, "a", "old");
@@ -277,7 +274,7 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await third.close();
   });
 
-  t.test("a page and a view that are under way end with the rows they began with", async (t) => {
+  t.test("a page or view in progress finishes with the rows it started with", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     const rows = numbered(300, "old");
@@ -298,26 +295,23 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     t.same(await place.generations(), [1]);
   });
 
-  t.test(
-    "a store that is closed right after an adoption, with a view open, removes the old state all the same",
-    async (t) => {
-      const place = await makePlace(t);
-      const store = await place.open(0);
-      put(store, "a", "1");
-      await checkpoint(store);
-      store.openView();
-      const builder = await build(store, 1);
-      await finish(builder);
-      store.adopt(builder);
-      store.build(2, () => {});
-      await store.close();
-      t.same(await place.generations(), [1, 2]);
-      const again = await place.open(1);
-      t.same(await page(again), []);
-      await again.close();
-      t.same(await place.generations(), [1]);
-    },
-  );
+  t.test("a store closed right after an adoption, with a view open, still removes the old state", async (t) => {
+    const place = await makePlace(t);
+    const store = await place.open(0);
+    put(store, "a", "1");
+    await checkpoint(store);
+    store.openView();
+    const builder = await build(store, 1);
+    await finish(builder);
+    store.adopt(builder);
+    store.build(2, () => {});
+    await store.close();
+    t.same(await place.generations(), [1, 2]);
+    const again = await place.open(1);
+    t.same(await page(again), []);
+    await again.close();
+    t.same(await place.generations(), [1]);
+  });
 
   t.test("a large state is built in bounded batches and is whole", async (t) => {
     const place = await makePlace(t);

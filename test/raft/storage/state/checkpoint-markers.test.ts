@@ -6,7 +6,7 @@ function resumed(disk: MemoryDisk): CheckpointMarkers {
   return CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
 }
 
-t.test("markers are kept as long as a damaged write-ahead log could still take them, and no longer", (t) => {
+t.test("markers are kept only while a damaged write-ahead log could still lose them", (t) => {
   const disk = new MemoryDisk();
   const trail = resumed(disk);
   const bytes = TRAIL_BYTES / 32;
@@ -19,7 +19,7 @@ t.test("markers are kept as long as a damaged write-ahead log could still take t
   t.end();
 });
 
-t.test("after an open, which empties the write-ahead log, all markers but the newest go bit by bit", (t) => {
+t.test("after an open empties the write-ahead log, all but the newest marker are gradually removed", (t) => {
   const disk = new MemoryDisk();
   const before = resumed(disk);
   for (let checkpoint = 1; checkpoint <= 200; checkpoint++) disk.apply(before.advance(10));
@@ -33,7 +33,7 @@ t.test("after an open, which empties the write-ahead log, all markers but the ne
   t.end();
 });
 
-t.test("a lost batch is a hole, also when it would have removed markers", (t) => {
+t.test("a lost batch is detected as a gap, even if it would have removed markers", (t) => {
   const disk = new MemoryDisk();
   const trail = resumed(disk);
   for (let checkpoint = 1; checkpoint <= 100; checkpoint++) disk.apply(trail.advance(10));

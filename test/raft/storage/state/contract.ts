@@ -16,7 +16,7 @@ export function stateStoreContract(t: Test, makePlace: (t: Test) => Promise<Stat
 }
 
 function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
-  t.test("a change is read at once, and the newest one counts", async (t) => {
+  t.test("a change is readable at once, and the newest one wins", async (t) => {
     const store = await (await makePlace(t)).open();
     t.equal(store.get("a"), undefined);
     put(store, "a", "1");
@@ -30,7 +30,7 @@ function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     await store.close();
   });
 
-  t.test("a value that its owner changes after putting it is kept as it was", async (t) => {
+  t.test("mutating a value after put doesn't change what is stored", async (t) => {
     const store = await (await makePlace(t)).open();
     const value = Buffer.from("as it was");
     store.put("a", value);
@@ -41,7 +41,7 @@ function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     await store.close();
   });
 
-  t.test("the overlay's bytes are those of keys and newest values that no checkpoint has taken", async (t) => {
+  t.test("the overlay's size counts the keys and newest values that aren't checkpointed yet", async (t) => {
     const store = await (await makePlace(t)).open();
     t.equal(store.overlayBytes, 0);
     put(store, "key", "12345");
@@ -132,7 +132,7 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     await again.close();
   });
 
-  t.test("only one checkpoint is in flight, and its completion never comes within the call", async (t) => {
+  t.test("only one checkpoint is in flight, and it always completes asynchronously", async (t) => {
     const store = await (await makePlace(t)).open();
     put(store, "a", "1");
     let completions = 0;
@@ -150,7 +150,7 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     await store.close();
   });
 
-  t.test("a checkpoint of nothing completes as well, not within the call", async (t) => {
+  t.test("an empty checkpoint also completes asynchronously", async (t) => {
     const store = await (await makePlace(t)).open();
     let completed = false;
     const writing = new Promise<void>((resolve) => {
@@ -235,7 +235,7 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     await store.close();
   });
 
-  t.test("a page is as of the moment of the call", async (t) => {
+  t.test("a page reflects the state at the time of the call", async (t) => {
     const store = await (await makePlace(t)).open();
     put(store, "a", "old");
     put(store, "b", "old");
@@ -250,7 +250,7 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     await store.close();
   });
 
-  t.test("a page never comes within the call, and has a positive limit", async (t) => {
+  t.test("a page is always delivered asynchronously, and needs a positive limit", async (t) => {
     const store = await (await makePlace(t)).open();
     let delivered = false;
     const reading = new Promise<void>((resolve) => {

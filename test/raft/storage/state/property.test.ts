@@ -113,7 +113,7 @@ class Play {
   }
 }
 
-t.test("any sequence of changes, checkpoints, crashes and pages leaves what plain maps would hold", async () => {
+t.test("the store matches plain maps after any sequence of changes, checkpoints, crashes and pages", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
       const play = new Play();

@@ -36,7 +36,7 @@ async function written(disk: MemoryDisk, rows: Readonly<Record<string, string>>)
   await store.close();
 }
 
-t.test("a disk in memory misleads as LevelDB does, if a snapshot of it is held beside a write", async (t) => {
+t.test("the in-memory disk reproduces LevelDB's stale reads when a snapshot is held during a write", async (t) => {
   const disk = new MemoryDisk();
   const rows = { gte: "a", lt: "b" };
   disk.apply([{ type: "put", key: "a", value: Buffer.from("1") }]);
@@ -51,7 +51,7 @@ t.test("a disk in memory misleads as LevelDB does, if a snapshot of it is held b
   t.equal(textOf(disk.get("a")), "3", "and not the next write");
 });
 
-t.test("a state that such a snapshot may have harmed is written once more, and only once", async (t) => {
+t.test("a state that may have stale rows is rewritten exactly once", async (t) => {
   const disk = new MemoryDisk();
   await written(disk, { "m1/s/A": "1", "m1/s/B": "1" });
   disk.takeSnapshot();
@@ -68,7 +68,7 @@ t.test("a state that such a snapshot may have harmed is written once more, and o
   t.same(disk.rows(MARKER_RANGE).at(-1), checkpoints);
 });
 
-t.test("a state that an older version has written again meanwhile is written once more, too", async (t) => {
+t.test("a state that an older version has since written to is rewritten again", async (t) => {
   const disk = new MemoryDisk();
   await written(disk, { a: "1" });
   emptyNewestMarker(disk);
@@ -82,7 +82,7 @@ t.test("a state that an older version has written again meanwhile is written onc
   await store.close();
 });
 
-t.test("a large state is written in batches, and all of it again if that was interrupted", async (t) => {
+t.test("a large state is rewritten in batches, and from the start if interrupted", async (t) => {
   const disk = new MemoryDisk();
   const text = "x".repeat(1024 * 1024);
   await written(disk, { a: text, b: text, c: text, d: text, e: text });
@@ -99,7 +99,7 @@ t.test("a large state is written in batches, and all of it again if that was int
   t.equal(CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location).mayReadStale, false);
 });
 
-t.test("rows that change are written once more, and those that never did are not", (t) => {
+t.test("only mutable rows are rewritten", (t) => {
   const isRenewed = (key: string) => CHANGING_RANGES.some(({ gte, lt }) => key >= gte && key < lt);
   const series = newSeries("INV", "2026", "");
   const keyed = { prefix: "INV", operation: "draw", principal: "till", key: "order-1" } as const;
