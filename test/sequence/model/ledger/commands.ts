@@ -149,13 +149,13 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   for (const epoch of sequence.epochs) epoch.isForgotten ||= repeats && epoch.memory === series.memory;
   for (const form of sequence.forms.slice(0, -1)) form.isSuperseded ||= isNewSeries;
   sequence.wasForced ||= repeats;
-  if (startsOver && force) books.lostTexts.clear();
+  if (repeats) books.lostTexts.clear();
   if (startsOver) series = Object.assign(startSeries(sequence, target), { guard: newValue, floor: sequence.floor });
   else moveCounter(books, call, series, { oldValue, skipped });
   insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   expectSame(call, "old and new value", [result.oldValue, result.newValue], [oldValue, newValue]);
   // After force, the next number follows the new value, without a safety distance.
-  if (startsOver && force && books.safetyDistance > 0) {
+  if (repeats && books.safetyDistance > 0) {
     Object.assign(series, { restoredAt: call.level, firstAfterRestore: newValue + 1 });
   }
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);

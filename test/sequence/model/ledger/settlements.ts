@@ -11,12 +11,13 @@ import {
   isNewest,
   isValid,
   NEW_SERIES_LEVEL,
+  periodOf,
   type Reasons,
   type Series,
   same,
   type Ticket,
 } from "./books.js";
-import { daysBetween, includes, isDate } from "./calendar.js";
+import { daysBetween, daysOfPeriod, includes, isDate } from "./calendar.js";
 import { Key } from "./draws.js";
 import { admit, dateReasons, forgetDate, issueNext, rememberDate, scopeText, textsOf } from "./numbers.js";
 
@@ -66,6 +67,14 @@ function documentReasons(books: Books, call: Settling): Reasons {
   };
 }
 
+/** A released number stays a gap if the sequence has no such period now, or another counter may have had its text. */
+function isReusable({ counter, series: { sequence, period } }: Holding): boolean {
+  const { settings, datedYears, floor } = sequence;
+  const { first } = daysOfPeriod(period.replace(/-FY\d+$/, ""), settings);
+  const isAboveFloor = first > floor.lastDate || counter > floor.counter;
+  return settings.gapPolicy === "reuse" && periodOf(first, settings, datedYears) === period && isAboveFloor;
+}
+
 function settle(books: Books, call: Settling, holdings: readonly Holding[], ticket?: Ticket): void {
   const to = OUTCOMES[call.command.kind];
   const counters = (numbers: readonly { readonly counter: number }[]) => numbers.map(({ counter }) => counter).join();
@@ -87,7 +96,7 @@ function settle(books: Books, call: Settling, holdings: readonly Holding[], tick
     if (to !== "confirmed" && holding.state !== "released" && isAhead) forgetDate(holding.series, holding.date);
     holding.state = to;
     holding.changedBy = call;
-    holding.isReusable = holding.series.sequence.settings.gapPolicy === "reuse";
+    holding.isReusable = isReusable(holding);
   }
   if (ticket === undefined || changed.length === 0) return;
   books.giveToDocument(ticket.request.prefix, documentOf(call), { holdings, scope: scopeText(ticket.request.scope) });
