@@ -220,6 +220,14 @@ const SEQUENCE_STEPS = {
 const CLUSTER_STEPS = {
   rivalFormat: kind(1, { change: pick(...RIVAL_FORMATS), ifAbsent: pick(false), version }, configureOf),
   share: kind(1, { change: pick({ perTenant: true }), ifAbsent: pick(false), version }, configureOf),
+  importAgain: kind(1, { back: recent }, ({ back }, fields, scene) => {
+    const { prefix, provenance, scope, documentDate } = requestOf(fields, scene);
+    const { settings, version, holdings } = scene.books.sequenceOrNew(prefix);
+    const imported = holdings.filter(({ issuedBy }) => issuedBy === "takeOver");
+    // Without one so far, the counter below the start is free, even after draws.
+    const { counter = Math.max(0, settings.start - settings.step) } = newest(imported, back) ?? {};
+    return build.takeOver(prefix, counter, { provenance, scope, documentDate, expectedVersion: version });
+  }),
   startOver: kind(1, { back: recent, force: pick(false, false, true) }, ({ back, force }, fields, scene) => {
     const { prefix, provenance } = requestOf(fields, scene);
     const { series, scope } = newest(scene.books.sequenceOrNew(prefix).holdings, back) ?? {};
@@ -344,6 +352,7 @@ const textStep = (prefixes: readonly number[]): fc.Arbitrary<Step> =>
         rivalFormat: { ...CLUSTER_STEPS.rivalFormat, weight: 12 },
         startOver: { ...CLUSTER_STEPS.startOver, weight: 7 },
         share: { ...CLUSTER_STEPS.share, weight: 3 },
+        importAgain: { ...CLUSTER_STEPS.importAgain, weight: 5 },
         configure: { ...SEQUENCE_STEPS.configure, weight: 2 },
         void: { ...SEQUENCE_STEPS.void, weight: 5 },
         release: { ...SEQUENCE_STEPS.release, weight: 4 },
