@@ -195,6 +195,8 @@ const FILTERS = {
 
 /** Purposes that differ in one operation. */
 export const OPERATION_PURPOSES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  getSequence: { version: "An earlier version; default: the current one" },
+  getDefinition: { version: "An earlier version; default: the current one" },
   listRecords: FILTERS,
   listAllRecords: FILTERS,
   listEvents: { ...FILTERS, prefix: "Only this sequence", expand: "List every number of an event" },

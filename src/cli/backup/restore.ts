@@ -156,7 +156,8 @@ async function run(source: Source, node: FirstNode, options: RestoreOptions): Pr
 }
 
 function otherFolders({ replace, dataDir = "" }: RestoreOptions): readonly string[] {
-  const folders = new Set((typeof replace === "object" ? replace : []).map((folder) => resolve(folder)));
+  if (typeof replace !== "object") return [];
+  const folders = new Set(replace.map((folder) => resolve(folder)));
   if (dataDir !== "") folders.delete(resolve(dataDir));
   return [...folders];
 }

@@ -105,7 +105,8 @@ t.test("on LevelDB, numbering continues through a restore, a second loss and a r
   const lost = await openStores(target);
   const keeper = await planKeeperIn(target);
   const report = await recoverNewCluster(lost, { ...CLUSTER, clusterId: "decade", safetyDistance: 0 }, keeper);
-  t.match(report, { before: { configuration: { clusterId: "facade" } }, end: { index: end.index + 2 } });
+  // The leader's empty entry, the new configuration, a session, and the record of the predecessor.
+  t.match(report, { before: { configuration: { clusterId: "facade" } }, end: { index: end.index + 4 } });
   const { machine } = replicatedOf(lost);
   t.equal(machine.tables.series("SG", "", "")?.current, 1100);
   t.equal(machine.tables.series("PO", "", "")?.current, 101);

@@ -291,7 +291,8 @@ t.test("records of the previous version are read, and a later version's aren't m
     const { code, message } = await refusal(directory);
     t.equal(code, "OPEN_FAILED");
     t.match(message, /is of version 3 .* written by a newer version of Folio; this one reads up to version 2/);
-    await tamper(directory, (level) => asBefore(level, key, versioned(2)));
+    // The write above only replaced the head, so the base still has the layout of version 1.
+    await tamper(directory, (level) => asBefore(level, key, versioned(key === "base" ? 1 : 2)));
   }
 });
 
