@@ -51,8 +51,8 @@ x-not-for-nodes: &not-for-nodes
   FOLIO_GRAFANA_PASSWORD: ""
   FOLIO_KEEP_BACKUPS: ""
 
+# BACKUP_TO can also be s3://bucket/path. An empty value turns the archive off.
 x-archive: &archive
-  # Or s3://bucket/path. An empty value turns the archive off.
   BACKUP_TO: ${BACKUP_TO-/archive}
 
 # HOST and the ports are fixed, because .env may also be used for a node outside of a container.
