@@ -66,9 +66,11 @@ async function checkArchive(simulation: Simulation): Promise<void> {
   const { archive, queue } = simulation;
   if (archive === undefined) return;
   const leader = () => simulation.serving().find((node) => node.isLeader && archive.hasCaughtUp(node));
-  await simulation.runUntil(queue.nowMs + ARCHIVED_WITHIN_MS, () => leader() !== undefined);
+  // A new leader may need a full backup, which is throttled like any other snapshot.
+  const limitMs = Math.ceil(ARCHIVED_WITHIN_MS + transfersMs(simulation));
+  await simulation.runUntil(queue.nowMs + limitMs, () => leader() !== undefined);
   const sound = leader();
-  if (sound === undefined) simulation.report("archive", `it still lags ${ARCHIVED_WITHIN_MS} ms after all was healed`);
+  if (sound === undefined) simulation.report("archive", `it still lags ${limitMs} ms after all was healed`);
   else await archive.check(sound);
   await settle(simulation, LIVENESS_TIMEOUTS * 2 * simulation.plan.electionTimeoutMs);
 }
