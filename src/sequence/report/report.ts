@@ -1,6 +1,6 @@
 import { type CivilDate, civilFromDays } from "../definition/civil-date.js";
 import { dayText } from "../definition/closed-periods.js";
-import { indexFrom, type SlotRange, within } from "../state/slot-ranges.js";
+import { indexFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import { computeFigures, type Figures, type PeriodSeries, periodSeries, rangeFigures } from "./figures.js";
 import { type Change, LISTED_MAX, type PeriodRecords } from "./period-records.js";
 import { type ExportedRecord, readRanges, type SeriesName, seriesId, seriesName } from "./records.js";
@@ -10,11 +10,16 @@ export interface ReportLookups {
   /** Finds the latest draw of a counter. */
   number(series: SeriesName, counter: number): Promise<LookedUpNumber | undefined>;
   /** Lists all numbers that were drawn or imported, ascending. */
-  runs(series: SeriesName): Promise<readonly SlotRange[]>;
+  runs(series: SeriesName): Promise<readonly Run[]>;
   /** Lists the skipped numbers in a range between two runs, with the day that they count for. */
   skipped(series: SeriesName, range: SlotRange): Promise<readonly (SlotRange & { readonly day: number })[]>;
   /** Lists the counters that resets and imports moved over, ascending, including those between two steps. */
   passed(series: SeriesName): readonly SlotRange[];
+}
+
+interface Run extends SlotRange {
+  /** Imported without moving the counter. */
+  readonly isFill?: true;
 }
 
 export interface LookedUpNumber {
@@ -117,21 +122,27 @@ export class ReportWriter {
   }
 
   /** Accounts for every counter after `bounds.first` and up to `bounds.last` that isn't the period's own. */
-  async #listBetween(series: SeriesName, runs: readonly SlotRange[], bounds: { first: number; last: number }) {
+  async #listBetween(series: SeriesName, runs: readonly Run[], bounds: { first: number; last: number }) {
     const own = this.#series.get(seriesId(series))?.ranges ?? [];
     const start = indexFrom(runs, bounds.first);
+    const fills = leadingFills(runs);
+    const fillStep = fills.reduce((largest, { step }) => Math.max(largest, step), 1);
     for (const [place, run] of runs.slice(start, indexFrom(runs, bounds.last) + 1).entries()) {
       const before = place === 0 ? undefined : runs[start + place - 1];
       const hole = before && within({ ...run, first: before.last + run.step }, { first: 0, last: run.first - 1 });
-      for (const range of without(hole, own)) await this.#listUndrawn(series, range, run);
+      const shortestJump = start + place <= fills.length ? fillStep : 1;
+      for (const range of without(hole, own)) await this.#listUndrawn(series, range, run, shortestJump);
       for (const range of without(within(run, { first: bounds.first + 1, last: bounds.last }), own)) {
         if (this.#hasRoom(this.#otherPeriods)) this.#otherPeriods.push(await this.otherPeriod(series, range));
       }
     }
   }
 
-  /** @param next the run after the hole */
-  async #listUndrawn(series: SeriesName, hole: SlotRange, next: SlotRange): Promise<void> {
+  /**
+   * @param next the run after the hole
+   * @param shortestJump anything shorter is only the room between two steps of an import
+   */
+  async #listUndrawn(series: SeriesName, hole: SlotRange, next: SlotRange, shortestJump: number): Promise<void> {
     const skipped = await this.#lookups.skipped(series, hole);
     for (const range of skipped) {
       if (this.#hasRoom(this.#otherPeriods)) this.#otherPeriods.push(await this.otherPeriod(series, range, range.day));
@@ -140,6 +151,7 @@ export class ReportWriter {
     const room = within(hole, { first: 0, last: next.first - next.step });
     const passed = this.#lookups.passed(series).map((range) => ({ ...range, first: range.first - next.step + 1 }));
     for (const range of without(room, skipped).flatMap((part) => without(part, passed))) {
+      if (sizeOf(range) * range.step < shortestJump) continue;
       const jump = { ...series, ...rangeFigures(range), reason: JUMP_REASON };
       if (this.#hasRoom(this.#jumps)) this.#jumps.push({ ...jump, ...(await this.#undrawnTexts(jump)) });
     }
@@ -191,6 +203,12 @@ async function mapInTurn<Item, Mapped>(items: readonly Item[], map: (item: Item,
   const mapped: Mapped[] = [];
   for (const [place, item] of items.entries()) mapped.push(await map(item, place));
   return mapped;
+}
+
+/** The imports below the counter's first run. They record the hole after them in their own step, which may be larger. */
+function leadingFills(runs: readonly Run[]): readonly Run[] {
+  const end = runs.findIndex(({ isFill }) => isFill !== true);
+  return end < 0 ? runs : runs.slice(0, end);
 }
 
 export function drawnBefore(runs: readonly SlotRange[], counter: number): number | undefined {

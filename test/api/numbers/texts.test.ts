@@ -287,6 +287,22 @@ t.test("a report blames other settings only for a jump, not for the room between
   t.same((await get("/periods/INV/report?period=2026-11")).body["jumps"], []);
 });
 
+for (const { step, imported, skipped } of [
+  { step: 10, imported: 13, skipped: 0 },
+  { step: 2, imported: 9, skipped: 5 },
+  { step: 7, imported: 1, skipped: 2 },
+]) {
+  t.test(`a report finds no jump after an import with step ${step} below numbers with step 1`, async (t) => {
+    const { get, next, define, importing } = await start(t);
+    await define("N{SEQ}", { start: 20 });
+    t.equal(await next(), "N20");
+    await define("N{SEQ}", { step });
+    await importing([{ full_number: `N${imported}`, document_date: "2026-11-05" }]);
+    const { body } = await get("/periods/INV/report?period=2026-11");
+    t.same([body["total"], body["skipped"], body["jumps"]], [2, skipped, []]);
+  });
+}
+
 t.test("a larger step doesn't bring back a gap that a reset went back over", async (t) => {
   const { get, next, define, restart } = await start(t);
   await define("N{SEQ}");
