@@ -67,7 +67,6 @@ export interface Series {
   readonly period: string;
   readonly scopeKey: string;
   readonly epoch: number;
-  readonly days: Days;
   /** The newest life of each counter. */
   readonly slots: Map<number, Holding>;
   readonly imported: Set<number>;
@@ -399,8 +398,7 @@ export function findSeries(sequence: Sequence | undefined, period: string, scope
 }
 
 /** Starts a counter, or its next epoch. Epochs continue those of a deleted sequence. */
-export function startSeries(sequence: Sequence, name: Pick<Series, "period" | "scopeKey" | "days">): Series {
-  const { period, scopeKey, days } = name;
+export function startSeries(sequence: Sequence, { period, scopeKey }: Pick<Series, "period" | "scopeKey">): Series {
   const previous = findSeries(sequence, period, scopeKey);
   let last = previous;
   for (let { former } = sequence; former; former = former.former) last ??= findSeries(former, period, scopeKey);
@@ -409,7 +407,6 @@ export function startSeries(sequence: Sequence, name: Pick<Series, "period" | "s
     period,
     scopeKey,
     epoch: (last?.epoch ?? -1) + 1,
-    days,
     slots: new Map(),
     imported: new Set(),
     skipped: new Set(),

@@ -151,7 +151,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   sequence.wasForced ||= repeats;
   if (repeats) books.lostTexts.clear();
   if (startsOver) series = Object.assign(startSeries(sequence, target), { guard: newValue, floor: sequence.floor });
-  else moveCounter(books, call, series, { oldValue, skipped });
+  else moveCounter(books, call, series, { oldValue, skipped, days });
   insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   expectSame(call, "old and new value", [result.oldValue, result.newValue], [oldValue, newValue]);
   // After force, the next number follows the new value, without a safety distance.
@@ -189,7 +189,7 @@ function moveCounter(
   books: Books,
   call: Call<Reset>,
   series: Series,
-  { oldValue, skipped }: { readonly oldValue: number; readonly skipped: readonly number[] },
+  { oldValue, skipped, days }: { readonly oldValue: number; readonly skipped: readonly number[]; readonly days: Days },
 ): void {
   const { newValue } = call.command;
   const { sequence } = series;
@@ -212,7 +212,7 @@ function moveCounter(
     series.hasKnownGaps &&= !series.wasRelisted;
     firstSkipped.add(first);
   }
-  const date = resetDate(books, sequence, series.days);
+  const date = resetDate(books, sequence, days);
   const isBeforeFirst = series.runEnd === undefined && call.level >= 8;
   passOver(series, call, Math.max(oldValue + 1, isBeforeFirst ? (skipped[0] ?? newValue + 1) : 0), newValue, date);
   const added = skipped.filter((counter) => counter > oldValue);

@@ -196,7 +196,10 @@ export function planCorrection(books: Books, call: Pick<Call<CorrectDate>, "comm
         ...dateReasons(books, command, { sequence, date }, date),
         "CONFLICT: the old or the new day is closed": closedDays.has(holding.date) || closedDays.has(date),
         "VALIDATION_ERROR: its date is too far back": call.level >= NEW_SERIES_LEVEL && isFarBack(books, holding, date),
-        "CONFLICT: the date is in another period": !includes(holding.series.days, date),
+        "CONFLICT: the date is in another period": !includes(
+          daysOfPeriod(holding.series.period, holding.settings),
+          date,
+        ),
       }),
   };
   return { holding, must, may: named.may };
