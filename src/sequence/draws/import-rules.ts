@@ -46,7 +46,9 @@ export function importParts(state: SequenceState, old: ImportRequest, context: C
   const slots = { ...range, step: sequence.definition.step };
   const document =
     documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, context.rules);
-  const isAgreed = hasNumbers(document, place, range);
+  // After a new series, a document can still hold the same counters in an earlier epoch.
+  const isSameEpoch = !context.rules.newSeries || document?.epoch === found?.epoch;
+  const isAgreed = isSameEpoch && hasNumbers(document, place, range);
   if (found === undefined || (!context.rules.fills && !wereImported(state, found, range))) {
     return secondNumberProblem(old, document) ?? { known: [], skipped: [], unreached: slots };
   }

@@ -77,3 +77,14 @@ t.test("imported numbers of any date don't block chronological draws", (t) => {
   t.equal(world.number("INV"), "INV0003");
   t.end();
 });
+
+t.test("a document's numbers from before a new series don't vouch for the same counters in it", async (t) => {
+  const world = new World();
+  world.configured("A", { template: "OLD-{SEQ}" });
+  t.match(world.apply(takeOver("A", 1, { count: 3, documentRef: "x" })), { kind: "takenOver" });
+  world.configured("A", { template: "NEW-{SEQ}" });
+  world.reset("A", 0);
+  t.match(world.apply(takeOver("A", 1, { documentRef: "y", expectedVersion: 2 })), { kind: "takenOver" });
+  const again = takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
+  t.match(world.apply(again), { kind: "refused", code: "CONFLICT" }, "NEW-1 belongs to y");
+});
