@@ -13,6 +13,8 @@ const REST = new RestDriver();
 export interface LivesOptions {
   readonly seed: number;
   readonly count: number;
+  /** Start with this life of the seed; default: 0. */
+  readonly from?: number;
   /** Reduce a failing life to a few calls. */
   readonly shrinks: boolean;
   /** Called after each life that holds, but not while a failure is being shrunk. */
@@ -20,13 +22,19 @@ export interface LivesOptions {
 }
 
 /** Plays random lives. Returns the calls of the first that fails and what went wrong, or undefined if all hold. */
-export async function playLives({ seed, count, shrinks, onLife }: LivesOptions): Promise<string | undefined> {
+export async function playLives({ seed, count, from = 0, shrinks, onLife }: LivesOptions): Promise<string | undefined> {
   let failure: Failure | undefined;
   const property = fc.asyncProperty(lives(LEVELS), async (life) => {
     failure = await findFailure(life, onLife);
     return failure === undefined;
   });
-  const outcome = await fc.check(property, { seed, numRuns: count, unbiased: true, endOnFailure: true });
+  const outcome = await fc.check(property, {
+    seed,
+    path: String(from),
+    numRuns: count,
+    unbiased: true,
+    endOnFailure: true,
+  });
   if (failure === undefined) return outcome.failed ? String(outcome.errorInstance) : undefined;
   return (shrinks ? await shrink(failure) : failure).text;
 }
