@@ -241,15 +241,20 @@ export class Operators implements ClusterOperators {
   }
 
   /** Makes the changes in order, in a healed cluster. `done` gets the one that failed, if any. */
-  administer(requests: readonly ChangeMembersRequest[], done: (failed: string | undefined) => void): void {
+  administer(
+    requests: readonly ChangeMembersRequest[],
+    transfersMs: number,
+    done: (failed: string | undefined) => void,
+  ): void {
     const [request, ...others] = requests;
     if (request === undefined) done(undefined);
     else {
       const next = (reply: ChangeMembersReply | undefined) => {
-        if (reply?.outcome === "done") this.administer(others, done);
+        if (reply?.outcome === "done") this.administer(others, transfersMs, done);
         else done(`${describe(request)}: ${reply?.outcome ?? "no answer"} ${reply?.reason ?? ""}`);
       };
-      const endsAtMs = this.#world.queue.nowMs + HEALED_PATIENCE_MS;
+      // A node that is added again fetches a throttled snapshot, and shares that rate with the archive's full backups.
+      const endsAtMs = this.#world.queue.nowMs + HEALED_PATIENCE_MS + transfersMs;
       this.#attempt(request, { endsAtMs, isHealed: true, leader: undefined }, next);
     }
   }

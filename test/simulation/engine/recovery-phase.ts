@@ -305,7 +305,7 @@ async function administer(simulation: Simulation): Promise<void> {
     );
   }
   let isOver = false;
-  operators.administer(requests, (failed) => {
+  operators.administer(requests, transfersMs(simulation), (failed) => {
     isOver = true;
     if (failed !== undefined) simulation.report("liveness", `a healed cluster was asked in vain to ${failed}`);
   });
