@@ -73,7 +73,7 @@ await runFiles(files.map(compiledOf), {
 
 const notes: string[] = [];
 if (options.quick) notes.push(`--quick left out ${chosen.length - files.length} slow files.`);
-if (command.args.length === 0 && !options.long) notes.push("`npm run test:long` runs upgrades, chaos and endurance.");
+if (command.args.length === 0 && !options.long) notes.push("`npm run test:long` runs the slow tests in test/long.");
 process.stdout.write(describeRun(results, process.uptime(), notes));
 if (options.record) recordSlowFiles(results);
 process.exitCode = results.every(({ ok }) => ok) ? 0 : 1;

@@ -31,7 +31,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: npm test -- --quick
-      - run: npm test -- test/cluster/{crashes,backup}.test.ts
+      - run: npm test -- test/long/cluster/{crashes,backup}.test.ts
         shell: bash
 
   # More seeds than .ci/run has time for.
@@ -43,7 +43,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm run simulate -- --from 6 --seeds 2195 --jobs 2
-      - run: npm test -- test/raft/core/random-{run,reconfiguration}.test.ts test/raft/replica/random-membership.test.ts
+      - run: npm test -- test/raft/core/random-{run,reconfiguration}.test.ts test/long/raft/random-membership.test.ts
         shell: bash
         env: { FOLIO_RAFT_FIRST: 201, FOLIO_RAFT_SEEDS: 300, FOLIO_FIRST_LIFE: 11, FOLIO_LIVES: 10 }
 

@@ -1,0 +1,76 @@
+import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import t, { type Test } from "tap";
+import type { Call } from "../../../bench/chaos/history.js";
+import type { ChaosReport } from "../../../bench/chaos/page.js";
+import { SLOW_DISK_MS } from "../../../bench/chaos/schedule.js";
+import { isInstalled } from "../../../bench/child.js";
+
+const MAIN = fileURLToPath(new URL("../../../bench/chaos/main.js", import.meta.url));
+
+async function chaos(t: Test, line: string) {
+  const folder = t.testdir();
+  const outputs = ["page", "json", "history"].flatMap((name) => [`--${name}`, join(folder, name)]);
+  const options = [
+    "--seed",
+    "20",
+    "--clients",
+    "12",
+    "--rate",
+    "100",
+    "--target",
+    "leader",
+    ...line.split(" "),
+    ...outputs,
+  ];
+  const { code, output } = await new Promise<{ code: unknown; output: string }>((resolve) => {
+    execFile(
+      process.execPath,
+      [MAIN, ...options],
+      { env: { ...process.env, TMPDIR: folder } },
+      (error, stdout, stderr) => resolve({ code: error?.code ?? 0, output: stdout + stderr }),
+    );
+  });
+  const read = (name: string) => readFileSync(join(folder, name), "utf8");
+  const calls = read("history")
+    .split("\n")
+    .filter(Boolean)
+    .map((text) => JSON.parse(text) as Call);
+  return { code, output, calls, page: read("page"), report: JSON.parse(read("json") || "{}") as ChaosReport };
+}
+
+t.test("faults of the leader take effect, and every kind of call stays correct", async (t) => {
+  const { code, output, calls, report } = await chaos(t, "--seconds 19 --faults partition,slow-disk,clock,member");
+  t.equal(code, 0, output);
+  const { faults, leaders, checked } = report.systems[0] as ChaosReport["systems"][number];
+  t.equal(checked.calls, calls.length);
+  const successful = calls.filter(({ outcome }) => outcome === "ok");
+  t.equal(new Set(successful.map(({ op, protocol }) => `${op} ${protocol}`)).size, 10, "five calls over two protocols");
+  t.same(faults.map(({ kind }) => kind).sort(), ["clock", "member", "partition", "slow-disk"]);
+  for (const { kind, nodes, fromMs, toMs } of faults) {
+    const isSlowed = ({ start_us, end_us }: Call) =>
+      start_us > fromMs * 1000 && start_us < toMs * 1000 && end_us - start_us > SLOW_DISK_MS * 500;
+    const isReplaced = leaders.some((next) => next.fromMs > fromMs && next.node !== nodes[0]);
+    t.ok(kind === "slow-disk" ? successful.some(isSlowed) : isReplaced, `${kind} had an effect`);
+  }
+});
+
+t.test("a planted stale read fails a real run", async (t) => {
+  const { code, output, page } = await chaos(t, "--seconds 1 --faults kill --plant stale-read");
+  t.equal(code, 1);
+  t.match(output, /WRONG: real time: CHAOS: draw \S+ returned before read #\d+ was invoked/);
+  t.match(page, 'class="verdict wrong"');
+});
+
+const skip = !isInstalled("etcd") && process.env["FOLIO_TEST_ALL"] === undefined && "etcd is not installed";
+t.test("etcd gets the same fault with both sets of timeouts", { skip }, async (t) => {
+  const { code, output, report } = await chaos(t, "--seconds 1 --faults partition --against etcd");
+  t.equal(code, 0, output);
+  t.same(
+    report.systems.map(({ description }) => /election timeout (\d+)/.exec(description)?.[1]),
+    ["300", "1000", "300"],
+  );
+  for (const { leaders } of report.systems) t.ok(new Set(leaders.map(({ node }) => node)).size > 1);
+});

@@ -1,0 +1,23 @@
+import t from "tap";
+import { growth } from "../../../bench/endurance/growth.js";
+import { orders } from "../../../bench/endurance/orders.js";
+import { stores } from "../../../bench/endurance/stores.js";
+import { twoFailures } from "../../../bench/endurance/two-failures.js";
+import { endures } from "../../cluster/harness/endurance.js";
+import { InProcessNode } from "../../cluster/harness/in-process-node.js";
+
+t.test("three nodes become five and three again under load, the leader removed while it leads", (t) =>
+  endures(t, growth, { clients: 3, rounds: 1 }, { run: InProcessNode.start }),
+);
+
+t.test("two of five nodes are killed under load: no call fails", (t) =>
+  endures(t, twoFailures, { clients: 3, count: 1 }),
+);
+
+t.test("stores sell one product while nodes are killed: sold plus remaining equals delivered", (t) =>
+  endures(t, stores, { count: 1, rounds: 1 }),
+);
+
+t.test("orders placed and cancelled while a node is killed each keep their number and their stock", (t) =>
+  endures(t, orders, { draws: 150, rounds: 1 }),
+);

@@ -1,0 +1,140 @@
+import { readdirSync, renameSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { type AddressInfo, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { folioProcess } from "../../cli/harness/subprocess.js";
+import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { until } from "../../cluster/harness/wait.js";
+
+const HOST = "127.0.0.1";
+
+/** `folio node` as a process of its own, once it listens. */
+async function listening(t: Test, env: NodeJS.ProcessEnv = {}): Promise<NodeProcess> {
+  const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
+  const folder = await mkdtemp(join(tmpdir(), "folio-process-"));
+  const node = await NodeProcess.start({
+    id: 1,
+    command: [cliEntry, "node"],
+    env: {
+      PORT: String(rest),
+      GRPC_PORT: String(grpc),
+      PEER_PORT: String(peer),
+      PEERS: `1=${HOST}:${peer}`,
+      DATA_DIR: join(folder, "node-1"),
+      FRONT_PROCESSES: "0",
+      ...env,
+    },
+    logPath: join(folder, "log"),
+  });
+  t.teardown(async () => {
+    node.signal("SIGKILL");
+    await node.exited;
+    await rm(folder, { recursive: true, force: true });
+  });
+  await until(() => {
+    if (!node.running) throw new Error(`the node ended:\n${node.lastLines().join("\n")}`);
+    return node.lastLines().some((line) => line.includes("folio node listens"));
+  });
+  return node;
+}
+
+/** A port that somebody else listens on while the test lasts. */
+async function takenPort(t: Test): Promise<AddressInfo> {
+  const server = createServer();
+  await new Promise<void>((resolve) => server.listen(0, HOST, resolve));
+  t.teardown(() => new Promise((resolve) => server.close(resolve)));
+  return server.address() as AddressInfo;
+}
+
+t.test("the built node serves Swagger UI's static files", async (t) => {
+  const { rest } = (await freePorts(1, HOST))(1);
+  await listening(t, { PORT: String(rest) });
+  const page = await fetch(`http://${HOST}:${rest}/swagger/static/swagger-ui.css`);
+  t.equal(page.status, 200);
+  t.match(await page.text(), ".swagger-ui");
+});
+
+// The kernel raises most of these at the very instruction that failed, such as a read of a mapped table that the disk cannot
+// give. Where a listener takes them, the instruction runs again, for ever.
+t.test("a node dies on fatal signals and on signals that it doesn't handle", async (t) => {
+  const { stdout } = await folio("node --help");
+  for (const signal of ["SIGBUS", "SIGSEGV", "SIGILL", "SIGUSR2"] as const) {
+    const node = await listening(t);
+    node.signal(signal);
+    t.match(await node.exited, { code: null, signal });
+    t.notMatch(stdout, signal);
+  }
+});
+
+t.test("the signals listed in the help shut a node down cleanly", async (t) => {
+  const { stdout } = await folio("node --help");
+  for (const signal of ["SIGTERM", "SIGINT"] as const) {
+    const node = await listening(t);
+    node.signal(signal);
+    const { code, lastLines } = await node.exited;
+    t.equal(code, 0, signal);
+    t.match(lastLines.at(-1), '"msg":"stopped"');
+    t.match(stdout, signal);
+  }
+});
+
+t.test("DATA_DIR from a file with Windows line ends is one folder, whether it is repaired or not", async (t) => {
+  const folder = t.testdir();
+  const ended = async (env: NodeJS.ProcessEnv) => {
+    const node = await listening(t, { PEER_PORT: String(peer), PEERS: `1=${HOST}:${peer}`, ...env });
+    node.signal("SIGTERM");
+    await node.exited;
+    return node.lastLines().join("\n");
+  };
+  const { peer } = (await freePorts(1, HOST))(1);
+  await ended({ DATA_DIR: `"${folder}/d"\r` });
+  t.strictSame(readdirSync(folder), ["d"]);
+  renameSync(join(folder, "d"), join(folder, "d\r"));
+  t.match(await ended({ DATA_DIR: `${folder}/d` }), "stop the node and rename the folder");
+  t.strictSame(readdirSync(folder), ["d\r"], "what an earlier version made is gone on with");
+});
+
+t.test(
+  "at startup, a node reports who needs a key and which variables look misspelled, without printing values",
+  async (t) => {
+    const open = await listening(t, { API_KEY: "secret" });
+    const needs = async (node: NodeProcess, sentence: string) => {
+      await until(() => node.lastLines().some((line) => line.includes('"msg":"client calls')));
+      const line = node.lastLines().find((candidate) => candidate.includes('"msg":"client calls'));
+      t.match(line, `"level":"info"`);
+      t.match(line, `"msg":"${sentence}"`);
+      t.notMatch(node.lastLines().join(), "secret");
+    };
+    await needs(
+      open,
+      "client calls need no API key (API_KEYS is empty); administrator calls are refused (ADMIN_API_KEYS is empty)",
+    );
+    t.match(
+      open.lastLines().filter((line) => line.includes('"level":"warn"')),
+      [/"variable":"API_KEY","msg":"API_KEY is set, but no node reads it: did you mean API_KEYS\?"/],
+    );
+    const closed = await listening(t, { API_KEYS: "secret-1,secret-2", ADMIN_API_KEYS: "secret-3" });
+    await needs(
+      closed,
+      "client calls need an API key (2 in API_KEYS); administrator calls need one of 1 in ADMIN_API_KEYS",
+    );
+  },
+);
+
+t.test("a node that cannot start says why on stderr where its log is silent", async (t) => {
+  const { port } = await takenPort(t);
+  const env = { PORT: String(port), GRPC_PORT: "0", PEER_PORT: "0", DATA_DIR: join(t.testdir(), "node-1") };
+  const silent = await folioProcess("node", { ...env, LOG_LEVEL: "silent" });
+  t.equal(silent.code, 1);
+  t.equal(silent.stdout, "");
+  t.match(silent.stderr, new RegExp(`^folio node: this node cannot start: .*EADDRINUSE.*${port}\n$`));
+  const told = await folioProcess("node", { ...env, LOG_LEVEL: "fatal" });
+  t.equal(told.code, 1);
+  t.match(told.stdout, /^\{"level":"fatal".*this node cannot start: .*EADDRINUSE[^\n]*\n$/);
+  t.equal(told.stderr, "", "once is enough");
+});

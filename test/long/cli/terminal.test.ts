@@ -1,0 +1,105 @@
+import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { definition } from "../../api/harness/scripted-backend.js";
+import { restNode } from "../../cli/harness/command-line.js";
+import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { serves, until } from "../../cluster/harness/wait.js";
+
+const HOST = "127.0.0.1";
+
+interface InTerminal {
+  readonly terminal: ChildProcess;
+  readonly origin: string;
+  readonly signal: (signal: NodeJS.Signals) => void;
+}
+
+/** `folio node` in a terminal of its own, which ends with the node and by its exit code. */
+async function nodeInTerminal(t: Test, before = ""): Promise<InTerminal> {
+  const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
+  const folder = t.testdir();
+  const command = `echo $$ >${folder}/pid; exec ${before} "${process.execPath}" "${cliEntry}" node`;
+  const terminal = spawn("script", ["--quiet", "--return", "--command", command, "/dev/null"], {
+    env: {
+      PATH: process.env["PATH"],
+      SHELL: "/bin/sh",
+      PORT: String(rest),
+      GRPC_PORT: String(grpc),
+      PEER_PORT: String(peer),
+      PEERS: `1=${HOST}:${peer}`,
+      DATA_DIR: join(folder, "node-1"),
+      FRONT_PROCESSES: "0",
+    },
+    cwd: folder,
+    stdio: ["pipe", "ignore", "ignore"],
+  });
+  t.teardown(() => terminal.kill("SIGKILL"));
+  return {
+    terminal,
+    origin: `http://${HOST}:${rest}`,
+    signal: (signal) => process.kill(Number(readFileSync(join(folder, "pid"), "utf8")), signal),
+  };
+}
+
+const skip = spawnSync("script", ["--version"]).status === 0 ? false : "script(1) of util-linux is missing";
+
+/** What `folio` prints on a terminal of this width. */
+async function printed(columns: number, parameters: string): Promise<readonly string[]> {
+  const command = `stty cols ${columns}; "${process.execPath}" "${cliEntry}" ${parameters}`;
+  const { stdout } = await promisify(execFile)("script", ["--quiet", "--return", "--command", command, "/dev/null"], {
+    env: { PATH: process.env["PATH"], SHELL: "/bin/sh", TERM: "xterm", NO_COLOR: "1" },
+  });
+  t.notOk(stdout.includes("\u001b"), "no colour where nobody wants it");
+  return stdout.split("\r\n");
+}
+
+t.test("a list is as wide as its terminal: a table, or lines of text if that is narrow", { skip }, async (t) => {
+  const { backend, url } = await restNode(t);
+  const named = { ...definition, template: "{PREFIX}/a rather long name of the whole department/{SEQ:6}" };
+  backend.answer = async () => ({ kind: "definitions", definitions: [named], next: undefined });
+  const table = await printed(90, `config list --server ${url}`);
+  t.match(table[3], /^│ SG +│ \{PREFIX\}\/a rather.*… │/);
+  t.match(table.at(-2), /^Not shown: .*VERSION/);
+  t.ok(Math.max(...table.slice(0, -2).map((line) => line.length)) <= 90, table.join("\n"));
+
+  const lines = await printed(60, `config list --server ${url}`);
+  t.equal(lines[0], "SG");
+  t.match(lines.join("\n"), /version \d/, "nothing is left out");
+  t.notMatch(lines.join("\n"), /[│…]/);
+  const isShort = (line: string) => line.length <= 60 || line.includes(named.template);
+  t.ok(lines.every(isShort), lines.join("\n"));
+});
+
+t.test("a node keeps serving and can be stopped while Ctrl-S blocks its terminal", { skip }, async (t) => {
+  const { terminal, origin, signal } = await nodeInTerminal(t);
+  const exited = once(terminal, "exit");
+  terminal.stdin?.write("\x13");
+  await until(() => serves(origin));
+  t.match(await (await fetch(`${origin}/metrics`)).text(), /^log_lines_waiting [1-9]/m);
+  signal("SIGTERM");
+  t.same(await exited, [0, null]);
+});
+
+t.test("a node shuts down cleanly when its terminal is closed", { skip }, async (t) => {
+  const { terminal, origin, signal } = await nodeInTerminal(t);
+  const exited = once(terminal, "exit");
+  await until(() => serves(origin));
+  signal("SIGHUP");
+  t.same(await exited, [0, null]);
+});
+
+t.test("a node under nohup outlives its terminal", { skip }, async (t) => {
+  const { terminal, origin, signal } = await nodeInTerminal(t, "nohup");
+  const exited = once(terminal, "exit");
+  await until(() => serves(origin));
+  signal("SIGHUP");
+  const log = () => readFileSync(join(t.testdirName, "nohup.out"), "utf8");
+  await until(() => log().includes("SIGHUP is ignored"));
+  t.ok(await serves(origin));
+  signal("SIGTERM");
+  t.same(await exited, [0, null]);
+});

@@ -1,0 +1,59 @@
+import t from "tap";
+import { deployment } from "../../cluster/harness/deployment.js";
+
+t.test("a cluster grows, shrinks and replaces a lost volume with one setting", async (t) => {
+  const nodes = await deployment(t, [1, 2, 3]);
+  await nodes.up(1, 2, 3);
+  t.equal(await nodes.draw(1), 1);
+  await nodes.start(6, { NODE_ID: "auto", VOTER: "false" });
+  await nodes.until(6, ({ ready }) => ready);
+  await nodes.up(4, 5);
+  t.match(await nodes.members(5), /^1v 2v 3v 4v 5v 10000l$/, "ready means voter, and the learner took no named id");
+
+  t.match(await nodes.folio("members transfer 5"), { code: 0 });
+  t.match(await nodes.folio("members resize 3"), { code: 0, stderr: "" });
+  t.equal(await nodes.members(1), "1v 2v 3v 10000l");
+  t.match(await nodes.folio("members resize 4 --deadline 500"), {
+    code: 6,
+    stderr: /1, 2, 3, expected 4: start 1 more/,
+  });
+
+  await nodes.stop(6);
+  await nodes.until(1, (view) => view.nodes.length === 3);
+  t.match(
+    await nodes.view(4),
+    { ready: false, reason: /removed.*rejoins at its next start/ },
+    "it stayed out meanwhile",
+  );
+  await nodes.start(6, { NODE_ID: "auto", VOTER: "false", AUTO_REJOIN: "false", PEERS: "" });
+  await nodes.until(6, ({ ready }) => ready);
+  t.equal(await nodes.draw(6), 2, "an expired learner rejoins");
+  await nodes.stop(4, 5, 6);
+
+  await nodes.folio("members transfer 3");
+  await nodes.stop(3);
+  await nodes.wipe(3);
+  await nodes.start(3);
+  await nodes.logged(3, /silent for 10 s/);
+  const { nodes: members } = await nodes.view(1);
+  t.match(members[2], { id: 3, reachable: false }, "the empty node isn't mistaken for the member");
+  t.equal(members.filter(({ role }) => role === "leader").length, 1);
+  t.match(await nodes.folio("members resize 3 --deadline 300"), { code: 6, stderr: /node 3 / });
+  await nodes.until(3, ({ ready }) => ready);
+  t.equal(await nodes.draw(3), 3);
+
+  await nodes.up(4, 5);
+  t.equal(await nodes.members(5), "1v 2v 3v 4v 5v", "removed nodes rejoin at their next start");
+  const { stdout: audit } = await nodes.folio("audit --kind cluster -o json");
+  for (const action of ["add", "promote", "transfer", "remove", "expire", "replace"])
+    t.match(audit, new RegExp(`"action": ?"${action}"`));
+
+  await nodes.wipe(6);
+  await nodes.start(6, { NODE_ID: "4" });
+  await nodes.logged(6, /give this node its own NODE_ID/);
+  await nodes.stop(1, 2, 3, 6);
+  for (const id of [1, 2, 3]) await nodes.wipe(id);
+  for (const id of [1, 2, 3]) await nodes.start(id);
+  for (const id of [1, 2, 3]) await nodes.until(id, ({ reason }) => /cluster already exists/.test(reason));
+  t.equal(await nodes.draw(1), "HTTP 503", "an empty majority doesn't count from 1 beside survivors");
+});

@@ -1,0 +1,145 @@
+import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import t, { type Test } from "tap";
+import type { Cluster } from "../../../src/admin/responses.js";
+import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { openTarget } from "../../../src/node/archive/target.js";
+import { parseArchive } from "../../../src/node/config/parsers.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { agreedLeader, getJson, HOST, realClusterIn } from "../../cluster/harness/real-cluster.js";
+import { until } from "../../cluster/harness/wait.js";
+import { checkTarget } from "../../node/archive/target-contract.js";
+import { BUCKET, seaweed, withoutSeaweed } from "../../support/seaweedfs.js";
+
+const LOST_MS_MAX = 2000;
+const CALLERS = 8;
+
+interface Store {
+  readonly env: Readonly<Record<string, string>> & { readonly BACKUP_TO: string };
+  /** @returns the function that ends the outage */
+  fail(): Promise<() => unknown>;
+}
+
+/** Draws for new documents until it is stopped, and notes when each got its number. */
+function startLoad(cluster: LocalCluster) {
+  const client = new FolioClient({ addresses: cluster.ids.map((id) => cluster.grpc(id)) });
+  const documents: { readonly ref: string; readonly number: string; readonly at: number }[] = [];
+  let isStopped = false;
+  const callers = Array.from({ length: CALLERS }, async (_, caller) => {
+    for (let count = 0; !isStopped; count++) {
+      const ref = `document-${caller}-${count}`;
+      const drawn = await client.next("INV", { documentRef: ref }).catch(() => undefined);
+      if (drawn !== undefined) documents.push({ ref, number: drawn.fullNumber, at: performance.now() });
+      await pause(5);
+    }
+  });
+  return {
+    documents,
+    more: (count: number) => {
+      const enough = documents.length + count;
+      return until(() => documents.length >= enough);
+    },
+    stop: async () => {
+      isStopped = true;
+      client.close();
+      await Promise.all(callers);
+    },
+  };
+}
+
+async function loseEveryDisk(t: Test, store: Store): Promise<void> {
+  // The log is so short that an outage outlasts it.
+  const env = { ...store.env, LOG_ENTRIES_MAX: "200" };
+  const { cluster, dataDir, ports } = await realClusterIn(t, { env, nodesMax: 3 });
+  const archiveAt = async (id: number) => (await getJson<Cluster>(`${cluster.rest(id)}/api/v1/cluster`)).archive;
+  const killLeader = async () => {
+    const leader = await agreedLeader(cluster);
+    await cluster.kill(leader);
+    await load.more(200);
+    await cluster.restart(leader);
+  };
+  const load = startLoad(cluster);
+  t.teardown(() => load.stop());
+  await load.more(500);
+  await killLeader();
+
+  const recover = await store.fail();
+  await killLeader();
+  await load.more(3000);
+  await until(async () => ((await archiveAt(await agreedLeader(cluster)))?.lag_seconds ?? 0) > 3);
+  t.pass("draws continue during the outage, and the lag shows");
+  await recover();
+  await until(async () => ((await archiveAt(await agreedLeader(cluster)))?.lag_seconds ?? 9) < 1);
+  await killLeader();
+  await load.more(1500);
+
+  const lostAt = performance.now();
+  await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
+  await load.stop();
+  await cluster.stop();
+  await rm(dataDir, { recursive: true });
+
+  const place = ["--data-dir", join(dataDir, "node-1"), "--node-id", "1", "--address", `${HOST}:${ports(1).peer}`];
+  const restore = await folio(["restore", env.BACKUP_TO, ...place, "--safety-distance", "auto"], store.env);
+  t.equal(restore.code, 0, restore.stderr);
+  const restored = new LocalCluster({ nodes: 1, dataDir, ports, env, readyMs: 60_000 });
+  t.teardown(() => restored.stop());
+  await restored.start();
+  await restored.addNode();
+  const client = new FolioClient({ addresses: [restored.grpc(2)] });
+  t.teardown(() => client.close());
+  const issued = new Set(load.documents.map(({ number }) => number));
+  t.equal(issued.size, load.documents.length);
+  const forgotten: number[] = [];
+  const repeated: string[] = [];
+  const ask = async ({ ref, number, at }: (typeof load.documents)[number]) => {
+    const { fullNumber } = await client.next("INV", { documentRef: ref });
+    if (fullNumber === number) return;
+    forgotten.push(lostAt - at);
+    if (issued.has(fullNumber)) repeated.push(fullNumber);
+  };
+  const asked = [...load.documents, { ref: "new", number: "", at: lostAt }];
+  for (let at = 0; at < asked.length; at += 100) await Promise.all(asked.slice(at, at + 100).map(ask));
+  const lostMs = Math.max(...forgotten);
+  t.comment(`${issued.size} documents; ${forgotten.length - 1} of the last ${lostMs.toFixed(0)} ms were lost`);
+  t.ok(lostMs <= LOST_MS_MAX, "the restored cluster knows every document but those of the last two seconds");
+  t.same(repeated, [], "and repeats no number");
+
+  const { cluster_id: id } = JSON.parse(restore.stdout);
+  const shown = async () =>
+    JSON.parse((await folio(["restore", env.BACKUP_TO, "--dry-run"], store.env)).stdout || "{}");
+  await until(async () => (await shown()).cluster_id === id);
+  t.pass("it continues the archive");
+}
+
+t.test("losing every disk costs two seconds of an archive in a folder, and no duplicate", async (t) => {
+  const root = await mkdtemp(join(tmpdir(), "folio-disaster-"));
+  t.teardown(() => rm(root, { recursive: true, force: true }));
+  const [folder, away] = [join(root, "archive"), join(root, "unmounted")];
+  await mkdir(folder);
+  await loseEveryDisk(t, {
+    env: { BACKUP_TO: folder },
+    fail: () => rename(folder, away).then(() => () => rename(away, folder)),
+  });
+});
+
+t.test("an S3 archive survives losing every disk", { skip: withoutSeaweed() }, async (t) => {
+  const { server, env } = await seaweed(t);
+  await t.test("S3 works as an archive target", async (t) => {
+    await checkTarget(t, await openTarget(parseArchive("BACKUP_TO", `s3://${BUCKET}/contract`, env)));
+    t.match(await folio(["restore", "s3://no-such-bucket", "--dry-run"], env), { code: 1, stderr: /can't be read/ });
+    const wrongKey = { ...env, AWS_SECRET_ACCESS_KEY: "wrong" };
+    t.match(await folio(["restore", `s3://${BUCKET}`, "--dry-run"], wrongKey), { code: 1, stderr: /signature/ });
+  });
+  await loseEveryDisk(t, {
+    env: { ...env, BACKUP_TO: `s3://${BUCKET}/folio` },
+    // A store that hangs is harder than one that refuses connections.
+    fail: async () => {
+      server.signal("SIGSTOP");
+      return () => server.signal("SIGCONT");
+    },
+  });
+});

@@ -1,0 +1,136 @@
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
+import type { NodePorts } from "../../../src/cli/launcher/ports.js";
+import { isVoter, poll, serves } from "../../../src/cli/launcher/readiness.js";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { startClientLoad } from "../../cluster/harness/client-load.js";
+import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { InProcessNode } from "../../cluster/harness/in-process-node.js";
+import { faultsOf } from "../../cluster/harness/load.js";
+import { ADMIN_KEY, getJson, realClusterIn } from "../../cluster/harness/real-cluster.js";
+import { errorsOf, until } from "../../cluster/harness/wait.js";
+
+const host = "127.0.0.1";
+
+/** A node's process, killed with the test at the latest. */
+async function node(t: Test, at: { ports: NodePorts; dataDir: string }, env: NodeJS.ProcessEnv): Promise<NodeProcess> {
+  const { rest, grpc, peer } = at.ports;
+  const child = await NodeProcess.start({
+    id: 4,
+    command: [cliEntry, "node"],
+    env: {
+      NODE_ID: "4",
+      PORT: String(rest),
+      GRPC_PORT: String(grpc),
+      PEER_PORT: String(peer),
+      DATA_DIR: at.dataDir,
+      FRONT_PROCESSES: "0",
+      ...env,
+    },
+    logPath: `${at.dataDir}.log`,
+  });
+  t.teardown(async () => {
+    child.signal("SIGKILL");
+    await child.exited;
+  });
+  return child;
+}
+
+async function waitForNode(child: NodeProcess, question: Parameters<typeof poll>[0]): Promise<void> {
+  const gaveUp = new AbortController().signal;
+  const obstacle = await poll(question, { endsAt: performance.now() + 90_000, gaveUp });
+  if (obstacle !== undefined) throw new Error([obstacle, ...child.lastLines()].join("\n"));
+}
+
+/** Draws enough that a snapshot takes a second or two. */
+async function drawLong(address: string): Promise<void> {
+  const client = new FolioClient({ addresses: [address] });
+  const text = "€".repeat(200);
+  const long = { clientId: text, generatedBy: text, correlationId: text };
+  for (let round = 0; round < 25; round++) {
+    await Promise.all(Array.from({ length: 40 }, () => client.next("LARGE", long)));
+  }
+  client.close();
+}
+
+t.test("joining a running cluster", async (t) => {
+  // Snapshots are slow enough that kills hit every step: before the node is added, during the snapshot, and before it
+  // votes.
+  const { cluster, dataDir, ports } = await realClusterIn(t, {
+    run: InProcessNode.start,
+    env: { SNAPSHOT_BYTES_PER_SECOND: "1048576" },
+  });
+
+  await t.test("a waiting node can be added manually, but only under its own identity", async (t) => {
+    const own = (await freePorts(1, host))(1);
+    const address = `${host}:${own.peer}`;
+    const founders = cluster.ids.map((id) => `${id}=${host}:${ports(id).peer}`).join(",");
+    const env = { FOLIO_SERVER: cluster.rest(2), FOLIO_API_KEY: ADMIN_KEY };
+
+    const early = await folio(`members add 4 ${address} --deadline 2000`, env);
+    t.equal(early.code, 4);
+    t.match(early.stderr, /cannot be reached: .*; a node started with JOIN joins by itself/);
+    const child = await node(
+      t,
+      { ports: own, dataDir: join(dataDir, "by-hand") },
+      { PEERS: `${founders},4=${address}` },
+    );
+    await waitForNode(child, async () => {
+      const response = await fetch(`http://${host}:${own.rest}/livez`).catch((error: Error) => error);
+      return response instanceof Error ? response.message : undefined;
+    });
+    const another = await folio(`members add 5 ${address} --deadline 2000`, env);
+    t.equal(another.code, 4);
+    t.match(another.stderr, /node 4 answers, not node 5/);
+
+    const added = await folio(`members add 4 ${address} --voter`, env);
+    t.equal(added.code, 0, added.stderr);
+    await waitForNode(child, serves(`http://${host}:${own.rest}`));
+    const promoted = await folio("members promote 4", env);
+    t.equal(promoted.code, 0, promoted.stderr);
+    const drawn = await getJson<{ readonly counter: number }>(`http://${host}:${own.rest}/api/v1/next/SG`);
+    t.equal(drawn.counter, 1);
+
+    const removed = await folio("members remove 4", env);
+    t.equal(removed.code, 0, removed.stderr);
+    await waitForNode(child, async () => {
+      const { status } = await fetch(`http://${host}:${own.rest}/ready`);
+      return status === 503 ? undefined : `it is ${status}`;
+    });
+    const ready = (await (await fetch(`http://${host}:${own.rest}/ready`)).json()) as { readonly reason: string };
+    t.match(ready.reason, /removed from the cluster/);
+  });
+
+  await t.test("a joiner that is killed repeatedly still becomes a voter, and draws continue", async (t) => {
+    await drawLong(cluster.grpc(1));
+    const load = startClientLoad("JOIN", [cluster.grpc(1)]);
+    const own = (await freePorts(1, host))(1);
+    const at = { ports: own, dataDir: join(dataDir, "node-4") };
+    const JOIN = cluster.ids.map((id) => `${host}:${ports(id).peer}`).join(",");
+    for (const lifeMs of [300, 600, 900, 1300, 1800]) {
+      const child = await node(t, at, { JOIN });
+      await new Promise((resolve) => setTimeout(resolve, lifeMs));
+      child.signal("SIGKILL");
+      await child.exited;
+    }
+    const child = await node(t, at, { JOIN });
+    await waitForNode(child, isVoter({ origin: `http://${host}:${own.rest}`, apiKey: "" }, 4));
+    await waitForNode(child, serves(`http://${host}:${own.rest}`));
+    const before = load.drawn;
+    await until(() => load.drawn > before + 20);
+    await load.stop();
+    t.same(errorsOf(load.attempts), []);
+    t.same(faultsOf(load.attempts, 1), []);
+    const { nodes } = await getJson<{ readonly nodes: readonly { readonly id: number }[] }>(
+      `${cluster.rest(1)}/api/v1/cluster`,
+    );
+    t.same(
+      nodes.map(({ id }) => id),
+      [1, 2, 3, 4],
+      "all its lives were one member",
+    );
+  });
+});

@@ -1,0 +1,48 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { readClaim, writeClaim } from "../../../src/node/data-dir/identity.js";
+import { idOf, learnersOf, nextAt, scale } from "../../cluster/harness/learners.js";
+import { until } from "../../cluster/harness/wait.js";
+
+t.test(
+  "a learner that dies while leaving, or before it knows its id, starts afresh and leaves no stale member",
+  async (t) => {
+    const { cluster, start, restart, spawn } = await scale(t);
+    const learner = await start(1);
+    t.equal(await idOf(learner), 10_000);
+    learner.process.signal("SIGKILL");
+    await learner.process.exited;
+    const claim = await readClaim(learner.dataDir);
+    if (claim === undefined) throw new Error("the claim survives the crash");
+    t.match(claim, { nodeId: 10_000, stage: "opened" });
+    await writeClaim(learner.dataDir, { ...claim, stage: "leaving" });
+    await restart(learner);
+    const id = await idOf(learner);
+    t.ok(id > 10_000);
+    await until(async () => (await learnersOf(cluster)).join() === String(id));
+
+    learner.process.signal("SIGTERM");
+    await learner.process.exited;
+    t.notOk(existsSync(join(learner.dataDir, "claim")));
+    await writeClaim(learner.dataDir, {
+      storeId: "0123456789abcdef0123456789abcdef",
+      nodeId: undefined,
+      stage: "claimed",
+    });
+    await restart(learner);
+    t.match(await readClaim(learner.dataDir), {
+      storeId: "0123456789abcdef0123456789abcdef",
+      nodeId: await idOf(learner),
+    });
+    t.equal(await nextAt(learner), 1);
+
+    learner.process.signal("SIGTERM");
+    await learner.process.exited;
+    const early = await spawn(learner);
+    await until(() => early.lastLines().some((line) => line.includes("has assigned the id")));
+    early.signal("SIGTERM");
+    t.match(await early.exited, { code: 0, signal: null });
+    t.same(await learnersOf(cluster), [], "what it was given just then it has given up");
+  },
+);

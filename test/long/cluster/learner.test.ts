@@ -1,0 +1,40 @@
+import { readdirSync } from "node:fs";
+import t from "tap";
+import { idOf, learnersOf, nextAt, removed, scale } from "../../cluster/harness/learners.js";
+import { getJson } from "../../cluster/harness/real-cluster.js";
+
+t.test("learners with assigned ids serve clients, keep their ids on restart, and leave on SIGTERM", async (t) => {
+  const { cluster, start, restart } = await scale(t);
+  const [one, two] = await Promise.all([start(1), start(2)]);
+  const ids = await Promise.all([idOf(one), idOf(two)]);
+  t.same([...ids].sort(), [10_000, 10_001], "two at once get ids of their own");
+  t.same(await learnersOf(cluster), [10_000, 10_001]);
+  t.equal(await nextAt(one), 1);
+  t.equal(await nextAt(two), 2);
+  const local = await getJson<{ readonly current_counter: number; readonly served_by: number }>(
+    `${one.origin}/api/v1/status/SG`,
+  );
+  t.match(local, { current_counter: 2, served_by: ids[0] }, "it answers reads itself");
+
+  one.process.signal("SIGKILL");
+  await one.process.exited;
+  await restart(one);
+  t.equal(await idOf(one), ids[0], "after a crash it is the same member");
+  t.same(await learnersOf(cluster), [10_000, 10_001]);
+  t.equal(await nextAt(one), 3);
+
+  two.process.signal("SIGTERM");
+  t.match(await two.process.exited, { code: 0 });
+  t.same(await learnersOf(cluster), [ids[0]], "it has left the cluster");
+  t.same(readdirSync(two.dataDir), [], "and cleared its directory");
+  await restart(two);
+  t.equal(await idOf(two), 10_002, "when it comes back it is somebody new");
+  t.equal(await nextAt(two), 4);
+
+  await removed(cluster, ids[0]);
+  t.same(await learnersOf(cluster), [10_002]);
+  one.process.signal("SIGTERM");
+  t.match(await one.process.exited, { code: 0 });
+  t.same(readdirSync(one.dataDir), [], "one that an operator removed begins anew as well");
+  t.same(await learnersOf(cluster), [10_002], "and nobody else is removed");
+});

@@ -1,0 +1,68 @@
+import { existsSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import type { Members } from "../../../src/cli/launcher/control.js";
+import type { LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
+import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import { next } from "../../cluster/harness/folio-cluster.js";
+import { until } from "../../cluster/harness/wait.js";
+
+/** Three nodes that may grow by one; they and their folder end with the test. */
+async function ownCluster(t: Test, options: Partial<LocalClusterOptions>): Promise<LocalCluster> {
+  const dataDir = await mkdtemp(join(tmpdir(), "folio-test-"));
+  const cluster = new LocalCluster({ nodes: 3, dataDir, ports: await freePorts(4, "127.0.0.1"), ...options });
+  t.teardown(async () => {
+    await cluster.stop();
+    await rm(dataDir, { recursive: true, force: true });
+  });
+  await cluster.start();
+  return cluster;
+}
+
+t.test("a node whose removal fails is restarted", async (t) => {
+  const cluster = await ownCluster(t, { removalMs: 3000 });
+  const pid = cluster.pid(1);
+  const refused = t.rejects(cluster.removeNode(1), {
+    name: "LaunchError",
+    message: /^the others do not remove node 1: .* It runs again$/,
+  });
+  // Node 1 stopped in a healthy cluster. The others die before it can ask them anything.
+  while (cluster.pid(1) !== undefined) await nextTurn();
+  await Promise.all([cluster.kill(2), cluster.kill(3)]);
+  await until(() => cluster.pid(1) !== undefined);
+  t.not(cluster.pid(1), pid);
+  await Promise.all([cluster.restart(2), cluster.restart(3)]);
+  await refused;
+  t.same(cluster.ids, [1, 2, 3]);
+  t.equal(await next(cluster.rest(1), "SG"), "SG000001");
+
+  // Without a quorum, adding a node fails at once.
+  for (const id of [2, 3]) await cluster.kill(id);
+  await t.rejects(cluster.addNode(), { name: "LaunchError", message: /^no node can be added now: no / });
+  t.notOk(existsSync(cluster.logPath(4)), "nothing was started");
+  t.same(cluster.members, { ids: [1, 2, 3], joined: [] });
+});
+
+t.test("a node that is no longer admitted is stopped, and is ignored at the next start", async (t) => {
+  let noted: Members | undefined;
+  let killed: Promise<unknown> | undefined;
+  const cluster = await ownCluster(t, {
+    readyMs: 12_000,
+    onMembers: (members) => {
+      noted = members;
+      // The quorum is lost as soon as the change has started.
+      killed ??= Promise.all([cluster.kill(2), cluster.kill(3)]);
+    },
+  });
+  await t.rejects(cluster.addNode(), {
+    name: "LaunchError",
+    message: /^node 4 does not serve.*Node 4 was stopped.*whether it is a member is not known.*folio members remove 4/s,
+  });
+  t.equal(cluster.pid(4), undefined);
+  t.same(noted, { ids: [1, 2, 3], joined: [] });
+  await killed;
+});

@@ -1,0 +1,44 @@
+import t from "tap";
+import { deployment } from "../../cluster/harness/deployment.js";
+
+t.test("a cluster that counts from 1 stops when a survivor calls, until an administrator decides", async (t) => {
+  const nodes = await deployment(t, [1]);
+  await nodes.up(1, 4, 5);
+  t.equal(await nodes.draw(1), 1);
+  const { cluster_id: older } = await nodes.view(1);
+  await nodes.stop(1, 4, 5);
+  await nodes.wipe(1);
+  await nodes.up(1);
+  t.equal(await nodes.draw(1), 1, "nothing tells it of the survivors yet");
+
+  await nodes.start(4);
+  await nodes.until(1, ({ ready }) => !ready);
+  t.equal(await nodes.draw(1), "HTTP 503");
+  await nodes.stop(4, 1);
+  await nodes.start(1);
+  await nodes.until(1, ({ reason }) => reason.includes(`folio members dismiss ${older}`));
+  t.match((await nodes.folio("doctor")).stdout, /started empty.*decide which data counts/s);
+
+  t.match(await nodes.folio("members dismiss 12"), { stderr: /cluster_id.*32 hexadecimal digits/ });
+  t.match(await nodes.folio(`members dismiss ${"0".repeat(32)}`), { stderr: `Clusters that have: ${older}` });
+  t.match(await nodes.folio(`members dismiss ${older}`), { code: 0, stdout: /no longer stops this one/ });
+  await nodes.until(1, ({ ready }) => ready);
+  t.equal(await nodes.draw(1), 2);
+  t.match((await nodes.folio("audit --kind cluster -o json")).stdout, /"action": ?"dismiss"/);
+});
+
+t.test("a duplicate node doesn't disturb the member, and a retired machine doesn't vote again", async (t) => {
+  const nodes = await deployment(t, [1, 2, 3]);
+  await nodes.up(1, 2, 3, 4);
+  await nodes.start(6, { NODE_ID: "3" });
+  await nodes.logged(6, /the other one is the member/);
+  await nodes.logged(6, /give this node its own NODE_ID/);
+  await nodes.stop(2);
+  t.equal(await nodes.draw(3), 1, "the majority needs the real node 3");
+  await nodes.stop(6);
+
+  t.match(await nodes.folio("members remove 2 --final"), { code: 0, stdout: /can't rejoin by itself/ });
+  await nodes.start(2);
+  await nodes.logged(2, /Node 2 was removed for good/);
+  t.equal(await nodes.members(1), "1v 3v 4v");
+});

@@ -1,0 +1,130 @@
+import t from "tap";
+import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { noBrowser, openBrowser } from "../../console/browser.js";
+import { requireAccessible } from "../../console/keyboard.js";
+import { draw, voided } from "../../sequence/world.js";
+
+t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => {
+  const { app, world, make } = await startServerWithKeys(t);
+  const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
+  const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
+  page.on("pageerror", (error) => t.fail(error.message));
+  const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
+  const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);
+
+  await t.test("a sign-in link applies to the tab, and the key is removed from the URL", async (t) => {
+    await page.goto(`${home}#/sequences?key=${await make("maria", "administrator")}`);
+    t.equal(page.url(), `${home}#/sequences`);
+    await page.reload();
+    await page.getByText("Signed in as maria").waitFor();
+    t.same(await page.locator("header nav a").allTextContents(), ["Sequences", "Numbers", "Live", "Cluster"]);
+  });
+
+  await t.test("a first number is for this year only, unless that is unticked", async (t) => {
+    for (const prefix of ["RE", "EVERY"]) {
+      await press("New sequence");
+      await fill("Prefix", prefix);
+      await fill("First number", "4712");
+      await page.getByLabel(/This year only. Otherwise \d{4} starts at 4712 too/).setChecked(prefix === "RE");
+      await press("Create the sequence");
+      await page.getByText(`${prefix} is ready`).waitFor();
+    }
+    const nextYear = { documentDate: "2027-01-01" };
+    const numbers = [world.number("RE"), world.number("RE", nextYear), world.number("EVERY", nextYear)];
+    t.same(numbers, ["RE2026-4712", "RE2027-0001", "EVERY2027-4712"]);
+  });
+
+  await t.test("a draw takes a date, and its number is found as people type it", async (t) => {
+    await press("Draw from RE");
+    await fill("Document date", "2026-10-30");
+    t.same(await page.locator("dialog label").allTextContents(), ["Document", "Document date"]);
+    t.equal(await page.evaluate("getComputedStyle(document.querySelector('dialog')).textAlign"), "left");
+    await press("Draw a number");
+    await page.getByRole("link", { name: "RE2026-4713" }).waitFor();
+    for (const [typed, found] of [
+      ["4713", "RE2026-4713"],
+      ["0001", "RE2027-0001"],
+      ["re2026-4713", "RE2026-4713"],
+    ] as const) {
+      await page.goto(`${home}#/numbers?q=${typed}`);
+      await page.getByRole("heading", { name: found }).waitFor();
+    }
+  });
+
+  await t.test("the month is reviewed, closed, printed and saved", async (t) => {
+    world.apply(voided("RE", 4713, { period: "2026", reason: "<b>wrong</b> address" }));
+    await page.goto(`${home}#/sequences/RE`);
+    await fill("Month or year", "2026-10");
+    await press("Review and close");
+    await press("Close October 2026");
+    await press("Close it");
+    await page.getByText(/^Closed on .* by .*maria/).waitFor();
+    t.match(world.refused(draw("RE", { documentDate: "2026-10-31" })), { code: "CONFLICT" });
+    await requireAccessible(t, page, "a report");
+    const [saved] = await Promise.all([page.waitForEvent("download"), press("Save for the auditor")]);
+    t.match(JSON.parse((await folio(["verify", await saved.path(), "-o", "json"])).stdout), {
+      valid: true,
+      checked_reports: 1,
+      proven_to_record: 7,
+    });
+    await page.emulateMedia({ media: "print" });
+    // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered gets printed
+    t.match(await page.locator("body").innerText(), /^RE, October 2026.*<b>wrong<\/b> address.*Date, signature$/s);
+    await page.emulateMedia({ media: "screen" });
+  });
+
+  await t.test("a document's date is corrected", async () => {
+    const number = world.number("EVERY");
+    await page.goto(`${home}#/numbers?q=${number}`);
+    await press("Correct the date");
+    await fill("Correct date", "2026-11-02");
+    await page.getByRole("dialog").locator("[name=reason]").fill("dated on paper");
+    await press("Correct it");
+    await page
+      .getByText(/redated from 2026-11-20 to 2026-11-02/)
+      .first()
+      .waitFor();
+  });
+
+  await t.test("a correction that looks wrong needs a second click", async (t) => {
+    world.configured("MONTH", { template: "M{YYYY}{MM}-{SEQ:3}" });
+    await page.goto(`${home}#/numbers?q=${world.number("MONTH")}`);
+    await page.getByText("M202611-001").first().waitFor();
+    await press("Correct the date");
+    await fill("Correct date", "2026-03-02");
+    await page.getByRole("dialog").locator("[name=reason]").fill("dated on paper");
+    await press("Correct it");
+    await page.getByText(/would read M202603-001/).waitFor();
+    t.match(await world.query({ kind: "number", prefix: "MONTH", fullNumber: "M202611-001" }), {
+      numbers: [{ date: { month: 11 } }],
+    });
+    await press("Correct it anyway");
+    await page
+      .getByText(/redated from 2026-11-20 to 2026-03-02/)
+      .first()
+      .waitFor();
+  });
+
+  await t.test("charts load with the page that shows them", async (t) => {
+    const [library] = await Promise.all([page.waitForResponse("**/plot.js"), page.goto(`${home}#/live`)]);
+    t.equal(library.status(), 200);
+    await page.locator(".chart canvas").first().waitFor();
+  });
+
+  await t.test("a typo is deleted with one click, and the first key warns", async (t) => {
+    world.entry([draw("REE"), draw("EVERX")]);
+    await page.goto(`${home}#/cluster`);
+    await press("Delete REE");
+    await press("Keep EVERX");
+    await page.getByText("looks like a typo").first().waitFor({ state: "detached" });
+    t.match(await world.query({ kind: "definition", prefix: "REE" }), { kind: "absent" });
+    t.match(await world.query({ kind: "definition", prefix: "EVERX" }), { kind: "definition" });
+    await press("New key");
+    await page.getByText(/makes keys mandatory/).waitFor();
+    await press("Cancel");
+    await press("Sign out");
+    await page.getByText("You need a key to see this.").first().waitFor();
+    t.equal(await page.evaluate("sessionStorage.length"), 0);
+  });
+});

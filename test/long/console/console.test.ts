@@ -1,0 +1,439 @@
+import { readFile } from "node:fs/promises";
+import type { Page, Response } from "playwright-core";
+import t, { type Test } from "tap";
+import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { until } from "../../cluster/harness/wait.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
+
+/** With what the API answers meanwhile. */
+const BYTES_MAX = 200_000;
+/** A refused call is no fault of the page's; all else that it complains about is. */
+const REFUSED = /Failed to load resource/;
+
+t.test("the console in a browser", { skip: noBrowser }, async (t) => {
+  const cluster = await inProcessCluster(t, { env: { DEMO_ENABLED: "true", ORDERS_ENABLED: "true" } });
+  const browser = await openBrowser(t);
+  const complaints: string[] = [];
+
+  // One tab for all tests: each new one starts several browser processes.
+  const tab = await browser.newPage();
+  tab.setDefaultTimeout(STEP_TIMEOUT_MS);
+  tab.on("pageerror", (error) => complaints.push(error.message));
+  tab.on("console", (message) => {
+    if (message.type() === "error" && !REFUSED.test(message.text())) complaints.push(message.text());
+  });
+
+  const open = async (t: Test, path: string, node = 1): Promise<Page> => {
+    t.teardown(async () => {
+      await tab.evaluate("sessionStorage.clear()");
+      await tab.goto("about:blank");
+      await tab.unrouteAll();
+    });
+    await tab.goto(`${cluster.rest(node)}/console/${path}`);
+    return tab;
+  };
+  const signIn = async (page: Page): Promise<void> => {
+    await page.getByLabel("Key", { exact: true }).fill(ADMIN_KEY);
+    await page.getByRole("button", { name: "Use this key" }).click();
+  };
+
+  await t.test("the old URL redirects to the console, and one button draws a number", async (t) => {
+    const page = await open(t, "../dashboard");
+    await page.getByRole("button", { name: "New sequence" }).click();
+    await page.getByLabel("Prefix", { exact: true }).pressSequentially("WEB", { delay: 200 });
+    await page.getByText("WEB2").first().waitFor();
+    t.equal(await page.getByLabel("Key", { exact: true }).count(), 0, "nobody is asked for a key while typing");
+    t.equal(await page.getByLabel("Prefix", { exact: true }).inputValue(), "WEB");
+    await page.getByLabel("Format", { exact: true }).fill("{PREFIX}-{SEQ:3}");
+    await page.getByRole("combobox", { name: "Restarts" }).selectOption("never");
+    await page.getByText("WEB-003").waitFor();
+    await page.getByRole("button", { name: "Create the sequence" }).click();
+    await page.getByText("admin-demo").waitFor();
+    await signIn(page);
+    await page.getByRole("button", { name: "Draw from WEB" }).click();
+    await page.getByRole("button", { name: "Draw a number" }).click();
+    await page.getByRole("link", { name: "WEB-001" }).waitFor();
+    await page.getByText("WEB-002").waitFor();
+  });
+
+  await t.test("sequence search matches the start of the prefix, ignoring case", async (t) => {
+    const page = await open(t, "#/sequences");
+    const search = page.getByRole("searchbox");
+    await search.fill("nothing");
+    await page.getByText("No sequence begins with that.").waitFor();
+    await search.fill("we");
+    await page.getByRole("button", { name: "Draw from WEB" }).waitFor();
+  });
+
+  await t.test("the page is light, and loads nothing from elsewhere", async (t) => {
+    const context = await browser.newContext();
+    context.setDefaultTimeout(STEP_TIMEOUT_MS);
+    t.teardown(() => context.close());
+    const page = await context.newPage();
+    const responses: Response[] = [];
+    const collect = (response: Response) => responses.push(response);
+    page.on("response", collect);
+    await page.goto(`${cluster.rest(1)}/console/`);
+    await page.getByRole("button", { name: "Draw from WEB" }).waitFor();
+    page.off("response", collect);
+    for (const response of responses) t.equal(new URL(response.url()).origin, cluster.rest(1));
+    const sizes = await Promise.all(responses.map(async (response) => (await response.body()).length));
+    const bytes = sizes.reduce((sum, size) => sum + size, 0);
+    t.ok(bytes < BYTES_MAX, `${bytes} bytes`);
+  });
+
+  await t.test("format errors are shown while typing", async (t) => {
+    const page = await open(t, "#/sequences/WEB");
+    await page.getByRole("button", { name: "Settings" }).click();
+    await page.getByLabel("Format", { exact: true }).fill("{PREFIX}-{NONSENSE}");
+    await page.locator("output .bad-text").getByText("NONSENSE").waitFor();
+  });
+
+  await t.test("a sequence with a counter per site shows each, and asks for the site", async (t) => {
+    const call = (path: string, body: object) =>
+      fetch(`${cluster.rest(1)}/api/v1/${path}`, {
+        method: "POST",
+        headers: { "x-api-key": ADMIN_KEY, "content-type": "application/json" },
+        body: JSON.stringify(body),
+      });
+    t.equal(
+      (await call("config/TILL", { scope: "site", format_template: "{PREFIX}-{SITE}-{SEQ:3}", reset_rule: "never" }))
+        .status,
+      200,
+    );
+    for (const site of ["LYON", "LYON", "ROME"]) t.equal((await call("next", { prefix: "TILL", site })).status, 200);
+    const page = await open(t, "#/sequences");
+    await page.getByRole("row").filter({ hasText: "TILL" }).getByText("one for each site").waitFor();
+    await page.getByRole("link", { name: "TILL" }).click();
+    await page.getByRole("row").filter({ hasText: "LYON" }).getByText("TILL-LYON-003").waitFor();
+    await page.getByRole("row").filter({ hasText: "ROME" }).getByText("TILL-ROME-002").waitFor();
+    t.equal(await page.getByText("none left").count(), 0);
+    await page.getByRole("button", { name: "Draw a number" }).click();
+    await page.locator("input:invalid").fill("ROME");
+    await page.getByRole("button", { name: "Draw a number" }).click();
+    await page.getByRole("row").filter({ hasText: "ROME" }).getByText("TILL-ROME-003").waitFor();
+  });
+
+  await t.test("a document name can't reverse the text direction of a line", async (t) => {
+    const page = await open(t, "#/sequences/WEB");
+    await page.getByLabel("Document", { exact: true }).fill("A\u202eB");
+    await page.getByRole("button", { name: "Draw a number" }).click();
+    await page.getByRole("link", { name: "WEB-002" }).click();
+    await page.getByRole("paragraph").getByText("for A\\u202eB").waitFor();
+  });
+
+  await t.test("users' text stays text", async (t) => {
+    const text = `<img src=x onerror="document.title='broken'">`;
+    const page = await open(t, "#/sequences/WEB");
+    await page.getByLabel("Document", { exact: true }).fill(text);
+    await page.getByRole("button", { name: "Draw a number" }).click();
+    await page.getByRole("link", { name: "WEB-003" }).click();
+    await page.getByRole("paragraph").getByText(`for ${text}`).waitFor();
+    await until(async () => (await page.title()) === "Numbers · Folio");
+  });
+
+  await t.test("leadership is transferred after a confirmation that explains the effect", async (t) => {
+    const page = await open(t, "#/cluster");
+    // The page shows a refusal only briefly, so a timeout below wouldn't name it.
+    const logResponse = async (response: Response) => {
+      if (!response.url().endsWith("/cluster/leader")) return;
+      t.comment(response.status(), await response.text().catch(String));
+    };
+    page.on("response", logResponse);
+    t.teardown(() => void page.off("response", logResponse));
+    // Who leads may have changed since anybody asked.
+    await page.getByRole("button", { name: "Make leader" }).first().click();
+    const said = await page.getByText(/^Node \d hands over once node \d has everything/).textContent();
+    const heir = Number(/once node (\d)/.exec(said ?? "")?.[1]);
+    await page.getByRole("button", { name: "Hand over" }).click();
+    await signIn(page);
+    await page.getByText(`Node ${heir} leads, in term`).waitFor();
+    t.equal(await agreedLeader(cluster), heir);
+  });
+
+  await t.test("numbers show up while they are drawn", async (t) => {
+    const page = await open(t, "#/live");
+    await page.getByText("Nothing was drawn since").waitFor();
+    await page.getByRole("heading", { name: /Numbers a second: \d/ }).waitFor();
+    const headers = { "content-type": "application/json" };
+    const body = JSON.stringify({ prefix: "WEB", site: "LYON", document_ref: "order-1" });
+    await fetch(`${cluster.rest(2)}/api/v1/next`, { method: "POST", headers, body });
+    await page.getByText(/WEB-004 drawn by .* for order-1/).waitFor();
+    await page.getByRole("listitem").filter({ hasText: "LYON" }).locator(".number", { hasText: "1" }).waitFor();
+  });
+
+  await t.test("no rate is shown if nodes don't expose their metrics", async (t) => {
+    const page = await open(t, "#/live");
+    const refusal = { status: 401, headers: { "access-control-allow-origin": "*" }, json: { code: "UNAUTHENTICATED" } };
+    await page.route("**/metrics", (route) => route.fulfill(refusal));
+    await page.getByRole("heading", { name: "Numbers a second: –" }).waitFor();
+  });
+
+  await t.test("the full audit trail is newest first and keeps its filters in the URL", async (t) => {
+    const page = await open(t, "#/numbers?document_ref=order-1");
+    await page.getByRole("row").filter({ hasText: "WEB-004" }).getByText("Drawn").waitFor();
+    t.equal(await page.locator("tbody tr").count(), 1);
+  });
+
+  await t.test("a document leads to its numbers, too", async (t) => {
+    const page = await open(t, "#/numbers");
+    await page.getByLabel("A number or a document").fill("order-1");
+    await page.getByRole("button", { name: "Find" }).click();
+    await page
+      .locator(".lives")
+      .getByText(/WEB-004 drawn by .* for order-1/)
+      .waitFor();
+  });
+
+  await t.test("the records of a sequence are saved as a file", async (t) => {
+    const page = await open(t, "#/sequences/WEB");
+    await page.getByRole("button", { name: "Export" }).click();
+    const saved = page.waitForEvent("download");
+    await page.getByRole("button", { name: "Save the file" }).click();
+    const file = await saved;
+    t.equal(file.suggestedFilename(), "WEB.csv");
+    t.match(await readFile(await file.path(), "utf8"), /WEB-001[\s\S]*WEB-004/);
+  });
+
+  await t.test("a number is released with a reason, and a period is closed", async (t) => {
+    const page = await open(t, "#/numbers?q=WEB-004");
+    await page.getByRole("button", { name: "Release" }).click();
+    await page.getByLabel("Reason").fill("the order was cancelled");
+    await page.getByRole("dialog").getByRole("button", { name: "Release" }).click();
+    await page.getByText("WEB-004 is released").waitFor();
+    await page
+      .locator(".lives")
+      .getByText(/released by .*: the order was cancelled/)
+      .waitFor();
+    await page.goto(`${cluster.rest(1)}/console/#/sequences/WEB`);
+    await page.getByRole("row").filter({ hasText: "WEB-004" }).getByText("the order was cancelled").waitFor();
+    await page.getByRole("button", { name: "Close or reopen a period" }).click();
+    await page.getByLabel("Period", { exact: true }).fill("2020");
+    await page.getByLabel("Reason").fill("audited");
+    await page.getByRole("button", { name: "Save" }).click();
+    await signIn(page);
+    await page.getByText("2020-01-01 to 2020-12-31, open to administrators").waitFor();
+  });
+
+  await t.test("the audit trail shows who changed keys", async (t) => {
+    const post = (path: string, body: object) =>
+      fetch(`${cluster.rest(1)}/api/v1/${path}`, {
+        method: "POST",
+        headers: { "x-api-key": ADMIN_KEY, "content-type": "application/json" },
+        body: JSON.stringify(body),
+      });
+    // Administrators' keys leave the door open.
+    t.equal((await post("keys", { name: "boss", role: "administrator", generated_by: "mia" })).status, 201);
+    const page = await open(t, "#/numbers");
+    await page.getByRole("combobox", { name: "What" }).selectOption("cluster");
+    await page.getByRole("button", { name: "Show" }).click();
+    // Administrators only are told.
+    await page.getByRole("button", { name: "Sign in" }).click();
+    await signIn(page);
+    await page.getByRole("row").filter({ hasText: "Key of boss created" }).getByText("mia").waitFor();
+  });
+
+  await t.test("a demo reports its result", async (t) => {
+    const page = await open(t, "#/demos");
+    await page.getByRole("button", { name: "Show it: An abandoned invoice" }).click();
+    await page.locator("p.good-text", { hasText: "was released and drawn again by the next invoice" }).waitFor();
+  });
+
+  await t.test("a store's page shows remaining stock, and a purchase succeeds after a concurrent sale", async (t) => {
+    const centre = await centralNodeWith(0);
+    const store = await openStore(t, centre, t.testdir());
+    t.teardown(() => store.stop());
+    const page = await open(t, "");
+    await page.goto(`http://127.0.0.1:${await store.app.listenAt("127.0.0.1", 0)}/`);
+    await page.getByText("In touch with the centre.").waitFor();
+    await page.getByRole("button", { name: "Add Lamp to the cart" }).click();
+    // From now on the page knows only what it has seen.
+    await page.route("**/api/inventory?*", (route) => route.abort());
+    t.equal((await store.sell(3, 1, "another customer's")).status, 200);
+    await page.getByRole("button", { name: "Buy for 1.00" }).click();
+    await page.getByText("Bought at attempt 2; 6 left.").waitFor();
+    t.match(centre.inventory.tables.product("A"), { available: 6, version: 3 });
+  });
+
+  await t.test("an order's lifecycle: cart, invoice number, and cancellation with a reason", async (t) => {
+    const page = await open(t, "#/orders");
+    const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
+    const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);
+    const submit = (name: string) => page.getByRole("dialog").getByRole("button", { name }).click();
+    await page.getByText("No orders yet.").waitFor();
+    await page.getByRole("link", { name: "New order" }).click();
+    await press("New product");
+    await fill("Product's number", "SKU-001");
+    await fill("Name", "<b>Lamp</b>");
+    await fill("Price", "39.90");
+    await submit("Put it into stock");
+    await signIn(page);
+    await press("Add <b>Lamp</b> to the cart");
+    await fill("How many: <b>Lamp</b>", "2");
+    await press("New customer");
+    await fill("Name", "Ada Lovelace");
+    await fill("E-mail", "ada@example.com");
+    await fill("Age", "36");
+    await submit("Add the customer");
+    await press("Order for 79.80");
+    await page.getByRole("heading", { name: "Order 1", exact: true }).waitFor();
+    await page.getByText("<b>Lamp</b>: 8 left").waitFor();
+    const invoice = await page
+      .getByRole("heading", { name: /^Invoice / })
+      .getByRole("link")
+      .textContent();
+    await press("Mark as paid");
+    await page.getByRole("listitem").getByText("Order 1 is confirmed").waitFor();
+    const [saved] = await Promise.all([page.waitForEvent("download"), press("Save the invoice")]);
+    t.equal(saved.suggestedFilename(), `${invoice}.html`);
+    await press("Cancel the order");
+    await fill("Reason", "the customer moved");
+    await submit("Cancel the order");
+    await page.getByText(`Order 1 is cancelled, and ${invoice} is void`).waitFor();
+    await page.getByText("<b>Lamp</b>: 10 left").waitFor();
+    await page.getByText(/voided by .*: order 1 was cancelled: the customer moved/).waitFor();
+    await page.getByRole("link", { name: "Stock" }).click();
+    await press("Top up <b>Lamp</b>");
+    await fill("How many have come", "5");
+    await fill("Delivery", "<i>4711</i>");
+    await page.keyboard.press("Enter");
+    await page.getByText(/SKU-001 \+5 \(15 left\), <i>4711<\/i>, by/).waitFor();
+    await press("Count <b>Lamp</b>");
+    await fill("How many there are", "14");
+    await page.keyboard.press("Enter");
+    await page.getByText(/SKU-001 −1 \(14 left\)/).waitFor();
+    await page.getByText(/SKU-001 −2 \(8 left\), order 1, by/).waitFor();
+    await press("Change <b>Lamp</b>");
+    await fill("Location", "<i>shelf</i>");
+    await fill("Reorder when no more are left than", "14");
+    await page.keyboard.press("Enter");
+    await page.getByRole("row").filter({ hasText: "<i>shelf</i>" }).getByText("reorder").waitFor();
+    await page.getByRole("link", { name: "Customers" }).click();
+    await page.getByRole("searchbox").fill("LOVE");
+    await page.getByRole("link", { name: "Ada Lovelace" }).click();
+    await page.getByRole("row").filter({ hasText: "Ada Lovelace" }).getByText("cancelled").waitFor();
+    await page.getByLabel("Status").selectOption("cancelled");
+    await press("Show");
+    await page.waitForURL(/status=cancelled/);
+    t.equal(await page.getByLabel("Status").inputValue(), "cancelled", "the filter stays to be seen");
+    await page.getByRole("link", { name: "Customers" }).click();
+    for (const answer of ["no", "yes"]) {
+      await press("Change Ada Lovelace");
+      await page.getByLabel("May order").selectOption(answer);
+      await submit("Save");
+      await page.getByText("may not order", { exact: true }).waitFor({ state: answer === "no" ? "visible" : "hidden" });
+      await press("Change Ada Lovelace");
+      const shown = await page.getByLabel("May order").locator("option:checked").textContent();
+      t.equal(shown, answer, "the form shows how it is");
+      await submit("Cancel");
+    }
+    const order = () =>
+      fetch(`${cluster.rest(1)}/api/v1/orders`, {
+        method: "POST",
+        headers: { "x-api-key": ADMIN_KEY, "content-type": "application/json" },
+        body: JSON.stringify({ user_id: 1, product_id: "GIFT", quantity: 1, total_price: 1 }),
+      });
+    for (let count = 0; count < 20; count++) t.equal((await order()).status, 201);
+    await page.getByRole("link", { name: "Orders" }).click();
+    await page.getByRole("link", { name: "Older" }).click();
+    await page.getByRole("link", { name: "1", exact: true }).waitFor();
+    await order();
+    await page.getByText("page 2 of 2").waitFor();
+    await page.getByRole("link", { name: "Newer" }).click();
+    await page.getByRole("link", { name: "22", exact: true }).waitFor();
+  });
+
+  await t.test("settings include the profile, the fiscal year and the rules for draws", async (t) => {
+    const url = `${cluster.rest(1)}/api/v1/sequences/LONG`;
+    const headers = { "content-type": "application/json", "x-api-key": ADMIN_KEY };
+    const body = JSON.stringify({ format_template: "A-VERY-LONG-FORMAT-FOR-A-SMALL-SCREEN-{PREFIX}-{SEQ:9}" });
+    await fetch(url, { method: "POST", headers, body });
+    const page = await open(t, "#/sequences/LONG");
+    await page.getByRole("button", { name: "Settings" }).click();
+    await page.getByRole("combobox", { name: "Profile" }).selectOption("free");
+    await page.getByRole("combobox", { name: "The fiscal year starts in" }).selectOption("April");
+    await page.getByRole("combobox", { name: "On day" }).selectOption("6");
+    await page.getByLabel("Document dates must not go back").check();
+    await page.getByLabel("Every draw must name its document").check();
+    await page.getByRole("button", { name: "Save", exact: true }).click();
+    await signIn(page);
+    await page.getByText("LONG was changed").waitFor();
+    const fiscalYear = { fiscal_year_start: 4, fiscal_year_start_day: 6 };
+    t.has(await (await fetch(url)).json(), {
+      profile: "free",
+      chronological: true,
+      document_required: true,
+      ...fiscalYear,
+    });
+    await page.getByRole("radio", { name: "Python" }).check({ force: true });
+    for (const id of cluster.ids) t.match(await page.locator("pre").textContent(), cluster.grpc(id));
+  });
+
+  await t.test("on a phone, long numbers and the report fit the screen", async (t) => {
+    const post = (path: string, fields: object) => {
+      const body = JSON.stringify({ prefix: "LONG", ...fields });
+      return fetch(`${cluster.rest(1)}/api/v1/${path}`, {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body,
+      });
+    };
+    for (const id of ["a", "b"]) await post("next", { document_ref: id });
+    await post("void", { counter: 1, reason: "the form was spoilt" });
+    const size = tab.viewportSize() ?? { width: 1280, height: 720 };
+    t.teardown(() => tab.setViewportSize(size));
+    await tab.setViewportSize({ width: 360, height: 740 });
+    const month = new Date().toISOString().slice(0, 7);
+    for (const path of ["sequences", "sequences/LONG", `sequences/LONG/${month}`, "numbers?prefix=LONG"]) {
+      await t.test(path, async (t) => {
+        const page = await open(t, `#/${path}`);
+        await page
+          .getByText(/SMALL-SCREEN-LONG-0/)
+          .first()
+          .waitFor();
+        const overflow = `[document.documentElement, ...document.querySelectorAll(".report")].map((box) => box.scrollWidth - box.clientWidth)`;
+        t.equal(Math.max(...(await page.evaluate<number[]>(overflow))), 0, path);
+      });
+    }
+  });
+
+  await t.test("a change of leader is listed, although another page was open", async (t) => {
+    const page = await open(t, "#/sequences");
+    await page.locator(".health", { hasText: /node/i }).waitFor();
+    const id = ((await agreedLeader(cluster)) % 3) + 1;
+    const headers = { "content-type": "application/json", "x-api-key": ADMIN_KEY };
+    await fetch(`${cluster.rest(1)}/api/v1/cluster/leader`, { method: "POST", headers, body: JSON.stringify({ id }) });
+    await page.waitForResponse(
+      async (response) => response.url().endsWith("/cluster") && (await response.json()).leader_id === id,
+    );
+    await page.getByRole("link", { name: "Cluster", exact: true }).click();
+    await page.getByText(`Node ${id} leads, in term`).waitFor();
+    t.pass();
+  });
+
+  await t.test("a change with an unknown outcome is not sent again", async (t) => {
+    const page = await open(t, "#/sequences/WEB");
+    let sent = 0;
+    await page.route("**/api/v1/reservations", (route) => {
+      sent += 1;
+      return route.fulfill({ status: 503, json: { error: { code: "SERVICE_UNAVAILABLE", message: "it timed out" } } });
+    });
+    await page.getByRole("button", { name: "Reserve" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Reserve" }).click();
+    await page.getByText("Check whether the change went through").waitFor();
+    t.equal(sent, 1);
+  });
+
+  await t.test("the page outlives the node that served it", async (t) => {
+    const page = await open(t, "#/sequences/WEB", 1);
+    await page.getByRole("button", { name: "Draw a number" }).click();
+    await page.getByRole("link", { name: "WEB-005" }).waitFor();
+    await cluster.kill(1, "SIGTERM");
+    await page.getByRole("button", { name: "Draw a number" }).click();
+    await page.getByRole("link", { name: "WEB-006" }).waitFor();
+    await page.getByText("2 of 3 nodes").waitFor();
+  });
+
+  t.same(complaints, [], "the browser complained about nothing");
+});

@@ -1,0 +1,231 @@
+import type { Page } from "playwright-core";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { startNode } from "../../../src/node/embedded/start-node.js";
+import { until } from "../../cluster/harness/wait.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { close, open, press, reach, requireAccessible, write } from "../../console/keyboard.js";
+
+const HOST = "127.0.0.1";
+const ADMIN_KEY = "a-key-of-administrators";
+
+/** Starts an in-process node, and opens its console in a browser without a mouse. */
+async function openConsole(t: Test): Promise<Page> {
+  const { rest, peer } = (await freePorts(1, HOST))(1);
+  const settings = {
+    PORT: rest,
+    PEER_PORT: peer,
+    HOST,
+    ADMIN_API_KEYS: ADMIN_KEY,
+    ORDERS_ENABLED: true,
+    DEMO_ENABLED: true,
+  };
+  const node = await startNode({ dataDir: t.testdir(), settings });
+  t.teardown(() => node.close());
+  const browser = await openBrowser(t);
+  const page = await browser.newPage({ timezoneId: "UTC" });
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
+  page.on("pageerror", (error) => t.fail(error.message));
+  await page.goto(`http://${HOST}:${rest}/console/`);
+  return page;
+}
+
+const year = new Date().getUTCFullYear();
+
+t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async (t) => {
+  const page = await openConsole(t);
+  const follow = async (name: string): Promise<void> => {
+    await reach(page, page.getByRole("link", { name, exact: true }));
+    await page.keyboard.press("Enter");
+  };
+  /** The focus is back where it was. */
+  const backAt = (name: string) =>
+    page.getByRole("button", { name, exact: true }).and(page.locator(":focus")).waitFor();
+
+  await t.test("Sequences: a first number, a draw, a jump, a reservation and a closed year", async (t) => {
+    await open(page, "New sequence");
+    await write(page, "Prefix", "INV");
+    await write(page, "First number", "4711");
+    await page.getByText(`INV${year}-4711`).waitFor();
+    await requireAccessible(t, page, "the form of a sequence");
+    await open(page, "Create the sequence");
+    await write(page, "Key", ADMIN_KEY);
+    await close(page, "Use this key");
+    await page.getByText("INV is ready").waitFor();
+    await backAt("New sequence");
+    await requireAccessible(t, page, "the list of sequences");
+
+    await open(page, "Draw from INV");
+    await write(page, "Document", "invoice-1");
+    await press(page, "Draw a number");
+    await page.getByRole("link", { name: `INV${year}-4711` }).waitFor();
+    await press(page, "Draw a number");
+    await page.getByRole("link", { name: `INV${year}-4712` }).waitFor();
+    await open(page, "Release");
+    await write(page, "Reason", "only a test");
+    await close(page, "Release");
+    await page.getByText(`INV${year}-4712 is released`).waitFor();
+    await close(page, "Close");
+
+    await follow("INV");
+    await open(page, "Set the next number");
+    await write(page, "Next number", "5000");
+    await page.getByText(`287 numbers from INV${year}-4713 to INV${year}-4999 are skipped.`).waitFor();
+    await write(page, "Reason", "a new book");
+    await close(page, "Set it");
+    await page.getByText("The next number of INV is no. 5000").waitFor();
+    await backAt("Set the next number");
+
+    await open(page, "Reserve");
+    await close(page, "Reserve");
+    await page.getByText(`INV${year}-5000 is reserved for 15 minutes`).waitFor();
+    await open(page, "Use");
+    await write(page, "Document", "invoice-2");
+    await close(page, "Use it");
+    await page.getByText(`INV${year}-5000 is in use`).waitFor();
+
+    await open(page, "Close or reopen a period");
+    await write(page, "Period", "2020");
+    await write(page, "Reason", "audited");
+    await close(page, "Save");
+    await page.getByText("2020-01-01 to 2020-12-31, open to administrators").waitFor();
+    await requireAccessible(t, page, "a sequence");
+  });
+
+  await t.test("Sequences: importing an old system's list and comparing another", async (t) => {
+    const choose = (text: string) =>
+      page.getByLabel(/^Drop a list here/).setInputFiles({
+        name: "invoices.csv",
+        mimeType: "text/csv",
+        buffer: Buffer.from(text),
+      });
+    await open(page, "Import a list");
+    await reach(page, page.getByLabel(/^Drop a list here/));
+    const files = [
+      "INV2019-0001;Zürich-1;paid\nINV2019-0002;Zürich-2;paid",
+      "INV2019-0004;Zürich-4;paid\nINV2017-4713;;void",
+    ];
+    await page.getByLabel(/^Drop a list here/).setInputFiles(
+      files.map((rows, place) => ({
+        name: `${place}.csv`,
+        mimeType: "text/csv",
+        buffer: Buffer.from(`Invoice;Order no.;Status\n${rows}`),
+      })),
+    );
+    for (const line of [
+      "documents: column Order no. (Zürich-1",
+      "missing: 3",
+      "to 4712 would count as skipped",
+      "“Void” Status=void",
+    ]) {
+      await page.getByText(line).waitFor();
+    }
+    await page.getByText("Columns and rows").press("Enter");
+    await write(page, "Void", "Status=void");
+    await page.getByText("to be voided: INV2017-4713").waitFor();
+    await page.getByText("3 numbers of 2019, 1 missing: INV2019-0001 to INV2019-0004").waitFor();
+    await write(page, "Reason", "from the old system");
+    await close(page, "Import");
+    await page.getByText("4 numbers imported").waitFor();
+    await open(page, "Compare a list");
+    await choose("Invoice;Paid;Sent\nINV2019-0001;2019-03-04;2019-02-03\n");
+    await page.getByRole("group", { name: "Which column holds the dates?" }).waitFor();
+    await requireAccessible(t, page, "a question");
+    await press(page, "Sent (2019-02-03)");
+    await page.getByText("With another date: 2019-02-03 in the list, 2019-12-31 in Folio").waitFor();
+    await close(page, "Close");
+    await open(page, "Compare a list");
+    await choose("Invoice\nINV2019-0001\nINV2019-0002\nINV2019-0003\n");
+    const rows = page.getByRole("table", { name: "Differences" }).getByRole("row");
+    await rows.filter({ hasText: "INV2019-0003" }).getByText("Never handed out").waitFor();
+    await rows.filter({ hasText: "INV2019-0004" }).getByText("Zürich-4").waitFor();
+    t.equal(await rows.count(), 3);
+    await requireAccessible(t, page, "a comparison");
+    await choose("Invoice\nINV2017-4713\n");
+    await rows.getByText("Given up, but in the list").waitFor();
+    const many = Array.from({ length: 3000 }, (_, place) => `INV2018-${String(place + 1).padStart(4, "0")}`);
+    await choose(`Invoice\n${many.join("\n")}\n`);
+    await page.getByText(/^There are more\. folio reconcile INV FILE lists them all\.$/).waitFor();
+    t.equal(await rows.count(), 501, "with the titles");
+    await close(page, "Close");
+  });
+
+  await t.test("Numbers: who drew one, for which document, and all numbers of a day", async (t) => {
+    await follow("Numbers");
+    await until(async () => (await page.title()) === "Numbers · Folio");
+    await write(page, "A number or a document", `INV${year}-4711`);
+    await page.keyboard.press("Enter");
+    await page.getByText(/^Drawn on .* for invoice-1\.$/).waitFor();
+    await reach(page, page.getByLabel("From", { exact: true }));
+    await page.keyboard.type(`0101${year}`);
+    await press(page, "Show");
+    const rows = page.getByRole("table", { name: "Activity, newest first" }).getByRole("row");
+    await rows.filter({ hasText: "invoice-1" }).filter({ hasText: "Drawn" }).waitFor();
+    t.match(page.url(), new RegExp(`from=${year}-01-01`));
+    await press(page, "When");
+    t.match(await rows.nth(1).textContent(), /Created/, "the oldest record is the first now");
+    t.notMatch(await page.locator("main").textContent(), /key:|periodClosed|takenOver/, "codes stay in the API");
+    await requireAccessible(t, page, "the trail");
+  });
+
+  await t.test("Cluster: what needs attention, its runbook, and a new key", async (t) => {
+    await follow("Cluster");
+    await page.getByText(/no backup was ever made/).waitFor();
+    await reach(page, page.getByText("Runbook"));
+    await page.keyboard.press("Enter");
+    await page.getByText(/no good folio backup for two days/).waitFor();
+    await open(page, "New key");
+    await write(page, "Name", "erp");
+    await press(page, "Create the key");
+    await page.getByText(/^folio_\S{32}$/).waitFor();
+    await close(page, "Done");
+    await backAt("New key");
+    await page.getByRole("row").filter({ hasText: "erp" }).getByText("Draw numbers").waitFor();
+    await requireAccessible(t, page, "the cluster");
+  });
+
+  await t.test("Stock, Users and Orders: a product, a customer and an invoice", async (t) => {
+    await follow("Stock");
+    await open(page, "New product");
+    await write(page, "Product's number", "SKU-1");
+    await write(page, "Name", "Lamp");
+    await write(page, "Price", "39.90");
+    await close(page, "Put it into stock");
+    await open(page, "Top up Lamp");
+    await write(page, "How many have come", "5");
+    await close(page, "Save");
+    await page.getByText(/SKU-1 \+5 \(15 left\)/).waitFor();
+    await requireAccessible(t, page, "stock");
+    await follow("Customers");
+    await open(page, "New customer");
+    await write(page, "Name", "Ada Lovelace");
+    await write(page, "E-mail", "ada@example.com");
+    await write(page, "Age", "36");
+    await close(page, "Add the customer");
+    await page.getByRole("link", { name: "Ada Lovelace" }).waitFor();
+    await requireAccessible(t, page, "users");
+    await follow("Orders");
+    await follow("New order");
+    await press(page, "Add Lamp to the cart");
+    await reach(page, page.getByRole("radio", { name: /^Ada Lovelace/ }));
+    await page.keyboard.press("Space");
+    await requireAccessible(t, page, "a cart");
+    await press(page, "Order for 39.90");
+    await page.getByRole("heading", { name: "Order 1", exact: true }).waitFor();
+    await page.getByText(/Order 1 was placed by/).waitFor();
+    t.notMatch(await page.locator("main").textContent(), /key:/, "codes stay in the API");
+    await requireAccessible(t, page, "an order");
+  });
+
+  await t.test("Live and Demonstrations: numbers as they are drawn", async (t) => {
+    await follow("Demonstrations");
+    await press(page, "Show it: An abandoned invoice");
+    await page.locator("p.good-text").waitFor();
+    t.notMatch(await page.locator("main").textContent(), /on-cycle/, "codes stay in the API");
+    await requireAccessible(t, page, "a demonstration");
+    await follow("Live");
+    await page.getByRole("heading", { name: /Numbers a second: \d/ }).waitFor();
+    await page.emulateMedia({ colorScheme: "dark" });
+    await requireAccessible(t, page, "what is drawn, in the dark");
+  });
+});

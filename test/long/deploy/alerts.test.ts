@@ -1,0 +1,171 @@
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import t from "tap";
+import { parse, stringify } from "yaml";
+import { MONITORING, noPrometheus, promtool, temporaryFolder } from "../../deploy/monitoring/prometheus.js";
+
+/** Values of series as promtool writes them: first+step x times. */
+type Series = Readonly<Record<string, string>>;
+
+interface Situation {
+  readonly series: Series;
+  /** The interval between two samples, and between two evaluations. */
+  readonly every?: string;
+}
+
+const LOOKS = 40;
+const SLOW = 'sequential_id_generation_duration_seconds_bucket{job="folio",instance="a",prefix="INV",le=';
+
+/** The series of two healthy nodes, with one sample a minute. */
+const WELL: Series = {
+  'up{job="folio",instance="a"}': `1x${LOOKS}`,
+  'up{job="folio",instance="b"}': `1x${LOOKS}`,
+  'raft_cluster_healthy{job="folio",instance="a"}': `1x${LOOKS}`,
+  'raft_node_ready{job="folio",instance="a"}': `1x${LOOKS}`,
+  'raft_term{job="folio",instance="a"}': `7x${LOOKS}`,
+  'raft_member_lag_entries{job="folio",instance="a",member="2"}': `12x${LOOKS}`,
+  'raft_state_divergence_total{job="folio",instance="a",what="rows"}': `0x${LOOKS}`,
+  'cluster_time_ahead_seconds{job="folio",instance="a"}': `0x${LOOKS}`,
+  'sequence_range_used_ratio{job="folio",instance="a",prefix="CL"}': `0.5x${LOOKS}`,
+  'log_lines_dropped_total{job="folio",instance="a"}': `3x${LOOKS}`,
+  'storage_scrub_timestamp_seconds{job="folio",instance="a"}': `0x${LOOKS}`,
+  'idempotency_keys{job="folio",instance="a"}': `790x${LOOKS}`,
+  'idempotency_keys_max{job="folio",instance="a"}': `1000x${LOOKS}`,
+  'backup_timestamp_seconds{job="folio",instance="a"}': `1000000000x${LOOKS}`,
+  'archive_lag_seconds{job="folio",instance="a"}': `0.4x${LOOKS}`,
+  'archive_enabled{job="folio",instance="a"}': `0x${LOOKS}`,
+  'raft_voters{job="folio",instance="a"}': `2x${LOOKS}`,
+  'raft_role{job="folio",instance="a",role="leader"}': `1x${LOOKS}`,
+  'raft_role{job="folio",instance="b",role="follower"}': `1x${LOOKS}`,
+  'raft_role{job="folio",instance="c",role="learner"}': `1x${LOOKS}`,
+  'tls_certificate_expiry_timestamp_seconds{job="folio",instance="a",to="peers"}': `1000000000x${LOOKS}`,
+  'storage_disk_size_bytes{job="folio",instance="a"}': `1000x${LOOKS}`,
+  'storage_disk_free_bytes{job="folio",instance="a"}': `500x${LOOKS}`,
+  'requests_refused_total{job="folio",instance="a",edge="rest",reason="INTERNAL_ERROR"}': `2x${LOOKS}`,
+  'requests_refused_total{job="folio",instance="a",edge="rest",reason="VALIDATION_ERROR"}': `0+50x${LOOKS}`,
+  'sequential_ids_generated_total{job="folio",instance="a",prefix="INV",status="success"}': `0+600x${LOOKS}`,
+  'sequential_ids_generated_total{job="folio",instance="a",prefix="INV",status="refused"}': `0+60x${LOOKS}`,
+  'sequential_ids_generated_total{job="folio",instance="a",prefix="INV",status="failed"}': `0x${LOOKS}`,
+  'sequential_id_generation_duration_seconds_count{job="folio",instance="a",prefix="INV"}': `0+600x${LOOKS}`,
+  [`${SLOW}"0.1"}`]: `0+600x${LOOKS}`,
+  [`${SLOW}"2.5"}`]: `0+600x${LOOKS}`,
+  [`${SLOW}"+Inf"}`]: `0+600x${LOOKS}`,
+};
+
+const SITUATIONS: Readonly<Record<string, Situation>> = {
+  FolioNoLeader: { series: { 'raft_cluster_healthy{job="folio",instance="a"}': `1 0x${LOOKS}` } },
+  FolioStateDiverged: {
+    series: { 'raft_state_divergence_total{job="folio",instance="a",what="rows"}': `0 1x${LOOKS}` },
+  },
+  FolioCommandFailed: {
+    series: {
+      'command_failure_timestamp_seconds{job="folio",instance="a",message_id="12-0",command="draw INV"}': `1x${LOOKS}`,
+    },
+  },
+  FolioNodeDown: {
+    series: {
+      'up{job="folio",instance="b"}': `1 0x${LOOKS}`,
+      'raft_role{job="folio",instance="b",role="follower"}': "1",
+    },
+  },
+  FolioVoterMissing: { series: { 'raft_voters{job="folio",instance="a"}': `3x${LOOKS}` } },
+  FolioNodeNotReady: { series: { 'raft_node_ready{job="folio",instance="a"}': `1 0x${LOOKS}` } },
+  FolioMemberBehind: { series: { 'raft_member_lag_entries{job="folio",instance="a",member="2"}': `0+1000x${LOOKS}` } },
+  FolioLeaderChangesOften: { series: { 'raft_term{job="folio",instance="a"}': `1+1x${LOOKS}` } },
+  FolioDrawsFail: {
+    series: {
+      'sequential_ids_generated_total{job="folio",instance="a",prefix="INV",status="failed"}': `0+12x${LOOKS}`,
+    },
+  },
+  FolioDrawsSlow: { series: { [`${SLOW}"0.1"}`]: `0+500x${LOOKS}` } },
+  FolioInternalErrors: {
+    series: {
+      'requests_refused_total{job="folio",instance="a",edge="rest",reason="INTERNAL_ERROR"}': `0x${LOOKS - 5} 1x5`,
+    },
+  },
+  FolioNumbersRunOut: {
+    series: { 'sequence_range_used_ratio{job="folio",instance="a",prefix="CL"}': `0.5+0.0124x${LOOKS}` },
+  },
+  FolioClockAhead: { series: { 'cluster_time_ahead_seconds{job="folio",instance="a"}': `60x${LOOKS}` } },
+  FolioFilesNotChecked: {
+    series: { 'storage_scrub_timestamp_seconds{job="folio",instance="a"}': `1x${LOOKS}` },
+    every: "3h",
+  },
+  FolioKeysRunOut: { series: { 'idempotency_keys{job="folio",instance="a"}': `810x${LOOKS}` } },
+  FolioArchiveBehind: { series: { 'archive_lag_seconds{job="folio",instance="a"}': `0+60x${LOOKS}` } },
+  FolioBackupOld: {
+    series: { 'backup_timestamp_seconds{job="folio",instance="a"}': `1x${LOOKS}` },
+    every: "2h",
+  },
+  FolioNoBackup: { series: { 'backup_timestamp_seconds{job="folio",instance="a"}': `0x${LOOKS}` }, every: "1h" },
+  FolioCertificateEnds: {
+    series: { 'tls_certificate_expiry_timestamp_seconds{job="folio",instance="a",to="peers"}': `86400x${LOOKS}` },
+    every: "3m",
+  },
+  FolioDiskFull: { series: { 'storage_disk_free_bytes{job="folio",instance="a"}': `50x${LOOKS}` } },
+  FolioLogLinesDropped: { series: { 'log_lines_dropped_total{job="folio",instance="a"}': `0+1x${LOOKS}` } },
+};
+
+interface Rule {
+  readonly alert: string;
+  readonly annotations: { readonly runbook?: string };
+}
+
+interface Rules {
+  readonly groups: readonly { readonly rules: readonly Rule[] }[];
+}
+
+async function alertRules(): Promise<readonly Rule[]> {
+  const { groups } = parse(await readFile(join(MONITORING, "alerts.yml"), "utf8")) as Rules;
+  return groups.flatMap(({ rules }) => rules);
+}
+
+/** Builds a promtool test in which exactly these alerts fire at the end. */
+function testOf({ series, every = "1m" }: Situation, firing: readonly string[]): string {
+  const last = Number.parseInt(every, 10) * LOOKS;
+  return stringify({
+    rule_files: [join(MONITORING, "alerts.yml")],
+    evaluation_interval: every,
+    tests: [
+      {
+        interval: every,
+        input_series: Object.entries({ ...WELL, ...series }).map(([name, values]) => ({ series: name, values })),
+        promql_expr_test: [
+          {
+            expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+            eval_time: `${last}${every.slice(-1)}`,
+            exp_samples: firing.map((alertname) => ({ labels: `{alertname="${alertname}"}`, value: 1 })),
+          },
+        ],
+      },
+    ],
+  });
+}
+
+t.test("each alert fires in the situation that it is for, and no other does", { skip: noPrometheus }, async (t) => {
+  const alerts = (await alertRules()).map(({ alert }) => alert);
+  t.same(Object.keys(SITUATIONS), alerts, "none is untried");
+  const folder = await temporaryFolder(t);
+  for (const [alert, situation] of Object.entries(SITUATIONS)) {
+    const file = join(folder, `${alert}.yml`);
+    await writeFile(file, testOf(situation, [alert]));
+    await t.resolves(promtool("test", "rules", file), alert);
+  }
+  const quiet = join(folder, "quiet.yml");
+  await writeFile(quiet, testOf({ series: {} }, []));
+  await t.resolves(promtool("test", "rules", quiet), "a cluster that is well");
+});
+
+t.test("each alert names its section, which says what it means, where to look and what to do", async (t) => {
+  const page = "docs/operations/alerts.md";
+  const [, ...sections] = (await readFile(join(MONITORING, "../..", page), "utf8")).split("\n## ");
+  const rules = await alertRules();
+  t.same(
+    sections.map((section) => section.split("\n", 1)[0]),
+    rules.map(({ alert }) => alert),
+  );
+  for (const [place, { alert, annotations }] of rules.entries()) {
+    t.equal(annotations.runbook, `${page}#${alert.toLowerCase()}`);
+    t.match(sections[place], /\n- \*\*Means:\*\* .+\n- \*\*Look:\*\* .+\n- \*\*Do:\*\* ./s);
+  }
+});

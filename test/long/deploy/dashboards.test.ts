@@ -1,0 +1,158 @@
+import { readdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { Registry } from "prom-client";
+import t, { type Test } from "tap";
+import { stringify } from "yaml";
+import { FolioClient } from "../../../src/client/index.js";
+import { registerCertificateGauge } from "../../../src/node/telemetry/metrics/scraped.js";
+import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
+import { StockMetrics } from "../../../src/shop/api/inventory/stock-metrics.js";
+import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { until } from "../../cluster/harness/wait.js";
+import {
+  MONITORING,
+  noPrometheus,
+  type Prometheus,
+  promtool,
+  startPrometheus,
+  temporaryFolder,
+} from "../../deploy/monitoring/prometheus.js";
+import { create, startStockServer } from "../../shop/api/inventory/stock-edge.js";
+
+interface Dashboard {
+  readonly title: string;
+  readonly panels: readonly { readonly title: string; readonly targets: readonly { readonly expr: string }[] }[];
+}
+
+/** Values for the variables that Grafana derives from the time range. */
+const VARIABLES: readonly (readonly [string, string])[] = [
+  ["$__rate_interval", "10s"],
+  ["$__range", "1m"],
+];
+
+async function dashboards(): Promise<readonly Dashboard[]> {
+  const folder = join(MONITORING, "dashboards");
+  const files = await readdir(folder);
+  return Promise.all(files.map(async (file) => JSON.parse(await readFile(join(folder, file), "utf8")) as Dashboard));
+}
+
+function queriesOf(all: readonly Dashboard[]): readonly { readonly name: string; readonly expression: string }[] {
+  return all.flatMap(({ title, panels }) =>
+    panels.flatMap((panel) =>
+      panel.targets.map(({ expr }) => ({
+        name: `${title}, ${panel.title}`,
+        expression: VARIABLES.reduce((text, [variable, value]) => text.replaceAll(variable, value), expr),
+      })),
+    ),
+  );
+}
+
+/** The alert rules without their waiting times. */
+async function impatientRules(t: Test): Promise<string> {
+  const rules = await readFile(join(MONITORING, "alerts.yml"), "utf8");
+  const file = join(await temporaryFolder(t), "alerts.yml");
+  await writeFile(file, rules.replace(/\bfor: \w+/g, "for: 1s"));
+  return file;
+}
+
+/** Starts an inventory port with its metrics. */
+async function measuredStock(t: Test): Promise<{ readonly target: string; use(): Promise<void> }> {
+  const registry = new Registry();
+  // The test's nodes have no TLS, so the gauge gets a sample value.
+  registerCertificateGauge(registry, () => [{ to: "peers", expiresAt: Date.now() + 365 * 86_400_000 }]);
+  const edge = await startStockServer(t, { metrics: new StockMetrics(registry) });
+  const app = buildMetricsApp(registry, undefined, undefined);
+  t.teardown(() => app.close());
+  const target = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+  return {
+    target,
+    use: async () => {
+      await create(edge, ["A", 9]);
+      await edge.call("GET", "/v1/inventory/A");
+      await edge.call("GET", "/v1/inventory/B");
+      await edge.call("GET", "/v1/inventory/events?offset=0");
+      const updates = [{ productId: "A", delta: 0, version: 1, idempotencyKey: "a" }];
+      await edge.call("POST", "/v1/inventory/updates", { storeId: "s1", updates });
+    },
+  };
+}
+
+/**
+ * The series that the "who uses it" panels add up. Callers choose most labels, so a series doesn't exist before its
+ * first call.
+ */
+const FIRST_VALUES: readonly string[] = [
+  'sequential_ids_generated_total{job="folio",status="success",prefix="INV"}',
+  'numbers_drawn_by_site_total{job="folio",site="Lyon",partition=""}',
+  'numbers_drawn_by_person_total{job="folio",person="anna"}',
+  'requests_refused_total{job="folio",edge="rest",reason="CONFLICT"}',
+  'http_requests_total{job="folio",method="POST",status="200",route="/api/v1/reset"}',
+];
+
+t.test('the "who uses it" dashboard shows events that happened only once', { skip: noPrometheus }, async (t) => {
+  const found = (await dashboards()).filter(({ title }) => title === "Folio: who uses it");
+  const panels = queriesOf(found);
+  t.equal(panels.length, FIRST_VALUES.length);
+  const folder = await temporaryFolder(t);
+  for (const [place, { name, expression }] of panels.entries()) {
+    const file = join(folder, `${place}.yml`);
+    // Absent for half an hour, then 3 for as long.
+    const input_series = [{ series: FIRST_VALUES[place], values: "_x30 3x30" }];
+    const shown = { expr: `sum(${expression.replaceAll("1m", "40m")})`, exp_samples: [{ labels: "{}", value: 3 }] };
+    const tests = [{ interval: "1m", input_series, promql_expr_test: [{ ...shown, eval_time: "60m" }] }];
+    await writeFile(file, stringify({ tests }));
+    await t.resolves(promtool("test", "rules", file), name);
+  }
+});
+
+async function firing(prometheus: Prometheus): Promise<readonly string[]> {
+  const alerts = await prometheus.query('count by (alertname) (ALERTS{alertstate="firing"})');
+  return alerts.map(({ metric }) => metric["alertname"] ?? "").sort();
+}
+
+t.test("every panel has data, and alerts fire when nodes are down", { skip: noPrometheus }, async (t) => {
+  const cluster = await inProcessCluster(t);
+  const stock = await measuredStock(t);
+  const targets = [...cluster.ids.map((id) => new URL(cluster.rest(id)).host), stock.target];
+  const prometheus = await startPrometheus(t, { targets, rules: await impatientRules(t) });
+  const folio = new FolioClient({ addresses: cluster.ids.map((id) => cluster.grpc(id)) });
+  t.teardown(() => folio.close());
+  const post = (path: string, body: object) =>
+    fetch(`${cluster.rest(1)}/api/v1/${path}`, {
+      method: "POST",
+      headers: { "content-type": "application/json", "x-api-key": ADMIN_KEY },
+      body: JSON.stringify(body),
+    });
+  /** Causes at least one sample of every metric. */
+  const use = async (): Promise<void> => {
+    await folio.next("INV", { site: "Lyon", generatedBy: "anna" });
+    await post("next", { prefix: "INV", document_ref: "order-1" });
+    await post("next", { prefix: "no prefix" });
+    await post("config/INV", { description: "invoices" });
+    await post("cluster/backups", { index: 1, bytes: 1 });
+    await stock.use();
+  };
+
+  const unseen = new Map(queriesOf(await dashboards()).map(({ name, expression }) => [name, expression]));
+  t.ok(unseen.size > 30, `${unseen.size} panels`);
+  for (const giveUpAt = Date.now() + 60_000; unseen.size > 0 && Date.now() < giveUpAt; ) {
+    await use();
+    for (const [name, expression] of unseen) {
+      const samples = await prometheus.query(expression);
+      if (samples.some(({ value }) => Number.isFinite(Number(value[1])))) unseen.delete(name);
+    }
+    // Nothing new shows before the next scrape.
+    await pause(500);
+  }
+  t.same([...unseen], [], "every panel has data");
+  t.same(await firing(prometheus), [], "nobody is called for a cluster that is well");
+
+  const leader = await agreedLeader(cluster);
+  const [second = 0] = cluster.ids.filter((id) => id !== leader);
+  await cluster.kill(second, "SIGTERM");
+  await until(async () => (await firing(prometheus)).includes("FolioNodeDown"));
+  t.notOk((await firing(prometheus)).includes("FolioNoLeader"), "two of three go on");
+  await cluster.kill(leader, "SIGTERM");
+  await until(async () => (await firing(prometheus)).includes("FolioNoLeader"));
+});

@@ -1,0 +1,118 @@
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join } from "node:path";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { backupCommand } from "../../../src/cli/backup/backup.js";
+import { loadConfig } from "../../../src/node/config/config.js";
+import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
+import { serves, until } from "../../cluster/harness/wait.js";
+
+const folder = fileURLToPath(new URL("../../../../cluster/systemd/", import.meta.url));
+const units = readdirSync(folder);
+const { PATH = "", FOLIO_TEST_ALL: all } = process.env;
+const hasSystemd = PATH.split(delimiter).some((place) => existsSync(join(place, "systemd-analyze")));
+const skip = hasSystemd || all === "1" ? false : "left out: there is no systemd-analyze here";
+
+function valuesOf(unit: string, name: string): readonly string[] {
+  const lines = readFileSync(join(folder, unit), "utf8").split("\n");
+  return lines.filter((line) => line.startsWith(`${name}=`)).map((line) => line.slice(name.length + 1));
+}
+
+t.test("systemd accepts the unit files", { skip }, (t) => {
+  t.ok(units.length >= 2);
+  for (const unit of units) {
+    const { status, stderr } = spawnSync("systemd-analyze", ["verify", join(folder, unit)], { encoding: "utf8" });
+    t.strictSame([status, stderr], [0, ""], unit);
+  }
+  t.end();
+});
+
+/** Debian's Python, which finds Debian's packages. */
+const PYTHON = "/usr/bin/python3";
+const hasSeccomp = spawnSync(PYTHON, ["-c", "import seccomp"]).status === 0;
+const noFilter = skip || (hasSeccomp || all === "1" ? false : "left out: there is no python3-seccomp here");
+
+/** The system calls of a systemd group, including its nested groups. */
+function systemCalls(group: string): readonly string[] {
+  if (!group.startsWith("@")) return [group];
+  const { status, stdout } = spawnSync("systemd-analyze", ["syscall-filter", group], { encoding: "utf8" });
+  t.equal(status, 0, group);
+  const [, ...lines] = stdout.split("\n").map((line) => line.replace(/#.*/, "").trim());
+  return lines.filter((line) => line !== "").flatMap(systemCalls);
+}
+
+const script = (name: string) => fileURLToPath(new URL(`../../../../test/deploy/${name}`, import.meta.url));
+
+/** Runs folio.service as systemd would: its command, under its system call filter, with a notification socket. */
+async function playedUnit(t: Test) {
+  const allowed = valuesOf("folio.service", "SystemCallFilter").flatMap((groups) => groups.split(" "));
+  const calls = allowed.flatMap(systemCalls);
+  t.ok(calls.length > 100);
+  const home = mkdtempSync(join(tmpdir(), "folio-unit-"));
+  t.teardown(() => rmSync(home, { recursive: true, force: true }));
+  // npm makes the entry point executable, too.
+  chmodSync(cliEntry, 0o755);
+  symlinkSync(cliEntry, join(home, "folio"));
+  const listener = spawn(PYTHON, [script("notified.py"), join(home, "notify")]);
+  t.teardown(() => listener.kill());
+  const messages: string[] = [];
+  createInterface(listener.stdout).on("line", (line) => messages.push(line));
+  await until(() => messages.includes("listening"));
+  const command = valuesOf("folio.service", "ExecStart").join().replaceAll("$$", "$");
+  const start = (settings: NodeJS.ProcessEnv) => {
+    const path = [home, dirname(process.execPath), PATH].join(delimiter);
+    const env = { ...settings, PATH: path, DATA_DIR: join(home, "data"), NOTIFY_SOCKET: join(home, "notify") };
+    const node = spawn(PYTHON, [script("filtered.py"), calls.join(), "sh", "-c", `exec ${command}`], { env });
+    t.teardown(() => node.kill("SIGKILL"));
+    const output = Promise.all([text(node.stdout), text(node.stderr)]).then((both) => both.join(""));
+    return { node, output, exited: once(node, "exit") };
+  };
+  return { messages, start };
+}
+
+t.test(
+  "under its unit a node reports when it is ready, feeds the watchdog and stops",
+  { skip: noFilter },
+  async (t) => {
+    t.same(
+      ["Type", "NotifyAccess", "WatchdogSec"].flatMap((name) => valuesOf("folio.service", name)),
+      ["notify", "all", "60s"],
+    );
+    const { messages, start } = await playedUnit(t);
+    const { rest, grpc, peer } = (await freePorts(1, host))(1);
+    const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
+    const { node, output, exited } = start({ ...ports, WATCHDOG_USEC: "900000", SHUTDOWN_DRAIN_MS: "1" });
+    const unlessEnded = (holds: () => boolean) => until(() => (node.exitCode ?? node.signalCode) !== null || holds());
+    await unlessEnded(() => messages.includes("READY=1"));
+    t.ok(await serves(`http://${host}:${rest}`));
+    await unlessEnded(() => messages.lastIndexOf("WATCHDOG=1") > messages.indexOf("READY=1"));
+    node.kill("SIGTERM");
+    t.same(await exited, [0, null], "it stops in order", { output: await output });
+    await until(() => messages.includes("EXTEND_TIMEOUT_USEC=20001000"));
+
+    const final = Number(valuesOf("folio.service", "RestartPreventExitStatus"));
+    t.same(await start({ PORT: "x" }).exited, [final, null], "invalid settings stop it for good");
+    t.same(valuesOf("folio.service", "StartLimitIntervalSec"), ["0"], "any other failure is retried without limit");
+  },
+);
+
+t.test("the units run commands that folio knows, on folders that systemd makes", async (t) => {
+  const [backup = ""] = valuesOf("folio-backup.service", "ExecStart");
+  const [, , name, target, ...options] = backup.split(" ");
+  const command = backupCommand().exitOverride();
+  t.equal(name, command.name());
+  command.action(() => undefined);
+  await command.parseAsync([target ?? "", ...options], { from: "user" });
+  t.match(command.opts(), { every: 24 * 3_600_000, keep: 7 });
+  t.equal(target, `/var/lib/${valuesOf("folio-backup.service", "StateDirectory")[0]}`);
+
+  const variables = valuesOf("folio.service", "Environment").flatMap((line) => line.split(" "));
+  const { dataDir } = loadConfig(Object.fromEntries(variables.map((one) => one.split("=") as [string, string])));
+  t.equal(dataDir, `/var/lib/${valuesOf("folio.service", "StateDirectory")[0]}`);
+});

@@ -1,0 +1,274 @@
+import { spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import fs, { readFileSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { dirname, join } from "node:path";
+import type pg from "pg";
+import t, { type Test } from "tap";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { outputOf } from "../../clients/language.js";
+import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { blocksOf, exampleOf, programOf, root } from "../../docs/page.js";
+import { postgres, withoutPostgres } from "../../support/postgres.js";
+
+const PAGE = "docs/documents.md";
+
+interface TillNumbers {
+  refill(count: number): Promise<void>;
+  take(): string;
+}
+
+/** Records the folders that are synced from now on. */
+function foldersSynced(t: Test): readonly string[] {
+  const { openSync, fsyncSync } = fs;
+  const opened = new Map<number, string>();
+  const synced: string[] = [];
+  fs.openSync = (path, ...how) => {
+    const fd = openSync(path, ...how);
+    opened.set(fd, String(path));
+    return fd;
+  };
+  fs.fsyncSync = (fd) => {
+    if (fs.fstatSync(fd).isDirectory()) synced.push(opened.get(fd) ?? "");
+    fsyncSync(fd);
+  };
+  syncBuiltinESMExports();
+  t.teardown(() => {
+    Object.assign(fs, { openSync, fsyncSync });
+    syncBuiltinESMExports();
+  });
+  return synced;
+}
+
+/** The exports of invoices.mts. */
+interface Recipes {
+  readonly folio: FolioClient;
+  readonly db: pg.Pool;
+  readonly issue: (id: string) => Promise<string>;
+  readonly issueAndConfirm: (id: string) => Promise<string>;
+  readonly drop: (id: string, reason: string) => Promise<void>;
+  readonly inTransaction: (work: (transaction: pg.PoolClient) => Promise<void>) => Promise<void>;
+  readonly issueAll: (day: string) => Promise<number>;
+  readonly submitted: (form: { readonly id: string; readonly amount: string }) => Promise<string>;
+}
+
+/** The exports of drizzle-invoice.mts. */
+interface Drizzle {
+  readonly folio: FolioClient;
+  readonly db: { readonly $client: pg.Pool };
+  readonly finalise: (id: string) => Promise<string>;
+}
+
+const PYTHON = "/usr/bin/python3";
+
+function withoutDjango(): string | false {
+  if (process.env["FOLIO_TEST_ALL"] === "1") return false;
+  const isThere = spawnSync(PYTHON, ["-c", "import django, psycopg2, grpc"]).status === 0;
+  return !isThere && "left out: Django is not installed (Debian: python3-django python3-psycopg2 python3-grpcio)";
+}
+
+/** The exports of till.mts. */
+interface Till {
+  readonly folio: FolioClient;
+  readonly TillNumbers: new (site: string, path: string) => TillNumbers;
+}
+
+/** Finds the page's command that starts with these words after `folio`. */
+function commandOf(name: string): string {
+  const page = readFileSync(join(root, PAGE), "utf8");
+  const [, command] = new RegExp(`^\\$ (?:FOLIO_API_KEY=\\S+ )?npx folio-numbers (${name} .*)$`, "m").exec(page) ?? [];
+  if (command === undefined) throw new Error(`${PAGE} has no command ${name}`);
+  return command;
+}
+
+t.test("the page quotes its example exactly", async (t) => {
+  t.strictSame(
+    blocksOf(PAGE, "ts").map((block) => exampleOf("invoices.mts").includes(block)),
+    [true, true, true],
+  );
+});
+
+t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => {
+  const [cluster, server] = await Promise.all([inProcessCluster(t), postgres(t)]);
+  const addresses = cluster.ids.map((id) => cluster.grpc(id));
+  const admin = new FolioClient({ addresses, apiKey: ADMIN_KEY });
+  t.teardown(() => admin.close());
+  await admin.updateConfig("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
+  for (const [name, value] of Object.entries(server)) process.env[`PG${name.toUpperCase()}`] = String(value);
+  const { folio, db, issue, issueAndConfirm, drop, inTransaction, issueAll, submitted } = (await programOf(
+    t,
+    exampleOf("invoices.mts"),
+    addresses,
+  )) as Recipes;
+  t.teardown(async () => {
+    folio.close();
+    await db.end();
+  });
+  await db.query(exampleOf("invoices.sql"));
+  /** Runs a command of the page in a shell. */
+  const run = (name: string): Promise<string> => {
+    const folio = `"${process.execPath}" "${join(root, "dist/bin/folio/main.js")}"`;
+    const env = { FOLIO_SERVER: cluster.rest(1), FOLIO_API_KEY: ADMIN_KEY };
+    return outputOf({ program: "sh", parameters: ["-c", `${folio} ${commandOf(name)}`], cwd: root, env });
+  };
+  const draft = async (dated = "2026-05-04", id: string = randomUUID()) => {
+    await db.query("INSERT INTO invoices (id, dated, amount) VALUES ($1, $2, 12.5)", [id, dated]);
+    return id;
+  };
+
+  await t.test("an invoice gets its number in the transaction that books it", async (t) => {
+    const id = await draft();
+    t.equal(await issue(id), "INV2026-0001");
+    t.equal(await issue(id), "INV2026-0001", "the same again");
+    t.strictSame((await db.query("SELECT number FROM invoices WHERE id = $1", [id])).rows, [
+      { number: "INV2026-0001" },
+    ]);
+    await t.rejects(issue(randomUUID()), { message: /^there is no invoice/ });
+  });
+
+  await t.test("a rolled back transaction costs no number", async (t) => {
+    const id = await draft();
+    await db.query("ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL) NOT VALID");
+    await t.rejects(issue(id), { message: /constraint "broken"/ });
+    t.strictSame((await db.query("SELECT number FROM invoices WHERE id = $1", [id])).rows, [{ number: null }]);
+    await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
+    t.equal(await issue(await draft()), "INV2026-0003", "another invoice was faster");
+    t.equal(await issue(id), "INV2026-0002", "the number waited for its invoice");
+  });
+
+  await t.test("an abandoned invoice's number is released with a reason", async (t) => {
+    const id = await draft();
+    await db.query("ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL) NOT VALID");
+    await t.rejects(issue(id), { message: /constraint "broken"/ });
+    await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
+    for (const _ of ["once", "again"]) await drop(id, "the order was cancelled");
+    await t.rejects(issue(id), { message: /^there is no invoice/ }, "it draws no more");
+    t.match((await admin.gaps("INV")).gaps, [{ state: "released", reason: "the order was cancelled" }]);
+  });
+
+  await t.test("a nightly batch can be rerun, even concurrently", async (t) => {
+    const night = "2025-12-31";
+    for (let count = 0; count < 40; count++) await draft(night);
+    const later = await draft("2026-01-01");
+    await Promise.all([issueAll(night), issueAll(night)]);
+    t.equal(await issueAll(night), 0, "none is left");
+    const { rows } = await db.query("SELECT number FROM invoices WHERE dated = $1 ORDER BY number", [night]);
+    const expected = Array.from({ length: 40 }, (_, place) => `INV2025-${String(place + 1).padStart(4, "0")}`);
+    t.strictSame(
+      rows.map(({ number }) => number),
+      expected,
+      "of the old year, without a gap",
+    );
+    t.equal(await issue(later), "INV2026-0005");
+  });
+
+  await t.test("a double click makes one invoice with one number", async (t) => {
+    const form = { id: randomUUID(), amount: "99.90" };
+    const year = new Date().getUTCFullYear();
+    const numbers = await Promise.all([submitted(form), submitted(form), submitted(form)]);
+    t.equal(new Set(numbers).size, 1);
+    t.equal(await submitted(form), numbers[0], "a reload, too");
+    t.match(numbers[0], `INV${year}-`);
+    t.equal((await db.query("SELECT FROM invoices WHERE amount = 99.90")).rowCount, 1);
+    t.equal((await admin.status("INV")).currentCounter, Number(numbers[0]?.split("-")[1]), "and drew nothing else");
+  });
+
+  await t.test("an invoice that is dropped while it is issued keeps its number", async (t) => {
+    const id = await draft();
+    const { next } = folio;
+    const dropping = new Promise((resolve) => {
+      folio.next = async (...call) => {
+        const drawn = await next.apply(folio, call);
+        resolve(drop(id, "too late").catch((error: unknown) => error));
+        return drawn;
+      };
+    });
+    const number = await issue(id);
+    folio.next = next;
+    t.match(await dropping, { message: /^there is no draft/ });
+    t.match(await admin.find("INV", id), { fullNumbers: [number] });
+  });
+
+  await t.test("a database connection that ends during a draw rejects the promise", async (t) => {
+    const interrupted = inTransaction(async (transaction) => {
+      const { rows } = await transaction.query("SELECT pg_backend_pid() AS pid");
+      const ended = new Promise((resolve) => transaction.once("end", resolve));
+      await db.query("SELECT pg_terminate_backend($1)", [rows[0].pid]);
+      await ended;
+    });
+    await t.rejects(interrupted, { message: /connection/i });
+  });
+
+  await t.test("a number whose draft was deleted is listed as unconfirmed", async (t) => {
+    const drawnSince = (await folio.next("INV", { documentRef: "deleted" })).generatedAt;
+    await issueAndConfirm(await draft());
+    const { numbers } = await folio.unconfirmed("INV", { drawnSince, drawnBefore: "2999-01-01T00:00:00Z" });
+    t.same(
+      numbers.map(({ documentRef }) => documentRef),
+      ["deleted"],
+    );
+    t.match(JSON.parse(await run("unconfirmed")), { numbers: { length: 0 } }, "none is older than an hour");
+  });
+
+  await t.test("a number that is drawn after its draft was dropped is listed as unconfirmed", async (t) => {
+    const id = await draft();
+    const { next } = folio;
+    folio.next = async (...call) => {
+      folio.next = next;
+      await db.query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE state = 'idle in transaction'");
+      await drop(id, "cancelled");
+      return folio.next(...call);
+    };
+    await t.rejects(issue(id));
+    const { numbers } = await folio.unconfirmed("INV", { drawnBefore: "2999-01-01T00:00:00Z", limit: 1000 });
+    t.ok(numbers.some(({ documentRef }) => documentRef === id));
+  });
+
+  await t.test("with Drizzle, a rollback and a double click cost no number", async (t) => {
+    const recipe = (await programOf(t, exampleOf("drizzle-invoice.mts"), addresses)) as Drizzle;
+    t.teardown(() => Promise.all([recipe.folio.close(), recipe.db.$client.end()]));
+    const [first, second, third] = [await draft("2024-05-04"), await draft("2024-05-04"), await draft("2024-05-04")];
+    await db.query("ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL) NOT VALID");
+    await t.rejects(recipe.finalise(first), { cause: { constraint: "broken" } });
+    await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
+    t.same(await Promise.all([second, second].map(recipe.finalise)), ["INV2024-0002", "INV2024-0002"]);
+    t.same([await recipe.finalise(first), await recipe.finalise(third)], ["INV2024-0001", "INV2024-0003"]);
+    t.equal((await db.query("SELECT FROM invoices WHERE number LIKE 'INV2024-%'")).rowCount, 3);
+  });
+
+  await t.test("with Django, a rollback and a double click cost no number", { skip: withoutDjango() }, async (t) => {
+    const models = exampleOf("django_invoice.py").replace(/127\.0\.0\.1:909(\d)/g, (_, node) => addresses[node] ?? "");
+    const env = { PYTHONPATH: `${t.testdir({ shop: { "models.py": models } })}:${join(root, "clients/python/src")}` };
+    const parameters = ["-B", join(root, "test/docs/django_invoice_test.py")];
+    t.match(await outputOf({ program: PYTHON, parameters, env }), /^Ran 1 test .*\n\nOK$/m);
+  });
+
+  await t.test("a till keeps working while it is offline", async (t) => {
+    await run("config set TILL");
+    const { folio, TillNumbers } = (await programOf(t, exampleOf("till.mts"), addresses)) as Till;
+    t.teardown(() => folio.close());
+    const path = join(t.testdir(), "till.json");
+    const till = new TillNumbers("7", path);
+    t.throws(() => till.take(), { message: "till 7 has no numbers left: it must go online" });
+    await till.refill(3);
+    const synced = foldersSynced(t);
+    t.equal(till.take(), "TILL-7-000001");
+    t.same(synced, [dirname(path)], "a power cut brings no number back");
+    const restarted = new TillNumbers("7", path);
+    t.equal(restarted.take(), "TILL-7-000002");
+    const refills = Promise.all([restarted.refill(2), restarted.refill(2)]);
+    t.equal(restarted.take(), "TILL-7-000003", "while it is refilled");
+    await refills;
+
+    const interrupted = readFileSync(path, "utf8");
+    await restarted.refill(2);
+    writeFileSync(path, interrupted);
+    const again = new TillNumbers("7", path);
+    await again.refill(2);
+    const numbers = Array.from({ length: 4 }, () => again.take());
+    t.strictSame(numbers, ["TILL-7-000004", "TILL-7-000005", "TILL-7-000006", "TILL-7-000007"], "each once, none lost");
+    t.throws(() => again.take());
+    await new TillNumbers("8", join(t.testdir(), "other.json")).refill(1);
+    t.equal((await admin.status("TILL", { site: "8" })).currentCounter, 1, "each till counts for itself");
+  });
+});

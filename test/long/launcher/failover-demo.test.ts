@@ -1,0 +1,20 @@
+import t from "tap";
+import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
+
+t.test("the leader is killed while numbers are drawn, whichever node is asked", async (t) => {
+  const killed: number[] = [];
+  const cluster = await realCluster(t, {
+    env: { DEMO_ENABLED: "true" },
+    onUnexpectedExit: ({ id }) => killed.push(id),
+  });
+  const leader = await agreedLeader(cluster);
+  const response = await fetch(`${cluster.rest(leader)}/api/v1/demo/failover`, {
+    method: "POST",
+    headers: { "x-api-key": ADMIN_KEY },
+  });
+  const report = (await response.json()) as { steps: string[]; sequences: number[] };
+  t.match(report, { success: true, summary: /none twice, none missing/ }, report.steps.join("\n"));
+  t.equal(killed.length, 1);
+  t.not(killed[0], leader, "it handed over first");
+  t.ok(report.sequences.length > 100);
+});

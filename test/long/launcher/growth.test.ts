@@ -1,0 +1,106 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { askLauncher } from "../../../src/cli/launcher/control.js";
+import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { localPorts } from "../../../src/cli/launcher/ports.js";
+import { serves } from "../../../src/cli/launcher/readiness.js";
+import { issueCertificates } from "../../../src/lib/tls/issue-certificates.js";
+import { readClaim } from "../../../src/node/data-dir/identity.js";
+import { damageLog } from "../../cluster/harness/corrupt-log.js";
+import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
+import { until } from "../../cluster/harness/wait.js";
+
+/** Starts a learner at node 5's ports, with a certificate from `folio certs --joiners`. */
+async function startLearner(dataDir: string, offset: number): Promise<NodeProcess> {
+  const certs = join(dataDir, "certs");
+  await issueCertificates(certs, { nodes: [{ id: "auto", hosts: [host] }], days: 1, now: Date.now() });
+  const { rest, grpc, peer } = localPorts(5, offset);
+  const tls = join(certs, "node-auto");
+  return NodeProcess.start({
+    id: 0,
+    command: nodeCommand(),
+    env: {
+      ...{ NODE_ID: "auto", VOTER: "false", LEAVE: "true", PEER_TLS_DIR: tls, TLS_DIR: tls },
+      ...{
+        PORT: String(rest),
+        GRPC_PORT: String(grpc),
+        PEER_PORT: String(peer),
+        DATA_DIR: join(dataDir, "learner"),
+        FRONT_PROCESSES: "0",
+      },
+      JOIN: `${host}:${localPorts(1, offset).peer},${host}:${localPorts(3, offset).peer}`,
+    },
+    logPath: join(dataDir, "learner.log"),
+  });
+}
+
+t.test("`folio cluster add` and `remove` resize a running cluster, and the change survives a restart", async (t) => {
+  const offset = await freeOffset(5);
+  const dataDir = join(t.testdir(), "cluster");
+  const place = ["--data-dir", dataDir];
+  const origin = (id: number) => `http://${host}:${localPorts(id, offset).rest}`;
+
+  const early = folioCluster(t, "add", ...place);
+  t.equal(await early.exited, 1);
+  t.match(early.output(), /no folio cluster runs on .*cluster: start it, or name its --data-dir/);
+
+  const first = folioCluster(t, ...place, "--port-offset", String(offset));
+  await first.shows("Try:");
+  t.match(first.output(), `cluster add --data-dir ${dataDir}`);
+  t.equal(await next(origin(1), "SG"), "SG000001");
+  const rival = folioCluster(t, ...place, "--port-offset", String(offset));
+  t.equal(await rival.exited, 1, "a second one on the same folder fails, and takes nothing from the first");
+  const added = folioCluster(t, "add", ...place);
+  t.equal(await added.exited, 0, added.output());
+  t.match(added.output(), `Node 4 has joined and is a voter:\n  node 4   REST ${origin(4)}`);
+  t.match(first.output(), "Node 4 has joined", "the cluster's own terminal says so, too");
+  t.equal(await next(origin(4), "SG"), "SG000002");
+
+  const unknown = folioCluster(t, "remove", "7", ...place);
+  t.equal(await unknown.exited, 2, "no such node: the value is not valid");
+  t.match(unknown.output(), "there is no node 7 here: the nodes are 1, 2, 3, 4");
+  const removed = folioCluster(t, "remove", "1", ...place);
+  t.equal(await removed.exited, 0, removed.output());
+  t.match(removed.output(), "Node 1 was stopped and is no member any more; members are 2, 3, 4.");
+  const [kept = ""] = readdirSync(dataDir).filter((name) => name.startsWith("node-1.removed-"));
+  t.ok(existsSync(join(dataDir, kept, "log")), "what it had is kept");
+  t.equal(await next(origin(3), "SG"), "SG000003");
+  await t.rejects(fetch(`${origin(1)}/livez`), "it does not run");
+  first.child.kill("SIGINT");
+  t.equal(await first.exited, 0, first.output());
+  t.notOk(existsSync(join(dataDir, "control.json")));
+
+  damageLog(join(dataDir, "node-2"));
+  const second = folioCluster(t, ...place, "--tls", "--port-offset", String(offset));
+  const secure = (id: number) => origin(id).replace("http:", "https:");
+  await second.shows(`npx folio-numbers cluster remove 2 --data-dir ${dataDir}\n  npx folio-numbers cluster add`);
+  t.match(second.output(), "Folio is up: 2 of 3 nodes");
+  t.match(second.output(), `node 4   REST ${secure(4)}`);
+  const ca = readFileSync(join(dataDir, "certs", "ca.crt"), "utf8");
+  t.match(
+    second.output(),
+    /The others go on without node 2: node 2 ended with code 1: .*repair --rejoin.*; its log is .*node-2\.log\n/,
+  );
+  t.equal(await next(secure(4), "SG", ca), "SG000004", "from now on with TLS");
+  const door = JSON.parse(readFileSync(join(dataDir, "control.json"), "utf8")) as { readonly port: number };
+  const stranger = await fetch(`http://${host}:${door.port}`, { method: "POST", body: '{"kind":"add"}' });
+  t.equal(stranger.status, 403, "only who can read the data is heard");
+  await t.rejects(askLauncher(join(dataDir, "node-2"), { kind: "add" }), { name: "LaunchError" });
+  for (const words of [["remove", "2"], ["add"]]) {
+    const told = folioCluster(t, ...words, ...place);
+    t.equal(await told.exited, 0, told.output());
+  }
+  t.equal(await next(secure(1), "SG", ca), "SG000005", "the least free id");
+
+  const learner = await startLearner(dataDir, offset);
+  t.teardown(() => learner.signal("SIGKILL"));
+  await until(async () => (await serves(secure(5), ca)()) === undefined);
+  t.equal(await next(secure(5), "SG", ca), "SG000006", "a learner has an id from the cluster, and TLS");
+  t.equal((await readClaim(join(dataDir, "learner")))?.nodeId, 10_000);
+  learner.signal("SIGTERM");
+  t.match(await learner.exited, { code: 0 });
+  t.same(readdirSync(join(dataDir, "learner")), [], "it has left");
+  second.child.kill("SIGTERM");
+  t.equal(await second.exited, 0, second.output());
+});

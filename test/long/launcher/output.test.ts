@@ -1,0 +1,29 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, openSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { localPorts } from "../../../src/cli/launcher/ports.js";
+import { cliEntry, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
+import { until } from "../../cluster/harness/wait.js";
+
+t.test(
+  "`folio cluster` keeps serving and stops on request when the log disk is full",
+  { skip: process.platform !== "linux" },
+  async (t) => {
+    const offset = await freeOffset();
+    const folder = join(t.testdir(), "cluster");
+    mkdirSync(folder);
+    for (const id of [1, 2, 3]) symlinkSync("/dev/full", join(folder, `node-${id}.log`));
+    const parameters = ["cluster", "--data-dir", folder, "--port-offset", String(offset)];
+    const full = openSync("/dev/full", "w");
+    const child = spawn(process.execPath, [cliEntry, ...parameters], { stdio: ["ignore", full, full] });
+    const exited = once(child, "exit");
+    t.teardown(() => child.kill("SIGTERM"));
+    const origin = `http://${host}:${localPorts(1, offset).rest}`;
+    await until(async () => (await fetch(`${origin}/ready`).catch(() => undefined))?.ok === true);
+    t.equal(await next(origin, "SG"), "SG000001");
+    child.kill("SIGTERM");
+    t.same(await exited, [0, null]);
+  },
+);

@@ -1,0 +1,212 @@
+import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import t from "tap";
+import {
+  encodeSegment,
+  listSegments,
+  nameSegment,
+  readCatalog,
+  readSegment,
+} from "../../../src/node/archive/layout.js";
+import { openTarget } from "../../../src/node/archive/target.js";
+import { proposeDistance } from "../../../src/node/recovery/issued.js";
+import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
+import { folio } from "../../cli/harness/command-line.js";
+import {
+  type ArchiveWorld,
+  archiveWorld,
+  drawAndStop,
+  instantBetween,
+  PROVENANCE,
+} from "../../node/archive/archived-node.js";
+
+async function flipByte(path: string): Promise<void> {
+  const bytes = await readFile(path);
+  bytes.writeUInt8(bytes.readUInt8(bytes.length >> 1) ^ 1, bytes.length >> 1);
+  await writeFile(path, bytes);
+}
+
+/** An archive in which INV has reached 15, with at least two segments. @returns their paths */
+async function threeRuns(world: ArchiveWorld): Promise<string[]> {
+  for (let runs = 0; runs < 3; runs++) await drawAndStop(world, "old", 5);
+  return (await world.objects()).filter((name) => name.endsWith(".log")).map((name) => join(world.archive, name));
+}
+
+t.test("a restore knows every document, and the new cluster continues the archive", async (t) => {
+  const world = await archiveWorld(t);
+  const old = await world.start("old");
+  await old.draw("INV", { documentRef: "a" });
+  await old.draw("INV", { documentRef: "b" });
+  await old.stop();
+
+  const shown = await folio(["restore", world.archive, "--dry-run"]);
+  t.match(JSON.parse(shown.stdout), { location: world.archive, full_backups: 1, proposed_safety_distance: 100 });
+  const unasked = await world.restore(world.archive, "new");
+  t.match(unasked, { code: 2, stdout: /proposed_safety_distance/, stderr: /add --safety-distance auto/ });
+  await t.rejects(readdir(world.path("new")), { code: "ENOENT" });
+
+  t.match(await world.restore(world.archive, "new", "--safety-distance", "auto"), { code: 0 });
+  const restored = await world.start("new");
+  t.equal(await restored.draw("INV", { documentRef: "b" }), 2);
+  t.equal(await restored.draw("INV", { documentRef: "c" }), 103);
+  await restored.stop();
+
+  t.match(await world.restore(world.archive, "newer", "--safety-distance", "10"), { code: 0 });
+  const again = await world.start("newer");
+  t.equal(await again.draw("INV", { documentRef: "c" }), 103);
+  t.equal(await again.draw("INV"), 114);
+});
+
+t.test("the proposed distance is twice what the recent rate would draw since the archive's end", async (t) => {
+  t.equal(proposeDistance(50, 3_590_000), 360_000);
+  t.equal(proposeDistance(0, 3_600_000), 100);
+  t.equal(proposeDistance(1000, -5000), 20_000, "a clock that is behind doesn't shrink it");
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "old", 5000);
+  const shown = JSON.parse((await folio(["restore", world.archive, "--dry-run"])).stdout);
+  t.equal(shown.numbers_per_second, 500);
+  t.ok(shown.proposed_safety_distance >= 10_000);
+});
+
+t.test("--until undoes later commands, and skips every number that the archive knows", async (t) => {
+  const world = await archiveWorld(t);
+  const old = await world.start("old");
+  await old.draw("INV", { documentRef: "kept" });
+  await old.stop();
+  const later = await world.start("old");
+  const time = await instantBetween();
+  await later.draw("INV", { count: 40, batch: true });
+  await later.draw("NEW", { count: 7, batch: true });
+  const reset = { prefix: "INV", newValue: 0, reason: "a mistake", force: true, scope: EMPTY_SCOPE, period: "" };
+  await later.run({ kind: "reset", provenance: PROVENANCE, ...reset });
+  await later.stop();
+
+  t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "0"), { code: 0 });
+  const restored = await world.start("new");
+  t.equal(await restored.draw("INV", { documentRef: "kept" }), 1);
+  t.equal(await restored.draw("INV"), 42);
+  t.equal(await restored.draw("NEW"), 8, "a sequence that was created later, too");
+  await restored.stop();
+
+  t.match(await world.restore(world.archive, "newer", "--until", time, "--safety-distance", "0"), { code: 0 });
+  t.equal(await drawAndStop(world, "newer", 1), 43, "a time before the last restore is found in its predecessor");
+  const early = await world.restore(world.archive, "never", "--until", "2020-01-01", "--safety-distance", "0");
+  t.match(early, { code: 2, stderr: /is before the archive's start/ });
+});
+
+t.test("a damaged or missing segment is named, and --until restores what comes before it", async (t) => {
+  const world = await archiveWorld(t);
+  const segments = await threeRuns(world);
+  const victim = segments.at(-2) ?? "";
+  await flipByte(victim);
+  const damaged = await world.restore(world.archive, "new", "--safety-distance", "100");
+  t.equal(damaged.code, 1);
+  t.match(damaged.stderr, `nothing was restored: ${victim} is damaged`);
+  await t.rejects(readdir(world.path("new")), { code: "ENOENT" });
+
+  await rm(victim);
+  const missing = await world.restore(world.archive, "new", "--safety-distance", "100");
+  t.match(missing, { code: 1, stderr: /the entries after \d+ are missing/ });
+  const time = /--until (\S+Z)/.exec(missing.stderr)?.[1] ?? "";
+  const guessed = await world.restore(world.archive, "new", "--until", time, "--safety-distance", "auto");
+  t.match(guessed, { code: 2, stderr: /give --safety-distance a number/ });
+  const partial = await world.restore(world.archive, "new", "--until", time, "--safety-distance", "100");
+  t.match(partial, { code: 0, stderr: /some numbers that the archive holds are unknown/ });
+  t.ok((await drawAndStop(world, "new", 1)) > 100);
+});
+
+t.test("a new leader replaces a damaged end with a full backup, and a restore names a damaged one", async (t) => {
+  const world = await archiveWorld(t);
+  const last = (await threeRuns(world)).at(-1) ?? "";
+  const sound = await readFile(last);
+  await flipByte(last);
+  const node = await world.start("old");
+  await node.draw("INV");
+  await node.stop();
+  t.match(node.log.join(), `${last} is damaged`);
+  t.match(await world.restore(world.archive, "new", "--safety-distance", "0"), { code: 0, stderr: "" });
+  t.equal(await drawAndStop(world, "new", 1, { BACKUP_TO: "" }), 17);
+
+  await writeFile(last, sound);
+  const fulls = (await world.objects()).filter((name) => name.endsWith(".backup"));
+  t.equal(fulls.length, 2);
+  await flipByte(join(world.archive, fulls[1] ?? ""));
+  t.match((await folio(["restore", world.archive, "--dry-run"])).stderr, `${fulls[1]} is damaged`);
+});
+
+t.test("a restore stops if its digest differs from the archive's, and the cluster doesn't", async (t) => {
+  const world = await archiveWorld(t);
+  await threeRuns(world);
+  // What a leader with wrong results would have written.
+  const target = await openTarget({ kind: "folder", path: world.archive });
+  const id = (await readCatalog(target)).clusters[0]?.id ?? "";
+  const segment = (await listSegments(target, id, 0)).at(-1);
+  if (segment === undefined) throw new Error("there is no segment");
+  const { key } = nameSegment(id, { ...segment, mark: { ...segment.mark, journalHash: "0".repeat(32) } });
+  await target.write(key, [encodeSegment(key, await readSegment(target, segment))]);
+  await rm(join(world.archive, segment.key));
+
+  const stopped = await world.restore(world.archive, "new", "--safety-distance", "0");
+  t.match(stopped, { code: 1, stderr: /nothing was restored: the digest at entry \d+ differs/ });
+  t.equal(await drawAndStop(world, "old", 1), 16);
+  t.match(await world.restore(world.archive, "new", "--safety-distance", "0"), { code: 0 });
+});
+
+t.test("--replace refuses to repeat a number of the data that it replaces, and keeps that data", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "node", 5);
+  const off = { BACKUP_TO: "" };
+  await drawAndStop(world, "node", 20, off);
+  await cp(world.path("node"), world.path("other"), { recursive: true });
+  await mkdir(world.path("unused"));
+  const replace = (distance: string, ...more: string[]) =>
+    world.restore(
+      world.archive,
+      "node",
+      "--safety-distance",
+      distance,
+      ...more,
+      "--replace",
+      world.path("other"),
+      world.path("unused"),
+    );
+  const names = await readdir(world.path("node"));
+
+  t.match(await replace("10"), { code: 4, stderr: /INV has reached 25.* --safety-distance at least 20/ });
+  t.match(await replace("20", "--dry-run"), { code: 0 });
+  t.same(await readdir(world.path("node")), names, "neither changes anything");
+
+  t.match(await replace("20"), { code: 0 });
+  t.match(await readdir(world.path("other")), { length: 1, 0: /^before-restore-/ });
+  t.equal(await drawAndStop(world, "node", 1, off), 26);
+  t.match(await replace("20"), { code: 4, stderr: /INV has reached 26/ }, "the same restore twice");
+  t.match(await replace("auto"), { code: 0 });
+  const running = await world.start("node", off);
+  t.ok((await running.draw("INV")) > 26);
+  t.match(await replace("auto"), { code: 4, stderr: /is in use/ });
+  const typo = await folio(["restore", world.archive, "--dry-run", "--compare-with", world.path("nod")]);
+  t.match(typo, { code: 2, stderr: /there is no folder/ });
+});
+
+t.test("restoring a file also skips the numbers that BACKUP_TO holds", async (t) => {
+  const world = await archiveWorld(t);
+  await threeRuns(world);
+  const file = join(world.archive, (await world.objects()).find((name) => name.endsWith(".backup")) ?? "");
+  const line = ["restore", file, "--data-dir", world.path("new"), "--node-id", "1", "--address", "127.0.0.1:7070"];
+  t.match(await folio(line, { BACKUP_TO: world.path("unmounted") }), { code: 2, stderr: /unset BACKUP_TO/ });
+  t.match(await folio(line, { BACKUP_TO: world.archive }), { code: 0 });
+  t.equal(await drawAndStop(world, "new", 1, { BACKUP_TO: "" }), 16);
+});
+
+t.test("locations that aren't archives are explained", async (t) => {
+  const world = await archiveWorld(t);
+  t.match(await folio(["restore", "gs://bucket", "--dry-run"]), {
+    code: 2,
+    stderr: /a folder, or s3:\/\/bucket\/path/,
+  });
+  t.match(await folio(["restore", world.archive, "--dry-run", "--until", "today"]), {
+    code: 2,
+    stderr: /need an archive/,
+  });
+  t.match(await folio(["start-afresh", world.path("typo"), "--yes"]), { code: 2, stderr: /the folder doesn't exist/ });
+});

@@ -1,0 +1,258 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { Agent, request } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { pino } from "pino";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import type { FolioError } from "../../../src/client/error.js";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { loadConfig } from "../../../src/node/config/config.js";
+import { type RunningNode, startNode } from "../../../src/node/node.js";
+import { until } from "../../cluster/harness/wait.js";
+import { StallingProxy } from "../../support/stalling-proxy.js";
+
+// Tests how a node stops with requests in flight. A grace period of an hour means "unlimited": a test that used it up
+// would time out.
+
+const HOST = "127.0.0.1";
+const IDS = [1, 2, 3] as const;
+const HOUR_MS = 3_600_000;
+
+interface Life {
+  readonly node: RunningNode;
+  readonly restUrl: string;
+  readonly grpcAddress: string;
+}
+
+/** Up to three initial members. In each pair the higher id dials the lower one, through its own proxy. */
+class Trio {
+  readonly lives = new Map<number, Life>();
+  readonly #proxies = new Map<string, StallingProxy>();
+
+  static async start(t: Test, ids: readonly number[], env: NodeJS.ProcessEnv = {}): Promise<Trio> {
+    const trio = new Trio();
+    const dataDir = await mkdtemp(join(tmpdir(), "folio-stop-"));
+    const portsOf = await freePorts(IDS.length, HOST);
+    t.teardown(async () => {
+      await Promise.all([...trio.lives.values()].map(({ node }) => node.stop(0)));
+      for (const proxy of trio.#proxies.values()) await proxy.stop();
+      await rm(dataDir, { recursive: true, force: true });
+    });
+    const addressOf = async (dialler: number, id: number) => {
+      const { peer } = portsOf(id);
+      if (id >= dialler) return `${id}=${HOST}:${peer}`;
+      const proxy = await StallingProxy.start(peer);
+      trio.#proxies.set(`${dialler}-${id}`, proxy);
+      return `${id}=${HOST}:${proxy.port}`;
+    };
+    for (const id of ids) {
+      const { rest, grpc, peer } = portsOf(id);
+      const peers = await Promise.all(IDS.map((other) => addressOf(id, other)));
+      const config = loadConfig({
+        NODE_ID: String(id),
+        PORT: String(rest),
+        GRPC_PORT: String(grpc),
+        PEER_PORT: String(peer),
+        PEERS: peers.join(","),
+        DATA_DIR: join(dataDir, `node-${id}`),
+        ...env,
+      });
+      const fatal = (failure: Error): never => {
+        throw failure;
+      };
+      const node = await startNode({
+        config: { ...config, nodeId: id },
+        version: "test",
+        logger: pino({ level: "silent" }),
+        fatal,
+      });
+      trio.lives.set(id, { node, restUrl: `http://${HOST}:${rest}`, grpcAddress: `${HOST}:${grpc}` });
+    }
+    return trio;
+  }
+
+  life(id: number): Life {
+    const life = this.lives.get(id);
+    if (life === undefined) throw new Error(`node ${id} does not run`);
+    return life;
+  }
+
+  /** Waits until all nodes are ready and the leader knows that they have its whole log. Returns the leader. */
+  async settledLeader(): Promise<number> {
+    const leaderOf = () => {
+      const views = [...this.lives.values()].map(({ node }) => node.backend.cluster());
+      const view = views.find(({ nodeId, leaderId }) => nodeId === leaderId);
+      const lastIndex = view?.nodes.find(({ id }) => id === view.nodeId)?.lastIndex;
+      const agree = views.every(({ ready, leaderId }) => ready && leaderId === view?.nodeId);
+      const even = view?.nodes.every(({ matchIndex, reachable }) => reachable && matchIndex === lastIndex) === true;
+      return agree && even ? view?.nodeId : undefined;
+    };
+    await until(() => leaderOf() !== undefined);
+    const leader = leaderOf();
+    if (leader === undefined) throw new Error("there was a leader a moment ago");
+    return leader;
+  }
+
+  /** Blocks messages from `from` to `to`. The other direction and the stream stay open. */
+  stall(from: number, to: number): void {
+    const proxy = this.#proxies.get(`${Math.max(from, to)}-${Math.min(from, to)}`);
+    proxy?.stall(from > to ? "dialler" : "acceptor");
+  }
+}
+
+function draw(url: string, headers: Readonly<Record<string, string>> = {}): Promise<Response> {
+  const body = JSON.stringify({ prefix: "SG" });
+  const post = { method: "POST", headers: { "content-type": "application/json", ...headers }, body };
+  return fetch(`${url}/api/v1/next`, post);
+}
+
+t.test(
+  "a failed handover doesn't use up the grace period, and in-flight calls are answered",
+  { timeout: 60_000 },
+  async (t) => {
+    const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "500" });
+    const provenance = { principal: "test", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
+    const leader = await trio.settledLeader();
+    const { backend, stop } = trio.life(leader).node;
+    // All logs are equal, so the first follower is chosen as the successor. It won't get the request to stand.
+    trio.stall(leader, IDS.find((id) => id !== leader) ?? 0);
+    const stopped = stop(HOUR_MS);
+    const underWay = backend.propose({
+      kind: "draw",
+      prefix: "SG",
+      count: 1,
+      provenance,
+      batch: false,
+      contiguous: false,
+      scope: { site: "", partition: "", documentType: "" },
+      documentDate: "",
+      documentRef: "",
+      idempotencyKey: "",
+    });
+    t.match(await underWay, { kind: "drawn", ranges: [{ first: 1, last: 1 }] });
+    t.equal(backend.cluster().leaderId, leader, "nobody took over");
+    await stopped;
+    t.pass("the node has stopped");
+  },
+);
+
+t.test(
+  "calls that outlast the grace period get their outcome, and open connections don't block shutdown",
+  { timeout: 60_000 },
+  async (t) => {
+    // Without the others there is no leader, so calls wait; they could do so for an hour.
+    const trio = await Trio.start(t, [1], { REQUEST_DEADLINE_MS: String(HOUR_MS) });
+    const { node, restUrl } = trio.life(1);
+    const underWay = [draw(restUrl), draw(restUrl), fetch(`${restUrl}/api/v1/status/SG`)];
+    // A later request has been answered, so the earlier ones have arrived.
+    t.equal((await draw(restUrl, { prefer: "wait=0.1" })).status, 503);
+    await node.stop(0);
+    for (const response of await Promise.all(underWay)) {
+      t.equal(response.status, 503);
+      t.match(await response.json(), { code: "NOT_EXECUTED", detail: "The node is shutting down." });
+    }
+  },
+);
+
+t.test("an unused node stops at once, even if its own settings are still waiting for a leader", async (t) => {
+  const trio = await Trio.start(t, [1], { REQUEST_DEADLINE_MS: String(HOUR_MS) });
+  await trio.life(1).node.stop(HOUR_MS);
+  t.pass("the node has stopped");
+});
+
+t.test("a keep-alive client is disconnected with a response, and learns the outcome of every call", async (t) => {
+  const trio = await Trio.start(t, IDS);
+  const leader = await trio.settledLeader();
+  const told = IDS.find((id) => id !== leader) ?? 0;
+  const { node, restUrl } = trio.life(told);
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  t.teardown(() => agent.destroy());
+  const outcomes: string[] = [];
+  const calling = (async () => {
+    while (outcomes.at(-1) !== "ECONNREFUSED") outcomes.push(await outcomeOnce(restUrl, agent));
+  })();
+  await until(() => outcomes.length > 10);
+  const before = outcomes.length;
+  await node.stop(HOUR_MS);
+  await calling;
+  t.same(new Set(outcomes.slice(0, before)), new Set(["200 keep-alive"]));
+  const known = ["200 keep-alive", "200 close", "503 close", "ECONNREFUSED"];
+  t.same(
+    outcomes.filter((outcome) => !known.includes(outcome)),
+    [],
+  );
+  const last = outcomes.find((outcome) => outcome !== "200 keep-alive");
+  t.equal(last, "200 close", "the connection ends with a call that was served");
+  t.ok(outcomes.slice(before + 1).every((outcome) => outcome !== "200 keep-alive"));
+});
+
+t.test("gRPC clients are disconnected on shutdown, and no accepted call is rejected", async (t) => {
+  const trio = await Trio.start(t, IDS);
+  const leader = await trio.settledLeader();
+  const { node, grpcAddress } = trio.life(leader);
+  const client = new FolioClient({ addresses: [grpcAddress], retry: { attemptsMax: 1 } });
+  t.teardown(() => client.close());
+  let drawn = 0;
+  const failures: FolioError[] = [];
+  const calling = async () => {
+    while (!failures.some(({ isUnreached }) => isUnreached)) {
+      await client.next("SG").then(
+        () => {
+          drawn += 1;
+        },
+        (failure: FolioError) => failures.push(failure),
+      );
+    }
+  };
+  const callers = Array.from({ length: 8 }, calling);
+  await until(() => drawn > 100);
+  await node.stop(HOUR_MS);
+  await Promise.all(callers);
+  t.same(
+    failures.filter(({ isUnreached }) => !isUnreached),
+    [],
+  );
+});
+
+/** A request's status and Connection header, or the system's error code. */
+function outcomeOnce(url: string, agent: Agent): Promise<string> {
+  return new Promise((resolve) => {
+    const call = request(`${url}/api/v1/next/SG`, { agent }, (response) => {
+      response.resume().once("end", () => resolve(`${response.statusCode} ${response.headers.connection}`));
+    });
+    call.once("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message)).end();
+  });
+}
+
+t.test("during the drain period, a stopping node is not ready but still serves", async (t) => {
+  const trio = await Trio.start(t, IDS, { SHUTDOWN_DRAIN_MS: "3000" });
+  const { restUrl } = trio.life(await trio.settledLeader());
+  const stopped = Promise.all([...trio.lives.values()].map(({ node }) => node.stop(0)));
+  trio.lives.clear();
+  const ready = await fetch(`${restUrl}/ready`);
+  t.match([ready.status, await ready.json()], [503, { reason: "The node is shutting down." }]);
+  const drawn = await draw(restUrl);
+  t.same([drawn.status, drawn.headers.get("connection")], [200, "keep-alive"]);
+  await stopped;
+});
+
+t.test("the other nodes stay ready while a stopping leader hands over, so a load balancer has a target", async (t) => {
+  const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "2000" });
+  const leader = await trio.settledLeader();
+  const views = () => IDS.filter((id) => id !== leader).map((id) => trio.life(id).node.backend.cluster());
+  const reasons = new Set<string>();
+  let hasSeenElection = false;
+  const stopped = trio.life(leader).node.stop(HOUR_MS);
+  while (views().some(({ leaderId }) => leaderId === leader || leaderId === undefined)) {
+    for (const { reason, leaderId } of views()) {
+      reasons.add(reason);
+      hasSeenElection ||= leaderId === undefined;
+    }
+    await nextTurn();
+  }
+  await stopped;
+  t.ok(hasSeenElection);
+  t.same([...reasons], [""]);
+});

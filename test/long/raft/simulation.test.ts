@@ -1,0 +1,103 @@
+import t from "tap";
+import { EventQueue } from "../../simulation/engine/event-queue.js";
+import { NodeTime } from "../../simulation/engine/node-time.js";
+import type { Plan } from "../../simulation/engine/plan/plan.js";
+import { planRun } from "../../simulation/engine/plan/plan-run.js";
+import { type RunOutcome, runPlan, runSeed } from "../../simulation/run.js";
+import { asSeedResult, runnerHere, runnerInThread, runSeeds, type SeedResult } from "../../simulation/seed-runs.js";
+import { shrink } from "../../simulation/shrink.js";
+
+/** .ci/run and `npm run simulate` run more. */
+const SEEDS = 5;
+
+const outcomes = new Map<number, RunOutcome>();
+
+/** A run that several tests look at: each takes a second or two. */
+async function outcomeOf(seed: number): Promise<RunOutcome> {
+  const outcome = outcomes.get(seed) ?? (await runSeed(seed, { isTraced: seed <= 2 }));
+  outcomes.set(seed, outcome);
+  return outcome;
+}
+
+t.test("many simulated runs violate no invariant", async (t) => {
+  let commands = 0;
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const { violation, figures, plan } = await outcomeOf(seed);
+    commands += figures.effects;
+    if (violation === undefined) continue;
+    t.fail(`seed ${seed} (${plan.nodeCount} nodes): ${violation.checker}: ${violation.message}`);
+    t.comment(`again: npm run simulate -- --seed ${seed} --trace`);
+    return;
+  }
+  t.comment(`${commands} commands`);
+  t.ok(commands > SEEDS * 20, "the runs did something");
+});
+
+t.test("the same seed produces a byte-identical trace", async (t) => {
+  const [one, again, other] = [await outcomeOf(1), await runSeed(1, { isTraced: true }), await outcomeOf(2)];
+  t.equal(again.trace?.digest, one.trace?.digest);
+  t.ok(Math.min(one.trace?.lines.length ?? 0, other.trace?.lines.length ?? 0) > 500, "both were traced");
+  t.not(other.trace?.digest, one.trace?.digest, "another seed is another run");
+});
+
+t.test("a late message from a closed stream doesn't count as an unread heartbeat (seed 200000863)", async (t) => {
+  const queue = new EventQueue();
+  const time = new NodeTime(queue, { originMs: 0 }, { rate: 1, offsetMs: 0 });
+  const stream = { open: true };
+  queue.schedule(1, "input", time, () => {}).heartbeat = { term: 2, stream };
+  time.pause();
+  const event = queue.take();
+  t.ok(event !== undefined && !time.offer(event), "it waits until the node goes on");
+  t.equal(time.isHeartbeatWaiting(2, 300), true);
+  stream.open = false;
+  t.equal(time.isHeartbeatWaiting(2, 300), false);
+});
+
+t.test("a seed gives the same run in another thread, with or without tracing", async (t) => {
+  const bySeed = new Map<number, SeedResult>();
+  const runners = [runnerInThread(), runnerHere(runSeed)];
+  const runs = await runSeeds(runners, {
+    from: 1,
+    nodeCount: undefined,
+    goesOn: (seed) => seed <= 3,
+    ended: async (seed, result) => {
+      bySeed.set(seed, result);
+    },
+  });
+  await Promise.all(runners.map((runner) => runner.close()));
+  t.equal(runs, 3);
+  t.same([...bySeed.keys()].sort(), [1, 2, 3], "each seed once");
+  for (const [seed, result] of bySeed) t.same(result, asSeedResult(await outcomeOf(seed)), `seed ${seed}`);
+});
+
+t.test("a failing run is shrunk to a smaller one with the same finding", async (t) => {
+  const plan = planRun({ seed: 31 });
+  const [fault] = plan.faults;
+  const needed = plan.operations.slice(10, 12);
+  const finished = await runPlan({ ...plan, faults: [], operations: [], chaosMs: 100 }, { isTraced: false });
+  // In place of a bug: two calls are needed for its finding; with the first fault alone there is another one.
+  const runWithBug = async (candidate: Plan) => {
+    const isWhole = needed.every((step) => candidate.operations.includes(step));
+    const checker = isWhole ? "the bug" : candidate.faults.includes(fault as never) ? "another" : undefined;
+    const violation = checker === undefined ? undefined : { checker, message: "", atMs: 0 };
+    return { ...finished, plan: candidate, violation };
+  };
+  const small = await shrink(plan, "the bug", { runsMax: 600, runPlan: runWithBug });
+  t.same(small.plan.operations, needed);
+  t.same(small.plan.faults, []);
+  t.ok(small.plan.chaosMs < plan.chaosMs, "in less time");
+  t.ok(small.runs < 100, `${small.runs} runs`);
+});
+
+t.test("a follower whose heartbeats were lost is not blamed for asking for votes (seed 101201)", async (t) => {
+  // At this loss, about one run in fourteen rightly loses its leader, too. These three don't.
+  for (const seed of [1, 2, 4]) {
+    const plan = planRun({ seed });
+    const weather = { ...plan.weather, loss: 0.3, reordering: true };
+    const { violation } = await runPlan(
+      { ...plan, weather, faults: [], operations: [], chaosMs: 3000 },
+      { isTraced: false },
+    );
+    t.equal(violation, undefined);
+  }
+});

@@ -1,0 +1,134 @@
+import t, { type Test } from "tap";
+import { VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+
+// A vote is a write, at the candidate and then at the voter: two of them may take longer than an election timeout.
+
+const ELECTION_MS = 300;
+
+interface Election {
+  /** In writes of the slow disks, or election timeouts where those are longer. */
+  readonly took: number;
+  /** How many won one until a term was opened. */
+  readonly winners: number;
+}
+
+/** Runs until a leader has committed the first entry of its term. */
+function elect(cluster: VirtualCluster, candidates: readonly VirtualNode[], syncMs: number): Election {
+  const beganAt = cluster.time.now;
+  const wonBefore = candidates.map(({ transitions }) => transitions.length);
+  cluster.time.until(
+    () =>
+      candidates.some(({ replica }) => {
+        const role = replica?.core?.state.role;
+        return role?.name === "leader" && (replica?.core?.commitIndex ?? 0) >= role.openingIndex;
+      }),
+    120_000,
+  );
+  const winners = candidates.flatMap(({ transitions }, place) =>
+    transitions.slice(wonBefore[place]).filter((one) => one.kind === "roleChanged" && one.role === "leader"),
+  );
+  return { took: (cluster.time.now - beganAt) / Math.max(syncMs, ELECTION_MS), winners: winners.length };
+}
+
+function isQuick(t: Test, { took, winners }: Election): void {
+  t.ok(took <= 8, `within the time of ${took.toFixed(1)} writes`);
+  t.equal(winners, 1, "nobody is deposed by those that were done earlier");
+}
+
+for (const slow of ["one survivor", "both survivors"]) {
+  for (const syncMs of [ELECTION_MS, 500, 700, 1500]) {
+    t.test(`a leader is elected though the disk of ${slow} takes ${syncMs} ms`, async (t) => {
+      const cluster = await new VirtualCluster(3, 7).start();
+      cluster.untilReady();
+      const { leader, followers } = cluster;
+      for (const node of slow === "one survivor" ? followers.slice(0, 1) : followers) node.syncMs = syncMs;
+      await leader.crash();
+      isQuick(t, elect(cluster, followers, syncMs));
+    });
+  }
+}
+
+for (const [nodes, syncMs] of [
+  [3, 700],
+  [5, 700],
+  [5, 2000],
+] as const) {
+  t.test(`with disks of ${syncMs} ms, all ${nodes} nodes start again and elect one leader`, async (t) => {
+    for (let seed = 1; seed <= 8; seed++) {
+      const cluster = await new VirtualCluster(nodes, seed).start();
+      cluster.untilReady();
+      for (const node of cluster.nodes) await node.crash();
+      for (const node of cluster.nodes) node.syncMs = syncMs * (0.9 + 0.2 * (cluster.random() / 2 ** 32));
+      for (const node of cluster.nodes) await node.start();
+      isQuick(t, elect(cluster, cluster.nodes, syncMs));
+    }
+  });
+
+  t.test(`with disks of ${syncMs} ms, one of ${nodes} nodes takes over from a leader that died`, async (t) => {
+    for (let seed = 1; seed <= 8; seed++) {
+      const cluster = await new VirtualCluster(nodes, seed).start();
+      cluster.untilReady();
+      const { leader, followers } = cluster;
+      for (const node of cluster.nodes) node.syncMs = syncMs * (0.9 + 0.2 * (cluster.random() / 2 ** 32));
+      await leader.crash();
+      isQuick(t, elect(cluster, followers, syncMs));
+    }
+  });
+}
+
+// Found by the simulator (seed 40017307).
+t.test("two equal candidates don't split the vote in every term when the third node's votes are lost", async (t) => {
+  for (let seed = 1; seed <= 30; seed++) {
+    const cluster = await new VirtualCluster(3, seed).start();
+    cluster.untilReady();
+    const [lossy] = cluster.nodes;
+    // Its granted PreVotes make one of the others stand; its votes for the third get lost.
+    cluster.filter = (from, to, messages) => (from === lossy?.id && to === cluster.nodes[2]?.id ? [] : messages);
+    for (const node of cluster.nodes) node.syncMs = 600;
+    await cluster.leader.crash();
+    for (const node of cluster.nodes) if (node.replica === undefined) await node.start();
+    const { took } = elect(cluster, cluster.nodes, 600);
+    t.ok(took <= 12, `seed ${seed}: within the time of ${took.toFixed(1)} writes`);
+  }
+});
+
+// Found by the simulator (seed 110003281): the repetition of a registration took an entry, and so a write, before all draws.
+t.test("a starting node waits for its first registration at a slow leader, not for the retries", async (t) => {
+  const syncMs = 3000;
+  const cluster = new VirtualCluster(3, 7);
+  cluster.options = { requestDeadlineMs: 60_000 };
+  await cluster.start();
+  cluster.untilReady();
+  const { leader, followers } = cluster;
+  for (const node of followers) await node.crash();
+  leader.syncMs = syncMs;
+  leader.propose("keeps the disk busy", 60_000);
+  cluster.time.advance(5);
+  const [restarted] = followers;
+  await restarted?.start();
+  const beganAt = cluster.time.now;
+  const answer = restarted?.propose("drawn", 60_000);
+  cluster.time.until(() => answer?.result !== undefined, 60_000);
+  const writes = Math.round((cluster.time.now - beganAt) / syncMs);
+  t.equal(writes, 3, "the one in flight, the registration's and its own");
+});
+
+for (const role of ["follower", "leader"]) {
+  t.test(`a ${role} whose disk hangs reports it and rejects commands until the disk recovers`, async (t) => {
+    const cluster = await new VirtualCluster(3, 7).start();
+    cluster.untilReady();
+    const node = role === "leader" ? cluster.leader : (cluster.followers[0] as VirtualNode);
+    const { syncMs } = node;
+    node.syncMs = 20_000;
+    cluster.leader.propose("hangs");
+    cluster.time.advance(4000);
+    t.ok(node.isReady, "a slow write is no reason yet");
+    cluster.time.advance(3000);
+    t.match(node.replica?.view(), { ready: false, reason: /disk has not finished a write/ });
+    t.match(JSON.stringify(node.propose("refused")), /NOT_EXECUTED/);
+    node.syncMs = syncMs;
+    cluster.time.until(() => node.isReady, 30_000);
+    const notices = node.notices.filter((notice) => notice.includes("node's disk"));
+    t.match([notices.length, ...notices], [2, /has not finished/, /writes again/]);
+  });
+}

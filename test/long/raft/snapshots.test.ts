@@ -1,0 +1,310 @@
+import t from "tap";
+import { LIMITS } from "../../../src/raft/replica/options.js";
+import {
+  aFollower,
+  clusterOf,
+  fetched,
+  isFetching,
+  LARGE_LINES,
+  SLOW,
+  SMALL,
+} from "../../raft/replica/harness/lagging-node.js";
+import { Load } from "../../raft/replica/harness/load.js";
+import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+
+// Nodes that were away for longer than the log reaches back.
+
+t.test("a node that was away past compaction fetches a snapshot and catches up under load", async (t) => {
+  for (let seed = 1; seed <= 10; seed++) {
+    const cluster = await clusterOf(3, SMALL, seed);
+    const away = aFollower(cluster);
+    const others = cluster.nodes.filter((node) => node !== away);
+    const load = new Load(cluster);
+    await away.crash();
+    load.run(others, 300);
+    await away.start();
+    load.runUntil(
+      () => others,
+      () => away.isReady,
+    );
+    load.run(cluster.nodes, 30);
+    load.untilAnswered();
+    t.equal(fetched(away), 1);
+    t.same(load.failed, []);
+    t.equal(load.violation(), undefined);
+    await away.crash();
+    await away.start();
+    cluster.untilReady();
+    t.equal(load.violation(), undefined, "the installed state is what a restart finds");
+  }
+});
+
+t.test("if the leader dies while sending a snapshot, the next leader sends its own", async (t) => {
+  const cluster = await clusterOf(5, SLOW);
+  const away = aFollower(cluster);
+  const load = new Load(cluster, LARGE_LINES);
+  await away.crash();
+  const others = () => cluster.nodes.filter((node) => node !== away && node.replica !== undefined);
+  load.run(others(), 300);
+  await away.start();
+  cluster.time.until(() => isFetching(away));
+  const { leader } = cluster;
+  load.run(others(), 20);
+  load.untilAnswered();
+  t.ok(isFetching(away), "it is on its way");
+  await leader.crash();
+  load.runUntil(others, () => away.isReady);
+  load.untilAnswered();
+  t.same(load.failed, []);
+  t.ok(away.snapshots.some(({ peer, failure }) => peer === leader.id && failure !== undefined));
+  t.equal(fetched(away), 1);
+  await leader.start();
+  cluster.untilReady();
+  t.equal(load.violation(), undefined);
+});
+
+t.test("if the leader stalls while sending a snapshot, the next leader doesn't wait (seed 100198)", async (t) => {
+  const cluster = await clusterOf(3, SLOW);
+  const away = aFollower(cluster);
+  const load = new Load(cluster, LARGE_LINES);
+  await away.crash();
+  load.run(
+    cluster.nodes.filter((node) => node !== away),
+    300,
+  );
+  load.untilAnswered();
+  await away.start();
+  cluster.time.until(() => isFetching(away));
+  const { leader } = cluster;
+  load.run([leader], 20);
+  load.untilAnswered();
+  t.ok(isFetching(away), "it is on its way");
+  leader.time.pause();
+  // Without the one that was away the other has no majority: it has to come in before anything can be drawn.
+  cluster.time.until(() => fetched(away) === 1, LIMITS.snapshotStallMs / 2);
+  t.ok(away.snapshots.some(({ peer, failure }) => peer === leader.id && failure !== undefined));
+  leader.time.resume();
+  cluster.untilReady();
+  t.equal(load.violation(), undefined);
+});
+
+t.test("a joiner recovers from a crash and a membership change during its snapshot transfer", async (t) => {
+  const cluster = await clusterOf(3, SLOW);
+  const load = new Load(cluster, LARGE_LINES);
+  const founders = [...cluster.nodes];
+  load.run(founders, 300);
+  const joiner = cluster.joiner(4);
+  await joiner.start();
+  cluster.changed({ kind: "add", nodeId: 4, storeId: joiner.storeId, address: joiner.address });
+  cluster.time.until(() => isFetching(joiner));
+  const other = cluster.joiner(5);
+  await other.start();
+  const added = cluster.leader.change({ kind: "add", nodeId: 5, storeId: other.storeId, address: other.address });
+  load.run(founders, 30);
+  t.equal(added.reply?.outcome, "done");
+  const removed = cluster.followers.find((node) => node.id < 4);
+  if (removed === undefined) throw new Error("there is no follower to remove");
+  const gone = cluster.leader.change({ kind: "remove", nodeId: removed.id });
+  const staying = founders.filter((node) => node !== removed);
+  load.run(staying, 30);
+  t.equal(gone.reply?.outcome, "done");
+  await joiner.crash();
+  load.run(staying, 50);
+  await joiner.start();
+  load.runUntil(
+    () => staying,
+    () => joiner.isReady && other.isReady,
+  );
+  cluster.changed({ kind: "promote", nodeId: 4 });
+  load.run([...staying, joiner, other], 30);
+  load.untilAnswered();
+  t.same(load.failed, []);
+  await removed.crash();
+  t.equal(load.violation(), undefined);
+});
+
+t.test("two snapshots are sent at once, others wait for their turn", async (t) => {
+  const cluster = await clusterOf(1, SLOW);
+  const load = new Load(cluster, LARGE_LINES);
+  const [first] = cluster.nodes;
+  if (first === undefined) throw new Error("there is one node");
+  load.run([first], 300);
+  const joiners: VirtualNode[] = [];
+  for (const id of [2, 3, 4, 5]) {
+    const joiner = cluster.joiner(id);
+    await joiner.start();
+    cluster.changed({ kind: "add", nodeId: id, storeId: joiner.storeId, address: joiner.address });
+    joiners.push(joiner);
+  }
+  load.runUntil(
+    () => [first],
+    () => joiners.every((joiner) => joiner.isReady),
+    20,
+  );
+  load.untilAnswered();
+  t.same(load.failed, []);
+  t.ok(
+    joiners.some(({ snapshots }) =>
+      snapshots.some(({ failure }) => /snapshots are (read|being sent)/.test(failure ?? "")),
+    ),
+  );
+  t.equal(load.violation(), undefined);
+});
+
+t.test("an abandoned snapshot transfer ends by itself and frees its slot", async (t) => {
+  const cluster = await clusterOf(3, SLOW);
+  const load = new Load(cluster, LARGE_LINES);
+  load.run(cluster.nodes, 300);
+  const { leader } = cluster;
+  const sources: { close(): void }[] = [];
+  const refusals: string[] = [];
+  const open = () =>
+    leader.replica?.openSnapshot((answer) => {
+      if ("source" in answer) sources.push(answer.source);
+      else refusals.push(answer.refusal);
+    });
+  open();
+  open();
+  cluster.time.until(() => sources.length === 2);
+  open();
+  t.match(refusals, ["2 backups are read from this node already"]);
+  cluster.time.advance(LIMITS.snapshotStallMs + 200);
+  open();
+  cluster.time.until(() => sources.length === 3);
+  t.match(leader.snapshots[0], { direction: "sent", peer: undefined, failure: /did not ask for the next part/ });
+  for (const source of sources) source.close();
+  t.equal(leader.snapshots.length, 3);
+});
+
+t.test("stopping either side cancels a snapshot transfer and cleans up", async (t) => {
+  for (const side of ["sender", "receiver"] as const) {
+    const cluster = await clusterOf(3, SLOW);
+    const load = new Load(cluster, LARGE_LINES);
+    const away = aFollower(cluster);
+    const others = cluster.nodes.filter((node) => node !== away);
+    await away.crash();
+    load.run(others, 300);
+    load.untilAnswered();
+    await away.start();
+    cluster.time.until(() => isFetching(away));
+    cluster.time.advance(200);
+    const stopped = side === "sender" ? cluster.leader : away;
+    let hasStopped = false;
+    void stopped.replica?.stop().then(() => {
+      hasStopped = true;
+    });
+    cluster.time.advance(100);
+    await new Promise(setImmediate);
+    t.ok(hasStopped);
+    t.ok(cluster.nodes.some((node) => node.snapshots.some(({ failure }) => /shutting down/.test(failure ?? ""))));
+    await stopped.crash();
+    await stopped.start();
+    cluster.untilReady();
+    t.equal(load.violation(), undefined);
+    cluster.time.until(() => cluster.nodes.every(({ stateDisks }) => stateDisks.generations.length === 1), 1000);
+  }
+});
+
+t.test("lost snapshot chunks only delay the transfer", async (t) => {
+  const cluster = await clusterOf(3, SLOW);
+  const load = new Load(cluster, LARGE_LINES);
+  const away = aFollower(cluster);
+  const others = cluster.nodes.filter((node) => node !== away);
+  await away.crash();
+  load.run(others, 300);
+  let parts = 0;
+  cluster.loses = ({ kind }) => kind === "chunk" && ++parts % 7 === 0;
+  await away.start();
+  cluster.time.advance(10_000);
+  t.ok(
+    away.snapshots.length >= 3 && away.snapshots.length < 12,
+    `${away.snapshots.length} attempts, further and further apart`,
+  );
+  t.equal(fetched(away), 0);
+  t.same(away.stateDisks.generations.length <= 2, true);
+  cluster.loses = () => false;
+  load.runUntil(
+    () => others,
+    () => away.isReady,
+    20,
+  );
+  load.untilAnswered();
+  t.equal(load.violation(), undefined);
+});
+
+t.test("the log is kept, up to a limit, for a node that is slow to catch up after a snapshot", async (t) => {
+  const entriesMax = 1200;
+  const cluster = await clusterOf(3, {
+    logEntriesMax: entriesMax,
+    logTailEntries: 100,
+    snapshotBytesPerSecond: 2_800_000,
+  });
+  const away = aFollower(cluster);
+  let drawn = 0;
+  const draw = (bytes: number) => {
+    cluster.leader.propose(`${drawn++}${".".repeat(bytes)}`);
+    cluster.time.advance(1);
+  };
+  await away.crash();
+  for (let line = 0; line < 200; line++) draw(10_000);
+  for (let line = 0; line < entriesMax + 300; line++) draw(5);
+  await away.start();
+  const lag = () => (cluster.leader.replica?.appliedIndex ?? 0) - (away.replica?.appliedIndex ?? 0);
+  let most = 0;
+  // After the snapshot, its disk is so slow that the leader checkpoints and compacts during one write.
+  cluster.filter = (_from, _to, messages) => {
+    if (fetched(away) > 0) away.syncMs = 300;
+    return messages;
+  };
+  for (let line = 0; line < 5 * entriesMax; line++) {
+    draw(5);
+    most = Math.max(most, cluster.leader.replica?.core?.entryCount ?? 0);
+  }
+  t.ok(lag() < entriesMax, "it keeps up");
+  t.equal(fetched(away), 1);
+  t.ok(most <= 2 * entriesMax + 600, `the log stayed within its hard limit: ${most}`);
+});
+
+t.test("a node that cannot fetch its snapshot does not fill the log with registrations of its session", async (t) => {
+  const cluster = await clusterOf(3, { logEntriesMax: 10, logTailEntries: 0 });
+  const away = aFollower(cluster);
+  await away.crash();
+  for (let line = 0; line < 40; line++) {
+    cluster.leader.propose(`${line}`);
+    cluster.time.advance(50);
+  }
+  cluster.time.advance(2000);
+  cluster.loses = ({ kind }) => kind === "chunk";
+  await away.start();
+  const before = cluster.leader.replica?.appliedIndex ?? 0;
+  cluster.time.advance(600_000);
+  t.ok((cluster.leader.replica?.appliedIndex ?? 0) - before < 5, "ten minutes of nothing");
+  cluster.loses = () => false;
+  cluster.untilReady();
+});
+
+t.test("a store whose id is reassigned during a write still records that, and stops on request", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const node = aFollower(cluster);
+  const core = node.replica?.core;
+  if (core === undefined) throw new Error("the node is a member");
+  node.syncMs = 100;
+  cluster.leader.propose("slow");
+  cluster.time.until(() => core.state.inFlight !== undefined);
+  const { term, lastIndex, commitIndex: leaderCommit, configuration } = core;
+  const members = configuration.members.map((one) => (one.id === node.id ? { ...one, storeId: "another" } : one));
+  const body = { kind: "configuration", configuration: { ...configuration, members } } as const;
+  const append = { type: "appendRequest", from: cluster.leader.id, to: node.id, term, round: 0, leaderCommit } as const;
+  const entries = [{ index: lastIndex + 1, term, body }];
+  core.receive({ ...append, prevLogIndex: lastIndex, prevLogTerm: term, entries }, node.time.monotonic());
+  node.replica?.read(1, { ready: () => {}, fail: () => {} });
+  cluster.time.until(() => node.replica?.core === undefined);
+  t.ok(core.state.inFlight, "the earlier write was still in flight");
+
+  const stopped = node.replica?.stop();
+  cluster.time.advance(2000);
+  await stopped;
+  await node.crash();
+  await node.start();
+  t.equal(node.replica?.core, undefined, "its disk says that the id belongs to another store");
+});
