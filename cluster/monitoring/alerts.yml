@@ -133,7 +133,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the idempotency keys are in use"
-          description: At the limit, calls with a new key are rejected. Send a document_ref instead, and keep one client per program.
+          description: At the limit, calls with a new key are rejected. Send a document_ref instead, and reuse one client per process.
           runbook: docs/operations/alerts.md#foliokeysrunout
 
       - alert: FolioArchiveBehind

@@ -13,7 +13,7 @@ export interface Reader {
   }): Promise<unknown>;
 }
 
-/** Sends a GET to the endpoint of this name. @param path below /api/v1, with a leading slash */
+/** Sends a GET request to the named endpoint. @param path below /api/v1, with a leading slash */
 export function get<Name extends EndpointName>(client: Reader, path: string, query: Query = {}): Promise<Body<Name>> {
   return client.call({ method: "GET", path, query, repeatability: "read" }) as Promise<Body<Name>>;
 }

@@ -16,12 +16,12 @@ export type ExitCode = (typeof exitCode)[keyof typeof exitCode];
 
 export const exitCodeHelp = `
 Exit codes:
-  0  done
-  1  something unexpected went wrong
+  0  success
+  1  unexpected error
   2  invalid command, value, file or folder, or not confirmed
   3  no such prefix or member
-  4  not possible now: conflict, changed version, maximum reached, key used for another request, file or folder in use
-  5  the key is missing, unknown, or not an administrator's
+  4  conflict: version changed, maximum reached, idempotency key reused, or file or folder in use
+  5  the API key is missing, invalid, or not an admin key
   6  not executed: no node reachable, no leader, or too many requests; safe to retry
   7  outcome unknown: retry with the same --idempotency-key, or check first`;
 

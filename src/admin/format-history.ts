@@ -25,7 +25,7 @@ export async function readFormats(client: Reader, prefix: string): Promise<Seque
   const readEarlier = tenantOf(prefix) === "" ? earlierDefinitions : earlierVersions;
   const earlier = current.version > 1 ? (await readEarlier(client, prefix, current.version)).reverse() : [];
   const seen = new Set([formatKey(current)]);
-  const distinct = earlier.filter((one) => !seen.has(formatKey(one)) && seen.add(formatKey(one)));
+  const distinct = earlier.filter((definition) => !seen.has(formatKey(definition)) && seen.add(formatKey(definition)));
   return { formats: [current, ...distinct], timeZone: config.time_zone };
 }
 
@@ -39,11 +39,11 @@ export function parseDefinition(prefix: string, config: Body<"getDefinition">): 
   if (hasKnownWords(definition)) return definition;
   throw new CommandFailure(
     exitCode.conflict,
-    `the node knows settings of ${prefix} that this folio does not: update it`,
+    `${prefix} uses settings that this version of folio doesn't support: upgrade the CLI`,
   );
 }
 
-/** A tenant's sequence starts as a copy, whose settings no audit record shows. Nodes with tenants serve every version. */
+/** A tenant's sequence starts as a copy, so its initial settings aren't in the audit trail. Nodes that support tenants can return any version. */
 async function earlierVersions(client: Reader, prefix: string, current: number): Promise<Definition[]> {
   const definitions: Definition[] = [];
   for (let version = 1; version < current; version++) {

@@ -90,12 +90,12 @@ export function reportDocument(report: PeriodReport, name = reportName(report)):
     table(
       heading,
       ["When", "What", "By", "Reason"],
-      listed.map((one) => [at(one.time), one.description, authorText(one), one.reason]),
+      listed.map((entry) => [at(entry.time), entry.description, authorText(entry), entry.reason]),
     );
   const gaps = report.gaps.map(
     (gap) => [gap, gap.state, at(gap.time), authorText(gap), gap.document_ref, gap.reason] as const,
   );
-  const reserved = report.open.map((one) => [one, at(one.expires_at), authorText(one)] as const);
+  const reserved = report.open.map((entry) => [entry, at(entry.expires_at), authorText(entry)] as const);
   const open = rangeTable("Still reserved", ["Reserved until", "By"], reserved);
   const closedBy = closed === null ? [] : [`Closed on ${at(closed.time)} by ${authorText(closed)}: ${closed.reason}`];
   return {
@@ -104,7 +104,7 @@ export function reportDocument(report: PeriodReport, name = reportName(report)):
     sections: [
       numbersSection(report),
       rangeTable("Gaps", ["State", "When", "By", "Document", "Reason"], gaps),
-      rangeTable("Numbers in between that don't belong to this period", ["Why"], rowsBetween(report)),
+      rangeTable("Numbers in this range that belong to other periods", ["Why"], rowsBetween(report)),
       report.is_over ? open : { ...open, notes: [`The period isn't over: its last day is ${lastDay}.`] },
       changes("Counter changes, settings, corrections and explanations", report.changes),
       { heading: "Closing", rows: [], notes: [...closedBy, ...closingNotes(report), ...loginNotes(report)] },
@@ -131,7 +131,7 @@ type Range = Pick<
 >;
 type RangeRow = readonly [Range, ...string[]];
 
-/** A table whose rows start with numbers. A skipped number may be a bare counter, so a column says whose counter it is. */
+/** A table whose rows start with numbers. A skipped number may be a bare counter, so an extra column names its series. */
 function rangeTable(heading: string, columns: Row, rows: readonly RangeRow[]): ReportSection {
   const hasPeriods = new Set(rows.map(([range]) => range.period)).size > 1;
   const series = rows.map(([{ scope_key: scope, period, first_full_number: first }]) =>
@@ -149,9 +149,9 @@ function numbersSection(report: PeriodReport): ReportSection {
   if (report.unconfirmed)
     notes.push(`Drawn but never confirmed: ${report.unconfirmed}. Check that their documents exist.`);
   const [only] = series;
-  if (only === undefined) return { heading, rows: [], notes: ["No document of this period has a number."] };
+  if (only === undefined) return { heading, rows: [], notes: ["No numbers were issued for this period."] };
   if (series.length > 1) {
-    const rows = series.map((one) => [one.first_full_number, one.last_full_number, ...countCells(one)]);
+    const rows = series.map((group) => [group.first_full_number, group.last_full_number, ...countCells(group)]);
     const columns = ["First number", "Last number", "Count", "Of these"];
     return { heading, columns, rows: [...rows, ["Total", "", ...countCells(report)]], numberColumns: [0, 1], notes };
   }
@@ -175,19 +175,19 @@ function rowsBetween({ other_periods: others, jumps }: PeriodReport): readonly R
     if (state === "skipped") return `skipped; listed in the report for ${periodName(first.slice(0, "2026-11".length))}`;
     return count === 1 ? `its document is dated ${first}` : `the first document is dated ${first}, the last ${last}`;
   };
-  return [...others.map((one) => [one, why(one)] as const), ...jumps.map((one) => [one, one.reason] as const)];
+  return [...others.map((entry) => [entry, why(entry)] as const), ...jumps.map((jump) => [jump, jump.reason] as const)];
 }
 
 /** The fingerprint ties the printed page to the file. */
 function auditorSection({ checkpoints: [checkpoint] }: PeriodReport, name: string): ReportSection {
   const heading = "For the auditor";
-  if (checkpoint === undefined) return { heading, rows: [], notes: ["Nothing of this sequence has been signed yet."] };
+  if (checkpoint === undefined) return { heading, rows: [], notes: ["This sequence has no signed checkpoint yet."] };
   const rows = [
     ["File", `${name}.json`],
     ["Check it with", `folio verify ${name}.json`],
     ["Fingerprint", fingerprint(checkpoint.link)],
   ];
-  return { heading, rows, notes: ["The check computes the figures again, and shows the same fingerprint."] };
+  return { heading, rows, notes: ["The command recomputes the figures and should print the same fingerprint."] };
 }
 
 /** Shortens a checkpoint's hash to 128 bits, in groups that are easy to compare. */
@@ -214,6 +214,6 @@ function loginNotes({ gaps, open, changes, closed, after_close: later }: PeriodR
   const authors = [...gaps, ...open, ...changes, ...later, ...(closed === null ? [] : [closed])];
   if (!authors.some(({ principal }) => principal.startsWith(UNNAMED))) return [];
   return [
-    "An unnamed login doesn't say who used it. Your administrator can tell whose it is, and give it a name for future entries.",
+    "An unnamed login doesn't identify its user. Your administrator can look up its owner and name it for future entries.",
   ];
 }

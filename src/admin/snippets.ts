@@ -21,7 +21,7 @@ export interface Snippet {
 export const DOCUMENT = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
 const WHY = "The invoice's UUID. An auto-increment key can recur after a database restore.";
 
-export function snippetsOf({ bases, grpcAddresses, prefix, scope }: Target): readonly Snippet[] {
+export function buildSnippets({ bases, grpcAddresses, prefix, scope }: Target): readonly Snippet[] {
   const urls = bases.map((base) => new URL("api/v1/next", base).href);
   const usesTls = urls[0]?.startsWith("https:") === true;
   const fields = Object.entries({ prefix, ...(scope === "global" ? {} : { [scope]: "Berlin" }) });
@@ -54,26 +54,26 @@ function typescript({ bases, grpcAddresses, prefix, scope }: Target, usesTls: bo
   // The fetch client takes no path, which a proxy may add.
   const usesRest = bases.every((base) => new URL(base).pathname === "/");
   const addresses = (usesRest ? bases.map((base) => new URL(base).origin) : grpcAddresses).map(quote).join(", ");
-  const place = scope === "global" ? "" : `, ${scope.replace("_t", "T")}: "Berlin"`;
+  const scopeArgument = scope === "global" ? "" : `, ${scope.replace("_t", "T")}: "Berlin"`;
   return `// npm install folio-numbers
 import { FolioClient } from "folio-numbers${usesRest ? "/fetch" : ""}";
 
 const folio = new FolioClient({ addresses: [${addresses}], apiKey: process.env.FOLIO_API_KEY${usesTls && !usesRest ? ", tls: true" : ""} });
 // ${WHY}
-const { fullNumber } = await folio.next(${quote(prefix)}, { documentRef: "${DOCUMENT}"${place} });
+const { fullNumber } = await folio.next(${quote(prefix)}, { documentRef: "${DOCUMENT}"${scopeArgument} });
 console.log(fullNumber);
 folio.close();`;
 }
 
 function python(addresses: readonly string[], prefix: string, scope: string, usesTls: boolean): string {
-  const place = scope === "global" ? "" : `, ${scope}="Berlin"`;
+  const scopeArgument = scope === "global" ? "" : `, ${scope}="Berlin"`;
   return `# pip install /path/to/folio/clients/python
 import os
 from folio_numbers import FolioClient
 
 with FolioClient([${addresses.map(quote).join(", ")}], api_key=os.environ.get("FOLIO_API_KEY")${usesTls ? ", tls=True" : ""}) as folio:
     # ${WHY}
-    print(folio.next(${quote(prefix)}, document_ref="${DOCUMENT}"${place}).full_number)`;
+    print(folio.next(${quote(prefix)}, document_ref="${DOCUMENT}"${scopeArgument}).full_number)`;
 }
 
 function go(nodes: string, members: string): string {

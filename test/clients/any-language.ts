@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { DOCUMENT, snippetsOf } from "../../src/admin/snippets.js";
+import { buildSnippets, DOCUMENT } from "../../src/admin/snippets.js";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { FolioRestClient } from "../../src/client/rest/client.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
@@ -75,7 +75,7 @@ interface Program {
 export async function testAnyLanguage(t: Test, cluster: LocalCluster, mustHaveAll: boolean): Promise<void> {
   const page = readFileSync(new URL("../../../docs/any-language.md", import.meta.url), "utf8");
   const bases = [8080, 8081, 8082].map((port) => `http://127.0.0.1:${port}`);
-  for (const { language, text } of snippetsOf({ bases, grpcAddresses: [], prefix: "INV", scope: "global" })) {
+  for (const { language, text } of buildSnippets({ bases, grpcAddresses: [], prefix: "INV", scope: "global" })) {
     const fence = TOOLCHAINS[language]?.fence;
     if (fence !== undefined) t.same(codeIn(page, fence), [`${text}\n`], `the page has the console's ${language}`);
   }
@@ -120,7 +120,7 @@ export async function testAnyLanguage(t: Test, cluster: LocalCluster, mustHaveAl
     await t.rejects(draw("x".repeat(1000)), { message: /document_ref must be/ }, `${language} shows the text of a 400`);
   }
 
-  const [curl] = snippetsOf({ bases: [cluster.rest(first)], grpcAddresses: [], prefix: "CURL", scope: "global" });
+  const [curl] = buildSnippets({ bases: [cluster.rest(first)], grpcAddresses: [], prefix: "CURL", scope: "global" });
   const env = { FOLIO_API_KEY: CLIENT_KEY };
   t.match(await outputOf({ program: "sh", parameters: ["-c", curl?.text ?? ""], env }), '"full_number":"CURL000001"');
 }
@@ -146,7 +146,7 @@ async function buildPrograms(
     const cwd = join(folder, prefix);
     const bases = [...(afterDraw === undefined ? [] : [unreadyUrl]), ...cluster.ids.map((id) => cluster.rest(id))];
     const source =
-      snippetsOf({ bases, grpcAddresses, prefix, scope: "global" }).find((one) => one.language === language)?.text ??
+      buildSnippets({ bases, grpcAddresses, prefix, scope: "global" }).find((one) => one.language === language)?.text ??
       "";
     await mkdir(cwd);
     await writeFile(join(cwd, file), source.replace(`"${DOCUMENT}"`, (afterDraw ?? "ID").replaceAll("ID", document)));

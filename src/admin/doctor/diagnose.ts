@@ -29,34 +29,34 @@ const CLUSTER = "the cluster";
  * @param now ms since the epoch
  */
 export function diagnose(reports: readonly NodeReport[], now: number): readonly Finding[] {
-  const answering = reports.filter(hasCluster);
-  const silent = reports.filter(({ cluster, isFound }) => cluster === undefined && !isFound);
+  const responding = reports.filter(hasCluster);
+  const unresponsive = reports.filter(({ cluster, isDiscovered }) => cluster === undefined && !isDiscovered);
   // A serving node knows more than one that is waiting to join.
-  const [best] = answering.toSorted((left, right) => rank(right) - rank(left));
-  if (best === undefined) return silent.map(reportSilence);
+  const [best] = responding.toSorted((left, right) => rank(right) - rank(left));
+  if (best === undefined) return unresponsive.map(reportUnreachable);
   const { cluster } = best;
   const nodes = cluster.nodes;
-  // A node that the others also miss is reported only once.
+  // A node that its peers can't reach either is reported only once.
   const missed = nodes.filter((node) => !node.reachable).map((node) => node.rest_address);
-  const certificates = answering.flatMap((report) => checkCertificates(report, now / 1000));
+  const certificates = responding.flatMap((report) => checkCertificates(report, now / 1000));
   const findings = [
-    ...checkClusterIds(answering),
+    ...checkClusterIds(responding),
     // Nodes that reject each other's expired certificates look as if they were down.
     ...certificates.filter(({ hasExpired }) => hasExpired).map(({ finding }) => finding),
     ...checkMajority(cluster),
-    ...answering.flatMap(checkReadiness),
+    ...responding.flatMap(checkReadiness),
     ...nodes.flatMap(checkMember),
-    ...silent.filter(({ address }) => !missed.includes(address)).map(reportSilence),
+    ...unresponsive.filter(({ address }) => !missed.includes(address)).map(reportUnreachable),
     ...checkVoters(nodes),
     ...checkVersions(cluster),
     ...checkIdempotencyKeys(best),
-    ...checkArchive(answering),
+    ...checkArchive(responding),
     ...checkSkipping(cluster),
     ...checkBackup(cluster, now),
     ...checkFailedCommands(best, now),
     ...certificates.filter(({ hasExpired }) => !hasExpired).map(({ finding }) => finding),
-    ...answering.flatMap(checkMetrics),
-    ...answering.flatMap(checkDocumentIds),
+    ...responding.flatMap(checkMetrics),
+    ...responding.flatMap(checkDocumentIds),
   ];
   // Every node reports the same finding about a sequence, so remove duplicates.
   return [...new Map(findings.map((finding) => [`${finding.about} ${finding.problem}`, finding])).values()];
@@ -72,41 +72,45 @@ function describeNode({ cluster, address }: FullReport): string {
 
 const RENEW_CERTIFICATE = "run folio certs again, and copy the new files over the old ones";
 /** The remedy for a node that doesn't report, by its error message. */
-const SILENCE_REMEDIES: readonly (readonly [RegExp, string])[] = [
-  [/answers 401/, "set FOLIO_API_KEY"],
+const UNREACHABLE_REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [/returned HTTP 401/, "set FOLIO_API_KEY"],
   [/certificate has expired/, RENEW_CERTIFICATE],
   [/certificate is not yet valid/, "correct the clocks of this machine and the node"],
-  [
-    /self-signed certificate|unable to (get|verify)/,
-    "pass its certificate authority, ca.crt from folio certs, with --ca",
-  ],
+  [/self-signed certificate|unable to (get|verify)/, "pass the CA certificate (ca.crt from folio certs) with --ca"],
   [
     /does not match certificate/,
     "use a host name from the node's certificate, or run folio certs again with this address added",
   ],
-  [/answers 400/, "name it with https:// instead of http://, and its authority with --ca"],
-  [/wrong version number|packet length too long/, "name it with http:// instead of https://"],
-  [/./, "start the node, or name the addresses of nodes with --server"],
+  [/returned HTTP 400/, "use https:// instead of http://, and pass the CA certificate with --ca"],
+  [/wrong version number|packet length too long/, "use http:// instead of https://"],
+  [/./, "start the node, or pass the node addresses with --server"],
 ];
 
-function reportSilence({ address, failure }: NodeReport): Finding {
-  const remedy = SILENCE_REMEDIES.find(([why]) => why.test(failure))?.[1] ?? "";
-  return { about: address, problem: `does not report its status: ${failure}`, remedy };
+function reportUnreachable({ address, failure }: NodeReport): Finding {
+  const remedy = UNREACHABLE_REMEDIES.find(([why]) => why.test(failure))?.[1] ?? "";
+  return { about: address, problem: `status request failed: ${failure}`, remedy };
 }
 
 function checkClusterIds(reports: readonly FullReport[]): readonly Finding[] {
   const ids = new Set(reports.map(({ cluster }) => cluster.cluster_id).filter((id) => id !== ""));
   if (ids.size < 2) return [];
-  const remedy = "two clusters issue the same numbers: stop the wrong one, and check PEERS and DATA_DIR";
-  return [{ about: CLUSTER, problem: `the nodes that answer belong to ${ids.size} clusters`, remedy }];
+  const remedy = "both clusters can issue the same numbers: stop the wrong one, and check PEERS and DATA_DIR";
+  return [{ about: CLUSTER, problem: `the nodes belong to ${ids.size} different clusters`, remedy }];
 }
 
 function checkMajority(cluster: Cluster): readonly Finding[] {
   if (cluster.healthy) return [];
-  const away = cluster.nodes.filter((node) => !node.reachable);
-  const names = away.map((node) => `${node.id} (${node.address})`).join(", ");
+  const down = cluster.nodes.filter((node) => !node.reachable);
+  const names = down.map((node) => `${node.id} (${node.address})`).join(", ");
   const remedy = `start the nodes that are down${names === "" ? "" : `: ${names}`}, and check that they can reach each other`;
-  return [{ about: CLUSTER, problem: "no majority is in touch, and all draws fail", remedy, alert: "FolioNoLeader" }];
+  return [
+    {
+      about: CLUSTER,
+      problem: "a majority of nodes is unreachable, so all draws fail",
+      remedy,
+      alert: "FolioNoLeader",
+    },
+  ];
 }
 
 function checkReadiness(report: FullReport): readonly Finding[] {
@@ -116,10 +120,10 @@ function checkReadiness(report: FullReport): readonly Finding[] {
     ? [{ about: describeNode(report), problem: warning, remedy: "see docs/troubleshooting.md" }]
     : [];
   if (report.cluster.ready) return warned;
-  const problem = `does not serve: ${report.cluster.reason}`;
+  const problem = `is not serving requests: ${report.cluster.reason}`;
   if (report.cluster.reason.startsWith("This cluster started empty")) {
     // Every node gives the same reason, so it is reported once.
-    const remedy = 'decide which data counts: see "A node of another cluster" in docs/operations.md';
+    const remedy = 'decide which data to keep: see "A node of another cluster" in docs/operations.md';
     return [{ about: CLUSTER, problem, remedy, alert: "FolioNodeNotReady" }, ...warned];
   }
   const remedy = 'see "A node runs and is not ready" in docs/troubleshooting.md';
@@ -130,8 +134,8 @@ function checkMember(node: Member): readonly Finding[] {
   const id = node.id;
   const about = `node ${id} (${node.address})`;
   if (!node.reachable) {
-    const remedy = `start it; if it is gone for good, folio members remove ${id}, and add another`;
-    return [{ about, problem: "does not answer the other nodes", remedy, alert: "FolioNodeDown" }];
+    const remedy = `start it; if it is permanently lost, run folio members remove ${id} and add a new node`;
+    return [{ about, problem: "is unreachable from the other nodes", remedy, alert: "FolioNodeDown" }];
   }
   const lag = node.lag ?? 0;
   if (lag <= LAG_ENTRIES_MAX) return [];
@@ -142,21 +146,22 @@ function checkMember(node: Member): readonly Finding[] {
 function checkVoters(nodes: readonly Member[]): readonly Finding[] {
   const voters = nodes.filter((node) => node.kind === "voter");
   const hosts = voters.map((node) => node.address.replace(/:\d+$/, ""));
-  const shared = hosts.find((host, place) => hosts.indexOf(host) !== place && !isLoopback(host));
+  const shared = hosts.find((host, index) => hosts.indexOf(host) !== index && !isLoopback(host));
   const { length: count } = voters;
-  const onOne = {
+  const sameHost = {
     about: CLUSTER,
     problem: `several voters run on ${shared}`,
-    remedy: "give each its own machine",
+    remedy: "run each voter on its own machine",
   };
-  const mayFail = count <= 2 ? "no node may fail" : `no more nodes may fail than with ${count - 1}`;
-  const few = {
+  const mayFail =
+    count <= 2 ? "no node failure can be tolerated" : `fault tolerance is no better than with ${count - 1}`;
+  const voterCount = {
     about: CLUSTER,
     problem: `with ${count} voter${count === 1 ? "" : "s"}, ${mayFail}`,
-    remedy: "let nodes join until there are three or five voters",
+    remedy: "add nodes until there are three or five voters",
   };
   const isOdd = count > 1 && count % 2 === 1;
-  return [...(count === 0 || isOdd ? [] : [few]), ...(shared === undefined ? [] : [onOne])];
+  return [...(count === 0 || isOdd ? [] : [voterCount]), ...(shared === undefined ? [] : [sameHost])];
 }
 
 function checkVersions(cluster: Cluster): readonly Finding[] {
@@ -164,13 +169,13 @@ function checkVersions(cluster: Cluster): readonly Finding[] {
   const versions = [...new Set(nodes.map((node) => node.version))].sort();
   if (versions.length < 2) return [];
   const remedy = "finish the upgrade: restart the remaining nodes with the newer version, one at a time";
-  return [{ about: CLUSTER, problem: `its nodes run versions ${versions.join(" and ")}`, remedy }];
+  return [{ about: CLUSTER, problem: `the nodes run different versions: ${versions.join(" and ")}`, remedy }];
 }
 
 function checkIdempotencyKeys({ metrics }: NodeReport): readonly Finding[] {
   const [count = 0, max = 0] = [maxSample(metrics, "idempotency_keys"), maxSample(metrics, "idempotency_keys_max")];
   if (count <= KEYS_USED_MAX * max) return [];
-  const remedy = "send a document_ref instead of a key, and keep one client per program";
+  const remedy = "send a document_ref instead of a key, and reuse one client per process";
   return [
     { about: CLUSTER, problem: `${count} of ${max} idempotency keys are in use`, remedy, alert: "FolioKeysRunOut" },
   ];
@@ -181,7 +186,7 @@ function checkFailedCommands({ metrics }: NodeReport, now: number): readonly Fin
     .filter(({ value }) => now / 1000 - value < DAY_SECONDS)
     .map(({ labels }) => ({
       about: CLUSTER,
-      problem: `entry ${labels["message_id"]} (${labels["command"]}) hit a bug in Folio, and changed nothing`,
+      problem: `entry ${labels["message_id"]} (${labels["command"]}) triggered a bug in Folio and had no effect`,
       remedy:
         "report the bug with a node's log line for that entry; folio audit --kind commandFailed lists all such entries",
       alert: "FolioCommandFailed",
@@ -206,7 +211,11 @@ function checkArchive(reports: readonly FullReport[]): readonly Finding[] {
     const about = describeNode(report);
     if (archive === undefined) {
       return [
-        { about, problem: "has no BACKUP_TO, so nothing is archived while it leads", remedy: "set it on every node" },
+        {
+          about,
+          problem: "has no BACKUP_TO, so nothing is archived while it is the leader",
+          remedy: "set it on every node",
+        },
       ];
     }
     // The reason for not being ready is already reported.
@@ -216,7 +225,7 @@ function checkArchive(reports: readonly FullReport[]): readonly Finding[] {
   });
   const lag = Math.max(...reports.map(({ cluster }) => (cluster.ready ? (cluster.archive?.lag_seconds ?? 0) : 0)));
   if (lag <= ARCHIVE_LAG_SECONDS_MAX) return findings;
-  const problem = `the archive is ${Math.floor(lag)} s behind, and losing every disk would lose that much`;
+  const problem = `the archive is ${Math.floor(lag)} s behind, so that much data would be lost if every disk failed`;
   return [{ about: CLUSTER, problem, remedy, alert }, ...findings];
 }
 
@@ -224,7 +233,7 @@ function checkSkipping({ skipping }: Cluster): readonly Finding[] {
   if (skipping === undefined) return [];
   const count = skipping.distance > 0 ? skipping.distance : "the lost";
   const problem = `since the restore on ${skipping.restored_at.slice(0, 10)}, new sequences, sites and periods skip ${count} numbers, so next year would start with a gap`;
-  const remedy = "once all that were in use have drawn again, run folio end-skipping --reason TEXT";
+  const remedy = "once every existing sequence and site has drawn a number again, run folio end-skipping --reason TEXT";
   return [{ about: CLUSTER, problem, remedy }];
 }
 
@@ -232,24 +241,29 @@ function checkBackup(cluster: Cluster, now: number): readonly Finding[] {
   const time = cluster.last_backup?.time;
   // Older nodes don't report backups.
   if (cluster.last_backup === undefined || cluster.archive !== undefined) return [];
-  const remedy = "folio backup FOLDER --every 24h --keep 7 makes one every day";
+  const remedy = "schedule daily backups with folio backup FOLDER --every 24h --keep 7";
   const alert = "FolioBackupOld";
   if (typeof time !== "string")
-    return [{ about: CLUSTER, problem: "no backup was ever made with folio backup", remedy, alert }];
+    return [{ about: CLUSTER, problem: "no backup has been taken with folio backup", remedy, alert }];
   const seconds = (now - Date.parse(time)) / 1000;
   if (seconds < BACKUP_SECONDS_MAX) return [];
   return [
-    { about: CLUSTER, problem: `the last good backup is ${Math.floor(seconds / DAY_SECONDS)} days old`, remedy, alert },
+    {
+      about: CLUSTER,
+      problem: `the last successful backup is ${Math.floor(seconds / DAY_SECONDS)} days old`,
+      remedy,
+      alert,
+    },
   ];
 }
 
 function checkCertificates(report: FullReport, nowSeconds: number) {
   const shown = parseSamples(report.metrics, "tls_certificate_expiry_timestamp_seconds");
-  const ending = shown.filter(({ value }) => value - nowSeconds <= CERTIFICATE_SECONDS_MIN);
-  return ending.map(({ labels, value }) => {
+  const expiring = shown.filter(({ value }) => value - nowSeconds <= CERTIFICATE_SECONDS_MIN);
+  return expiring.map(({ labels, value }) => {
     const hasExpired = value <= nowSeconds;
     const when = hasExpired ? "has expired" : `expires in ${Math.floor((value - nowSeconds) / DAY_SECONDS)} days`;
-    const problem = `the certificate that it shows to ${labels["to"]} ${when}`;
+    const problem = `its TLS certificate for ${labels["to"]} ${when}`;
     return {
       hasExpired,
       finding: { about: describeNode(report), problem, remedy: RENEW_CERTIFICATE, alert: "FolioCertificateEnds" },
@@ -258,36 +272,36 @@ function checkCertificates(report: FullReport, nowSeconds: number) {
 }
 
 function checkMetrics(report: FullReport): readonly Finding[] {
-  const { metrics, metricsRefusal } = report;
+  const { metrics, metricsErrorStatus } = report;
   const about = describeNode(report);
-  if (metricsRefusal !== undefined) {
+  if (metricsErrorStatus !== undefined) {
     const remedy =
-      metricsRefusal === 401
-        ? "name one of its MONITORING_KEYS with --monitoring-key"
+      metricsErrorStatus === 401
+        ? "pass one of its MONITORING_KEYS with --monitoring-key"
         : "check whether a proxy blocks /metrics, and pass the node's own address with --server";
-    return [{ about, problem: `its metrics couldn't be read: it answers ${metricsRefusal}`, remedy }];
+    return [{ about, problem: `could not read its metrics: HTTP ${metricsErrorStatus}`, remedy }];
   }
   const findings: Finding[] = [];
   if ((maxSample(metrics, "raft_state_divergence_total") ?? 0) > 0) {
     const remedy =
-      "/ready tells which node is wrong: stop it, keep its folder, and replace its data with folio repair --rejoin. If no majority decides, use folio members trust";
-    findings.push({ about, problem: "its data and another node's differ", remedy, alert: "FolioStateDiverged" });
+      "/ready shows which node has diverged. Stop it, keep its data directory, and replace its data with folio repair --rejoin. If no majority agrees, use folio members trust";
+    findings.push({ about, problem: "its data differs from another node's", remedy, alert: "FolioStateDiverged" });
   }
   const ahead = maxSample(metrics, "cluster_time_ahead_seconds") ?? 0;
   if (ahead > TIME_AHEAD_SECONDS_MAX) {
     const remedy = "correct the clocks of all machines, then run folio clock set-back";
-    const problem = `the cluster's time is ${Math.round(ahead)} s ahead of its clock`;
+    const problem = `cluster time is ${Math.round(ahead)} s ahead of this node's clock`;
     findings.push({ about, problem, remedy, alert: "FolioClockAhead" });
   }
   const free = maxSample(metrics, "storage_disk_free_bytes") ?? Number.POSITIVE_INFINITY;
   if (free < DISK_FREE_MIN * (maxSample(metrics, "storage_disk_size_bytes") ?? 0)) {
-    const problem = `the disk with its data has ${Math.floor(free / 1024 ** 2)} MiB free`;
-    const remedy = "free space: a node that cannot write stops";
+    const problem = `its data disk has only ${Math.floor(free / 1024 ** 2)} MiB free`;
+    const remedy = "free up disk space, because the node stops if it cannot write";
     findings.push({ about, problem, remedy, alert: "FolioDiskFull" });
   }
   for (const { labels, value } of parseSamples(metrics, "sequence_range_used_ratio")) {
     if (value <= RANGE_USED_MAX) continue;
-    const remedy = `raise it: folio config set ${labels["prefix"]} --maximum NUMBER`;
+    const remedy = `raise the maximum with folio config set ${labels["prefix"]} --maximum NUMBER`;
     findings.push({
       about: `sequence ${labels["prefix"]}`,
       problem: `${Math.floor(value * 100)} % of the numbers up to its maximum are used`,
@@ -296,8 +310,8 @@ function checkMetrics(report: FullReport): readonly Finding[] {
     });
   }
   if ((maxSample(metrics, "log_lines_dropped_total") ?? 0) > 0) {
-    const remedy = "check that the disk of its log has space, and that the log's reader keeps up";
-    findings.push({ about, problem: "lines are missing in its log", remedy, alert: "FolioLogLinesDropped" });
+    const remedy = "check that the log disk has free space and that the log collector is keeping up";
+    findings.push({ about, problem: "some log lines were dropped", remedy, alert: "FolioLogLinesDropped" });
   }
   return findings;
 }
@@ -322,7 +336,7 @@ export function parseSamples(text: string, name: string): readonly Sample[] {
   });
 }
 
-/** The largest value of all samples; undefined where there is none. */
+/** The largest value of all samples; undefined if there are none. */
 function maxSample(text: string, name: string): number | undefined {
   const values = parseSamples(text, name).map(({ value }) => value);
   return values.length === 0 ? undefined : Math.max(...values);

@@ -10,12 +10,12 @@ export interface NodeReport {
   readonly health: { readonly warning?: string } | undefined;
   /** The text of GET /metrics; "" if it is unavailable. */
   readonly metrics: string;
-  /** The status it returned instead of metrics; undefined if it sent them or didn't answer. */
-  readonly metricsRefusal?: number | undefined;
+  /** The HTTP status if /metrics returned an error; undefined on success or if there was no response. */
+  readonly metricsErrorStatus?: number | undefined;
   /** Why `cluster` is missing; "" if it isn't. */
   readonly failure: string;
   /** The node was discovered through the cluster, not named by the user. */
-  readonly isFound: boolean;
+  readonly isDiscovered: boolean;
 }
 
 /** The report of a node that responded. */

@@ -35,11 +35,11 @@ export function safetyText(lines: readonly SafetyLine[]): string {
   const verdict = isExposed
     ? "No:"
     : lines.length === 0
-      ? "Yes: every call needs a key of your own."
-      : "Only this machine can reach it. Before others do:";
+      ? "Yes: every request needs an API key that you created."
+      : "It is only reachable from this machine. Before you expose it:";
   const bullets = lines.map(({ nodes, problem, remedy }) => {
     const where = nodes === "" ? "" : `node ${nodes}: `;
-    return `\n  - ${where}${problem}. To change that: ${remedy}.`;
+    return `\n  - ${where}${problem}. To fix: ${remedy}.`;
   });
   return `Is this cluster safe? ${verdict}${bullets.join("")}`;
 }

@@ -24,6 +24,6 @@ export async function readOverlaps(reader: Reader): Promise<readonly Finding[]> 
     remedy: `change the format of one, or accept it with folio config set ${second} --allow-overlap`,
   }));
   if (complete) return findings;
-  const problem = "too many sequences start alike to list every overlap";
-  return [...findings, { about: "the cluster", problem, remedy: "resolve those that are listed, and check again" }];
+  const problem = "too many sequences have similar prefixes to list every overlap";
+  return [...findings, { about: "the cluster", problem, remedy: "resolve the listed overlaps, then check again" }];
 }

@@ -73,7 +73,7 @@ type Clash = "disputed" | "dateConflicts";
 /** Merges the rows of one number, and says whether they disagree on its document or its date. */
 function mergeRows(first: PlacedNumber, rows: readonly PlacedNumber[]): { number: PlacedNumber; clash?: Clash } {
   if (rows.length === 1) return { number: first };
-  // A cancelled row beside a valid one leaves the number in use.
+  // If a number has both a cancelled row and a valid one, it stays in use.
   const valid = rows.some(({ isVoid }) => !isVoid) ? rows.filter(({ isVoid }) => !isVoid) : rows;
   const distinct = (texts: readonly string[]) => [...new Set(texts)].filter((text) => text !== "");
   const [documentRef = "", otherDocument] = distinct(valid.map((row) => row.documentRef));

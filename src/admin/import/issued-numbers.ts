@@ -21,7 +21,7 @@ export function isForbidden(error: unknown): boolean {
 }
 
 /**
- * Streams every number that the sequence has issued or given up into the reconciliation.
+ * Streams every number that the sequence has issued, released or voided into the reconciliation.
  * @param asOf when the list was made, in RFC 3339; later numbers need not be in it
  */
 export async function addIssuedNumbers(
@@ -80,8 +80,8 @@ export async function findCorrections(
   numbers: JoinedList,
   { series }: ImportPlan,
 ): Promise<readonly Finding[]> {
-  const dated = series.flatMap((one) =>
-    one.numbers.filter(({ documentDate, isVoid }) => documentDate !== "" && !isVoid),
+  const dated = series.flatMap((group) =>
+    group.numbers.filter(({ documentDate, isVoid }) => documentDate !== "" && !isVoid),
   );
   if (dated.length === 0) return [];
   const reconciliation = new Reconciliation(sequence.formats, numbers, { skipsOthers: true });

@@ -65,13 +65,14 @@ export function placeNumbers(
     if (found === undefined) return to.empty(line);
     if (typeof found === "string") return to.misfit({ line, text, reason: found });
     count += found.length;
-    if (count > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} numbers: split it`, line);
+    if (count > ROWS_MAX)
+      throw new ListError(`the list has more than ${ROWS_MAX} numbers: split it into smaller files`, line);
     // A cancelled invoice's document often got another number, so it isn't linked.
     const documentRef = isVoid ? "" : normalizeText(listed.documentRef);
     const [first] = found;
     const documentDate = first !== undefined && dateFits(definition, first, listed.date) ? listed.date : "";
     const listedDate = listed.exported === undefined ? listed.date : "";
-    for (const one of found) to.placed({ ...one, line, documentRef, documentDate, listedDate, isVoid });
+    for (const match of found) to.placed({ ...match, line, documentRef, documentDate, listedDate, isVoid });
   });
 }
 
@@ -86,10 +87,10 @@ export function createPlacer(definition: Definition, hasCounters: boolean): Plac
     if (listed.exported !== undefined) return exportedNumbers(definition, listed, listed.exported);
     const first = place(listed);
     if (typeof first === "string") return first;
-    if (listed.count !== undefined) return following(definition, first, listed.count);
+    if (listed.count !== undefined) return expandCount(definition, first, listed.count);
     if (!HAS_DIGIT.test(listed.last) || listed.last === listed.text) return [first];
     const last = place({ ...listed, text: listed.last });
-    return typeof last === "string" ? `${listed.last}: ${last}` : between(definition, first, last);
+    return typeof last === "string" ? `${listed.last}: ${last}` : expandRange(definition, first, last);
   };
 }
 
@@ -99,14 +100,15 @@ function exportedNumbers(
   listed: ListedNumber,
   { prefix, ranges, period, time }: ExportedRow,
 ): readonly Found[] | string {
-  if (listed.text === "" && prefix !== "" && prefix !== definition.prefix) return `it is one of ${prefix}`;
+  if (listed.text === "" && prefix !== "" && prefix !== definition.prefix)
+    return `the row belongs to sequence ${prefix}`;
   const days = [listed.date, time.slice(0, "YYYY-MM-DD".length)].map(parseCivilDate);
   const day =
-    days.find((one) => one !== undefined && periodOf(one, definition) === period) ?? dayOfPeriod(period, definition);
+    days.find((day) => day !== undefined && periodOf(day, definition) === period) ?? dayOfPeriod(period, definition);
   const at = { ...listed, date: day === undefined ? "" : formatCivilDate(day) };
   const place = listed.text === "" ? counterPlacer(definition) : fullNumberPlacer(definition);
   const numbers: Found[] = [];
-  for (const { first_counter: first, last_counter: last } of rangesIn(ranges)) {
+  for (const { first_counter: first, last_counter: last } of parseRanges(ranges)) {
     const found = place(listed.text === "" ? { ...at, text: String(first) } : at);
     if (typeof found === "string") return found;
     const textOf = rendererAt(definition, found.place);
@@ -117,7 +119,7 @@ function exportedNumbers(
   return numbers;
 }
 
-function rangesIn(text: string): readonly CounterRange[] {
+function parseRanges(text: string): readonly CounterRange[] {
   const isRange = (one: unknown): one is CounterRange => {
     const { first_counter: first, last_counter: last } = Object(one) as Partial<CounterRange>;
     return Number.isSafeInteger(first) && Number.isSafeInteger(last);
@@ -128,23 +130,23 @@ function rangesIn(text: string): readonly CounterRange[] {
   } catch {
     // Invalid JSON gets the same error as a wrong shape.
   }
-  throw new ListError(`${text.slice(0, 40)} is not a list of ranges as Folio exports them`);
+  throw new ListError(`${text.slice(0, 40)} is not a valid list of ranges from a Folio export`);
 }
 
 /** Expands a range, including both ends. */
-function between(definition: Definition, first: Found, last: Found): readonly Found[] | string {
+function expandRange(definition: Definition, first: Found, last: Found): readonly Found[] | string {
   const { place, counter } = first;
   const { step } = definition;
   const count = (last.counter - counter) / step + 1;
   const textOf = rendererAt(definition, place);
   const isRange = Number.isInteger(count) && count >= 1 && textOf(last.counter) === last.fullNumber;
-  if (!isRange) return `it starts a range, but ${last.fullNumber} does not follow it`;
-  return following(definition, first, count);
+  if (!isRange) return `invalid range: ${last.fullNumber} does not come after this number`;
+  return expandCount(definition, first, count);
 }
 
-function following(definition: Definition, { counter, place }: Found, count: number): readonly Found[] | string {
+function expandCount(definition: Definition, { counter, place }: Found, count: number): readonly Found[] | string {
   if (!(Number.isInteger(count) && count >= 1 && count <= ROWS_MAX)) {
-    return `it starts a range of ${count} numbers; expected 1 to ${ROWS_MAX}`;
+    return `invalid range of ${count} numbers; expected 1 to ${ROWS_MAX}`;
   }
   const textOf = rendererAt(definition, place);
   return Array.from({ length: count }, (_, index) => {
@@ -176,8 +178,8 @@ function fullNumberPlacer(definition: Definition): PlaceOne {
   return ({ text }) => {
     const found = read(text);
     if (found === undefined)
-      return explainDamage(text, (one) => read(one) !== undefined) ?? "it does not fit the format";
-    if (found.counter > definition.maximum) return `it is above the maximum, ${definition.maximum}`;
+      return explainDamage(text, (one) => read(one) !== undefined) ?? "does not match the sequence's format";
+    if (found.counter > definition.maximum) return `exceeds the maximum of ${definition.maximum}`;
     return { ...found, fullNumber: text };
   };
 }
@@ -189,9 +191,9 @@ function counterPlacer(definition: Definition): PlaceOne {
   return ({ text, date, site, partition, documentType }) => {
     const digits = text.normalize("NFKC");
     const counter = COUNTER.test(digits) ? Number(digits) : Number.NaN;
-    if (!Number.isSafeInteger(counter)) return explainDamage(text, () => false) ?? "it is not a whole number";
-    if (counter > definition.maximum) return `it is above the maximum, ${definition.maximum}`;
-    if (date === "" && template.dateTokens.size > 0) return "it has no date";
+    if (!Number.isSafeInteger(counter)) return explainDamage(text, () => false) ?? "is not a whole number";
+    if (counter > definition.maximum) return `exceeds the maximum of ${definition.maximum}`;
+    if (date === "" && template.dateTokens.size > 0) return "the row has no date";
     const place = placeOfCounter(definition, template, {
       counter,
       date,

@@ -14,9 +14,9 @@ export interface ImportPlan {
   readonly runs: readonly ImportRun[];
   /** Full numbers to void once they are imported. */
   readonly voids: readonly string[];
-  /** A document that several rows' numbers share. If there is one, all documents are left out. */
+  /** A document that appears with several numbers. If there is one, no documents are imported. */
   readonly shared: ScatteredDocument | undefined;
-  /** Rows whose number the sequence would never write. */
+  /** Rows whose number the sequence could not have generated. */
   readonly misfits: readonly Misfit[];
   /** Documents whose numbers aren't consecutive, which no draw could have produced. */
   readonly scattered: readonly ScatteredDocument[];
@@ -41,7 +41,7 @@ export interface ScatteredDocument {
 }
 
 interface PlanOptions {
-  /** The documents are certainly ids, so one of them may have several numbers. */
+  /** The document column is known to hold ids, so one document may have several numbers. */
   readonly hasDocumentIds: boolean;
 }
 
@@ -60,10 +60,12 @@ export function planImport(
     empty: (line) => emptyLines.push(line),
   });
   const shared = hasDocumentIds ? undefined : sharedDocument(numbers);
-  const kept = shared === undefined ? numbers : numbers.map((one) => ({ ...one, documentRef: "" }));
+  const kept = shared === undefined ? numbers : numbers.map((number) => ({ ...number, documentRef: "" }));
   const series = groupBySeries(kept, definition.step);
-  const runs = series.flatMap((one) => toRuns(one, definition.step));
-  const voids = series.flatMap((one) => one.numbers.filter(({ isVoid }) => isVoid).map(({ fullNumber }) => fullNumber));
+  const runs = series.flatMap((group) => toRuns(group, definition.step));
+  const voids = series.flatMap((group) =>
+    group.numbers.filter(({ isVoid }) => isVoid).map(({ fullNumber }) => fullNumber),
+  );
   return {
     series,
     runs,
@@ -141,15 +143,15 @@ export function scopeName(scopeKey: string): string {
 
 /** Says why the list can't be imported as it is. */
 export function findProblem({ series, scattered }: ImportPlan): string | undefined {
-  const [disputed] = series.flatMap((one) => one.disputed);
+  const [disputed] = series.flatMap((group) => group.disputed);
   if (disputed !== undefined) {
-    return `${disputed.fullNumber} is listed for several documents: correct the list, or give --no-documents`;
+    return `${disputed.fullNumber} is listed for several documents: correct the list, or pass --no-documents`;
   }
-  const [conflict] = series.flatMap((one) => one.dateConflicts);
+  const [conflict] = series.flatMap((group) => group.dateConflicts);
   if (conflict !== undefined) {
-    return `${conflict.fullNumber} has several dates, in lines ${abridge(conflict.lines)}: leave out rows such as payments with --skip COLUMN=VALUE, or give --no-dates`;
+    return `${conflict.fullNumber} has several dates, in lines ${abridge(conflict.lines)}: exclude rows such as payments with --skip COLUMN=VALUE, or pass --no-dates`;
   }
   const [split] = scattered;
   if (split === undefined) return undefined;
-  return `${split.documentRef} has several numbers that aren't consecutive (${split.fullNumbers.slice(0, 3).join(", ")}): give --no-documents, or choose another --document-column`;
+  return `${split.documentRef} has several numbers that aren't consecutive (${split.fullNumbers.slice(0, 3).join(", ")}): pass --no-documents, or choose another --document-column`;
 }

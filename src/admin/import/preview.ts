@@ -20,19 +20,19 @@ export function previewLines(plan: ImportPlan, list: JoinedList, today: string):
   const lines = [...sourceLines(list), ...undatedLines(plan, today), ...documentLines(plan, list)];
   const remarks = (all: readonly Repeated[], what: string) =>
     firstFew(all, ({ fullNumber, lines: at }) => `  ${fullNumber} ${what} lines ${abridge(at)}`);
-  for (const one of series) {
-    const { numbers, missing, missingCounters } = one;
+  for (const group of series) {
+    const { numbers, missing, missingCounters } = group;
     lines.push(
-      `${summarize(one)}: ${numbers[0]?.fullNumber} to ${numbers.at(-1)?.fullNumber}`,
-      ...remarks(one.twice, "is in"),
-      ...remarks(one.disputed, "has several documents:"),
-      ...remarks(one.dateConflicts, "has several dates:"),
+      `${summarize(group)}: ${numbers[0]?.fullNumber} to ${numbers.at(-1)?.fullNumber}`,
+      ...remarks(group.twice, "is in"),
+      ...remarks(group.disputed, "has several documents:"),
+      ...remarks(group.dateConflicts, "has several dates:"),
     );
     if (missing > 0)
       lines.push(`  missing: ${missingCounters.join(", ")}${missing > missingCounters.length ? ", …" : ""}`);
   }
   for (const scopes of similarScopes)
-    lines.push(`${scopes.join(" and ")} each get their own numbers: are they the same?`);
+    lines.push(`${scopes.join(" and ")} will be numbered separately: check whether they are the same name`);
   if (emptyLines.length > 0) lines.push(`without a number: lines ${abridge(emptyLines)}`);
   lines.push(...firstFew(misfits, ({ line, text, reason }) => `line ${line}: ${text}: ${reason}`));
   return lines;
@@ -51,9 +51,9 @@ function summarize({ period, scopeKey, numbers, twice, disputed, dateConflicts, 
   return `${numbers.length} ${numbers.length === 1 ? "number" : "numbers"}${series === "" ? "" : ` of ${series}`}${phrases.join("")}`;
 }
 
-/** Says which months the numbers without a date will count for: the last one that each can be of, but not a future one. */
+/** Reports which month each undated number is assigned to: the latest possible one that isn't in the future. */
 export function undatedLines({ series }: ImportPlan, today: string): readonly string[] {
-  const numbers = series.flatMap((one) => one.numbers);
+  const numbers = series.flatMap((group) => group.numbers);
   const undated = numbers.filter(({ documentDate }) => documentDate === "");
   if (undated.length === 0) return [];
   const months = new Set(
@@ -64,9 +64,9 @@ export function undatedLines({ series }: ImportPlan, today: string): readonly st
   );
   const format = new Intl.DateTimeFormat("en-GB", { month: "long", year: "numeric", timeZone: "UTC" });
   const names = abridge([...months].sort().map((month) => format.format(new Date(month))));
-  if (undated.length === numbers.length) return [`no dates: all count for ${names}`];
+  if (undated.length === numbers.length) return [`no dates: all numbers are assigned to ${names}`];
   const lines = abridge([...new Set(undated.map(({ line }) => line))]);
-  return [`no date, or one outside the number's period: lines ${lines} count for ${names}`];
+  return [`no date, or one outside the number's period: lines ${lines} are assigned to ${names}`];
 }
 
 /** Says what importing the documents means, or why they are left out. */
@@ -74,10 +74,12 @@ export function documentLines({ shared }: ImportPlan, { files }: JoinedList): re
   const names = [...new Set(files.flatMap(({ columns }) => columns.document ?? []))].join(", ");
   if (names === "") return [];
   if (shared === undefined) {
-    return ["A later draw for one of these documents returns its old number; --no-documents leaves them out."];
+    return [
+      "A later draw for one of these documents returns its imported number. Pass --no-documents to import only the numbers.",
+    ];
   }
   return [
-    `documents are left out: column ${names} is not unique (${shared.documentRef} has ${shared.fullNumbers.join(" and ")}); --document-column chooses`,
+    `documents are ignored: column ${names} is not unique (${shared.documentRef} has ${shared.fullNumbers.join(" and ")}); choose another with --document-column`,
   ];
 }
 
@@ -99,9 +101,9 @@ export function skippedLines(
         : (missing.get(`${period}/${scopeKey}`) ?? 0) - inside;
     if (count <= 0) return [];
     const range = count === 1 ? counter - step : `${counter - count * step} to ${counter - step}`;
-    const unless = missing === undefined ? ", unless Folio has them" : "";
+    const unless = missing === undefined ? " (unless already in Folio)" : "";
     return [
-      `before ${fullNumber}, ${range} would count as skipped${unless}: import older lists first, or all together`,
+      `before ${fullNumber}, ${range} would be marked as skipped${unless}: import older lists first, or all lists at once`,
     ];
   });
   return firstFew(lines, String);
@@ -122,7 +124,7 @@ export function dateAdvice(prefix: string, findings: readonly Finding[], isImpor
   });
   const isComplete = findings.every(({ kind }) => kind === "date" || kind === "absent");
   return [
-    "If the list's dates are right, correct Folio's:",
+    "If the dates in the list are right, correct them in Folio:",
     ...commands,
     ...(wrong.length > SHOWN_MAX ? [`  … and ${wrong.length - SHOWN_MAX} more`] : []),
     ...(isImportable && isComplete
@@ -143,7 +145,7 @@ function firstFew<Item>(all: readonly Item[], show: (item: Item) => string): rea
   return all.length > SHOWN_MAX ? [...shown, `  … and ${all.length - SHOWN_MAX} more: see -o json`] : shown;
 }
 
-/** Says how each file was read: the column of every role, the roles without one, and the columns that could have served. */
+/** Describes how each file was read: the column chosen for each role, the roles without a column, and the other candidates. */
 export function sourceLines({ files, notes }: JoinedList): readonly string[] {
   const lines = files.flatMap((file) =>
     fileLines(file).map((line) => (files.length > 1 ? `${file.name}: ${line}` : line)),
@@ -162,20 +164,20 @@ function fileLines(list: NumberList): readonly string[] {
     assumedEncoding !== undefined && encodingHint(assumedEncoding),
     roleLine(list, hasCounters ? "counter" : "number", "numbers"),
     roleLine(list, "date", "dates"),
-    dateFault !== undefined && `dates are left out: ${dateFault}`,
+    dateFault !== undefined && `dates are ignored: ${dateFault}`,
     roleLine(list, "document", "documents"),
     list.needsSeries ? roleLine(list, "series", "series") : "series: part of each number",
     ...scopes.map((role) => `${role}s: column ${columns[role]}`),
     read.length > 0 && `sheets: ${read.join(", ")}`,
-    unread.length > 0 && `sheets left out: ${unread.join(", ")}; --sheet chooses`,
+    unread.length > 0 && `ignored sheets: ${unread.join(", ")}; select sheets with --sheet`,
   ].filter((line) => line !== false);
 }
 
-/** "dates: column Date (2025-01-07, 2025-01-09); --date-column can choose Due date" */
+/** "dates: column Date (2025-01-07, 2025-01-09); use --date-column to select Due date" */
 function roleLine({ columns, examples, alternatives }: NumberList, role: ListRole, label: string): string {
   const range = label === "numbers" && columns.last !== undefined ? ` to ${columns.last}` : "";
   const found =
     role in columns ? `column ${columns[role]}${range} (${examples[role]?.join(", ") || "empty"})` : "no column";
   const others = alternatives[role];
-  return `${label}: ${found}${others === undefined ? "" : `; --${role}-column can choose ${abridge(others)}`}`;
+  return `${label}: ${found}${others === undefined ? "" : `; use --${role}-column to select ${abridge(others)}`}`;
 }

@@ -14,7 +14,7 @@ import { hasNumber } from "./match-numbers.js";
 
 type NamedColumns = { readonly [Role in Exclude<ColumnRole, "number"> as `${Role}Column`]?: string };
 
-/** How to read the files, under the names of the command line's options. */
+/** How to read the files. The field names match the command-line options. */
 export interface ReadOptions extends NamedColumns, RowOptions, FileOptions, Answer {
   readonly sheet?: readonly string[];
 }
@@ -49,7 +49,7 @@ export async function readListFiles(
     });
     files.push({ ...list, name });
   }
-  const list = joined(files);
+  const list = joinFiles(files);
   if ((options.only ?? options.skip) !== undefined) requireRows(list);
   return list;
 }
@@ -79,14 +79,14 @@ function exampleNumber(definition: Definition): string {
   return numberRenderer(definition, today, scope)(definition.start);
 }
 
-function joined(files: JoinedList["files"]): JoinedList {
+function joinFiles(files: JoinedList["files"]): JoinedList {
   const [first] = files;
   if (first === undefined) throw new ListError("no file was given");
   if (files.length === 1) return { ...first, files };
   const other = files.find(({ hasCounters }) => hasCounters !== first.hasCounters);
   if (other !== undefined) {
     throw new ListError(
-      `${first.name} and ${other.name}: one has counters and one full numbers, so use them one at a time`,
+      `${first.name} and ${other.name}: one file has bare counters and the other has full numbers, so process them separately`,
     );
   }
   return {
@@ -99,20 +99,20 @@ function joined(files: JoinedList["files"]): JoinedList {
   };
 }
 
-/** After a typo in a value, the empty list would agree with anything. */
+/** A typo in a filter value would leave an empty list, which would pass any comparison. */
 function requireRows(list: JoinedList): void {
   let hasRows = false;
   list.each((row) => {
     hasRows ||= hasNumber(row);
   });
-  if (!hasRows) throw new ListError(`${fileNames(list)}: no row is left: check the values of --only and --skip`);
+  if (!hasRows) throw new ListError(`${fileNames(list)}: no rows match: check the values of --only and --skip`);
 }
 
 export function fileNames({ files }: JoinedList): string {
   return files.map(({ name }) => name).join(", ");
 }
 
-/** Whether the list's documents are certainly ids, and not remarks in a column such as Reference. */
+/** Whether the list's documents are known to be ids rather than free text in a column such as Reference. */
 export function hasDocumentIds({ columns }: NumberList, { documentColumn }: ReadOptions): boolean {
   return documentColumn !== undefined || columns.document === "document_ref";
 }

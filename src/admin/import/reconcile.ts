@@ -44,13 +44,13 @@ export interface Ended {
 
 /** The kinds of findings, with the phrase for each. */
 export const FINDING_TEXTS = {
-  absent: "absent in the list",
-  unknown: "never handed out",
-  ended: "given up, but in the list",
-  twice: "for several documents in the list",
-  document: "for another document",
+  absent: "missing from the list",
+  unknown: "never issued",
+  ended: "released or void, but in the list",
+  twice: "listed for several documents",
+  document: "issued for a different document",
   void: "void in the list, but not in Folio",
-  date: "with another date",
+  date: "with a different date",
 } as const;
 
 /** A document's date, and when it was recorded. */
@@ -115,7 +115,7 @@ interface Absent {
  * list lacks them.
  */
 export class Reconciliation {
-  readonly #forms: readonly Definition[];
+  readonly #formats: readonly Definition[];
   readonly #readers: readonly (readonly [Definition, ReturnType<typeof placeReader>])[];
   readonly #listed: Listed[] = [];
   readonly #byNumber = new Map<string, Listed>();
@@ -135,17 +135,17 @@ export class Reconciliation {
   readonly #documents = { agreeing: 0, differing: 0 };
 
   /**
-   * @param forms the sequence's definitions, newest first, since its format may have changed
+   * @param formats the sequence's definitions, newest first, since its format may have changed
    * @throws ListError
    */
   constructor(
-    forms: readonly Definition[],
+    formats: readonly Definition[],
     list: Pick<NumberList, "each" | "hasCounters">,
     options: ReconciliationOptions = {},
   ) {
     this.#options = options;
-    this.#forms = forms;
-    this.#readers = forms.map((form) => [form, placeReader(form)]);
+    this.#formats = formats;
+    this.#readers = formats.map((format) => [format, placeReader(format)]);
     this.#read(list);
   }
 
@@ -204,7 +204,7 @@ export class Reconciliation {
 
   issue(issue: Issue): void {
     const step = deriveStep(issue);
-    const textOf = this.#textsOf(issue);
+    const textOf = this.#createRenderer(issue);
     const endedIn = (epoch?: number) => this.#ended.get(`${issue.period}/${epoch}/${issue.scopeKey}`);
     const allEnded = endedIn(issue.epoch) ?? endedIn(undefined) ?? [];
     for (const { first, last } of issue.ranges) {
@@ -262,44 +262,44 @@ export class Reconciliation {
     });
     return [
       ...absent,
-      ...this.#listed.filter(({ isIssued }) => !isIssued).map((one) => toFinding("unknown", one)),
+      ...this.#listed.filter(({ isIssued }) => !isIssued).map((entry) => toFinding("unknown", entry)),
       ...this.#listed
         .filter(({ ended, isVoid }) => ended !== undefined && !isVoid)
-        .map((one) => toFinding("ended", one)),
+        .map((entry) => toFinding("ended", entry)),
       ...this.#listed
         .filter(({ isVoid, isIssued, ended }) => isVoid && isIssued && ended === undefined)
-        .map((one) => toFinding("void", one)),
-      ...this.#listed.filter(isTwice).map((one) => toFinding("twice", one)),
+        .map((entry) => toFinding("void", entry)),
+      ...this.#listed.filter(isTwice).map((entry) => toFinding("twice", entry)),
       ...this.#listed
         .filter(({ other }) => hasDocuments && other !== undefined)
-        .map((one) => toFinding("document", one)),
+        .map((entry) => toFinding("document", entry)),
       ...this.#listed
         .filter(({ dates, dating }) => dates.size === 1 && dating !== undefined && !dates.has(dating.date))
-        .map((one) => toFinding("date", one)),
+        .map((entry) => toFinding("date", entry)),
     ];
   }
 
   #read(list: Pick<NumberList, "each" | "hasCounters">): void {
-    const placers = this.#forms.map((form) => createPlacer(form, list.hasCounters));
+    const placers = this.#formats.map((format) => createPlacer(format, list.hasCounters));
     list.each((row) => {
       if (!hasNumber(row)) return;
       const found = placers.map((place) => place(row));
-      const fitting = found.filter((one) => typeof one !== "string");
+      const fitting = found.filter((match) => typeof match !== "string");
       // A bare counter could be in any of the formats, but a full number is in only one.
       const all = list.hasCounters ? fitting : fitting.slice(0, 1);
       for (const [first] of all) if (first !== undefined) this.#expect(first.place);
       const [numbers] = all;
       if (numbers !== undefined) {
-        for (const place of numbers.keys()) {
-          const texts = all.flatMap((one) => one[place]?.fullNumber ?? []);
-          this.#enter(row, "", texts);
+        for (const index of numbers.keys()) {
+          const texts = all.flatMap((match) => match[index]?.fullNumber ?? []);
+          this.#addListed(row, "", texts);
         }
       } else if (this.#options.skipsOthers === true) this.#othersLeftOut += 1;
-      else this.#enter(row, String(found[0]), [row.text]);
+      else this.#addListed(row, String(found[0]), [row.text]);
     });
   }
 
-  #enter(row: ListedNumber, reason: string, texts: readonly string[]): void {
+  #addListed(row: ListedNumber, reason: string, texts: readonly string[]): void {
     const { line, documentRef, date, exported, isVoid = false } = row;
     const [fullNumber = ""] = texts;
     let listed = this.#byNumber.get(fullNumber);
@@ -335,13 +335,13 @@ export class Reconciliation {
     return period >= this.#periods.first && period <= this.#periods.last && this.#scopeKeys.has(scopeKey);
   }
 
-  #textsOf({ firstFullNumber, lastFullNumber, ranges }: Issue): (counter: number) => string {
+  #createRenderer({ firstFullNumber, lastFullNumber, ranges }: Issue): (counter: number) => string {
     if (firstFullNumber === lastFullNumber) return () => firstFullNumber;
     const first = ranges[0]?.first;
-    for (const [form, read] of this.#readers) {
+    for (const [format, read] of this.#readers) {
       const found = read(firstFullNumber);
       if (found === undefined || found.counter !== first || read(lastFullNumber) === undefined) continue;
-      return rendererAt(form, found.place);
+      return rendererAt(format, found.place);
     }
     throw new Error(`no definition writes both ${firstFullNumber} and ${lastFullNumber}`);
   }
@@ -350,7 +350,7 @@ export class Reconciliation {
     const last = this.#absent.at(-1);
     const isNext =
       last !== undefined &&
-      last.lastCounter + (this.#forms[0]?.step ?? 1) === counter &&
+      last.lastCounter + (this.#formats[0]?.step ?? 1) === counter &&
       last.issue.period === issue.period &&
       last.issue.scopeKey === issue.scopeKey &&
       last.issue.epoch === issue.epoch &&

@@ -86,7 +86,7 @@ export function roleOfName(name: string): ColumnRole | undefined {
   return ROLE_NAMES.find(([, pattern]) => pattern.test(plain))?.[0];
 }
 
-/** Whose number a name says that the column holds. */
+/** The kind of document number that a column name refers to. */
 export function numberName(name: string): NumberName | undefined {
   const plain = plainName(name);
   return (Object.keys(NUMBER_NAMES) as NumberName[]).find((kind) => NUMBER_NAMES[kind].test(plain));
@@ -133,7 +133,7 @@ const QUALIFIER = oneOf(
   "in|incl|excl|sub|grand|unit|due|sales|invoice|gesamt|eur|usd|gbp|chf|pln|czk|sek|nok|dkk|jpy",
 );
 
-/** Whether every word of a name speaks of another figure. "Net amount (EUR)" does, and "Tax Doc" doesn't. */
+/** Whether every word of a name refers to an amount or quantity. "Net amount (EUR)" does, and "Tax Doc" doesn't. */
 export function namesOnlyFigure(name: string): boolean {
   const isFigureWord = (word: string) => [AMOUNT_WORD, OTHER_FIGURE, QUALIFIER].some((pattern) => pattern.test(word));
   return (
@@ -154,7 +154,7 @@ export function isNumberLabel(text: string): boolean {
 
 const ONLY_NUMBER = oneOf(NUMBER);
 
-/** Whether a name says whose date it is: "Invoice date", or "Receipt date" beside the number column "Receipt no.". */
+/** Whether a name identifies the document's own date: "Invoice date", or "Receipt date" beside the number column "Receipt no.". */
 export function namesDocumentDate(name: string, numberColumn: string): boolean {
   const plain = withoutZone(name);
   const subject = plain.replace(new RegExp(`^${DATE}${OF}|${DATE}$`), "");

@@ -10,7 +10,7 @@ const ORDER_NAMES: Readonly<Record<DateOrder, string>> = {
   ymd: "year, month, day",
 };
 /** A spreadsheet's serial date, in days since 1900, for 1954 to 2119. */
-const COUNTED_DAYS = /^[2-7]\d{4}(?:[.,]0*)?$/;
+const SERIAL_DATE = /^[2-7]\d{4}(?:[.,]0*)?$/;
 const MINUTES_PER_DAY = 1440;
 
 interface Found {
@@ -41,7 +41,7 @@ export class DateColumn {
 
   /**
    * @param given the order of day and month, if the user gave it
-   * @param timeZone the sequence's; a time with a zone counts for the day that it was there
+   * @param timeZone the sequence's; a timestamp with a zone is converted to this zone's date
    * @param likely the orders that fit the list's other dates too
    * @returns each text's day as YYYY-MM-DD
    * @throws ListError if the dates contradict each other; ListQuestion if they are ambiguous
@@ -56,7 +56,8 @@ export class DateColumn {
     const days = new Map([["", ""]]);
     for (const [text, { date, line }] of this.#found) {
       const day = date[order];
-      if (day === undefined) throw new ListError(`${shown(text)} is not a date written as ${ORDER_NAMES[order]}`, line);
+      if (day === undefined)
+        throw new ListError(`${quoted(text)} is not a date written as ${ORDER_NAMES[order]}`, line);
       const time = hasTimes ? readWrittenTime(text) : undefined;
       if (time?.offsetMinutes === undefined) days.set(text, formatCivilDate(day));
       else
@@ -74,11 +75,11 @@ export class DateColumn {
     const [order = "dmy"] = fitting;
     // The text that tells the most orders apart, so that one answer settles them all.
     const distinctDays = ({ date }: Found) =>
-      new Set(fitting.map((one) => formatCivilDate(date[one] as CivilDate))).size;
+      new Set(fitting.map((candidate) => formatCivilDate(date[candidate] as CivilDate))).size;
     for (const days of [3, 2]) {
-      const doubtful = found.find(([, one]) => distinctDays(one) === days);
-      if (doubtful === undefined) continue;
-      const [text, { date, line }] = doubtful;
+      const ambiguous = found.find(([, one]) => distinctDays(one) === days);
+      if (ambiguous === undefined) continue;
+      const [text, { date, line }] = ambiguous;
       const readings = fitting.map((dateOrder) => ({ dateOrder, day: formatCivilDate(date[dateOrder] as CivilDate) }));
       const flags = readings.map(({ dateOrder, day }) => `--date-order ${dateOrder} (${day})`);
       const choices = readings.map(({ dateOrder, day }) => ({
@@ -86,15 +87,15 @@ export class DateColumn {
         answer: { dateOrder },
       }));
       throw new ListQuestion(
-        `${shown(text)} may be ${days === 2 ? "two" : "three"} days, and no other date in the list tells which: give ${flags.join(" or ")}`,
-        { text: `Which day is ${shown(text)}?`, choices },
+        `${quoted(text)} is an ambiguous date, and no other date in the list shows the order: pass ${flags.join(" or ")}`,
+        { text: `Which date is ${quoted(text)}?`, choices },
         line,
       );
     }
     return order;
   }
 
-  /** Drops the orders that no list would mean, unless no other is left. */
+  /** Drops implausible orders, unless no other is left. */
   #plausible(orders: readonly DateOrder[]): readonly DateOrder[] {
     const dates = [...this.#found.values()].map(({ date }) => date);
     const years = (order: DateOrder) => dates.map((date) => date[order]?.year ?? 0);
@@ -113,17 +114,17 @@ export class DateColumn {
     const found = [...this.#found];
     const [text, first] = found.find(([, { date }]) => date.dmy === undefined) ?? ["", undefined];
     const [other, second] = found.find(([, { date }]) => date.mdy === undefined) ?? ["", undefined];
-    const lines = `line ${first?.line} has ${shown(text)}, and line ${second?.line} ${shown(other)}`;
-    return new ListError(`the dates are written in different orders: ${lines}`);
+    const lines = `line ${first?.line} has ${quoted(text)}, and line ${second?.line} has ${quoted(other)}`;
+    return new ListError(`the dates mix day-first and month-first formats: ${lines}`);
   }
 }
 
 function notADate(text: string): string {
-  if (!COUNTED_DAYS.test(text)) return `${shown(text)} is not a date; expected one such as 2025-12-31`;
-  return `${shown(text)} is how a spreadsheet counts days: format the column as a date, and save the list again`;
+  if (!SERIAL_DATE.test(text)) return `${quoted(text)} is not a valid date (example: 2025-12-31)`;
+  return `${quoted(text)} looks like a spreadsheet's serial date: format the column as a date, and save the list again`;
 }
 
-function shown(text: string): string {
+function quoted(text: string): string {
   return JSON.stringify(text.slice(0, 40));
 }
 

@@ -42,8 +42,8 @@ export function findScopeColumns(table: NumberTable, { named }: ColumnCriteria):
   const find = (role: ColumnRole) => {
     const name = named[role];
     if (name !== undefined) return findColumn(table, name);
-    const place = table.names.findIndex((one, at) => roleOfName(one) === role && !table.parts.includes(at));
-    return place === -1 ? undefined : place;
+    const index = table.names.findIndex((name, at) => roleOfName(name) === role && !table.parts.includes(at));
+    return index === -1 ? undefined : index;
   };
   return { site: find("site"), partition: find("partition"), type: find("type") };
 }
@@ -79,7 +79,7 @@ class Profile implements Candidate {
   #previous = { text: "", number: undefined as string | undefined, isDate: false };
 
   constructor(
-    readonly place: number,
+    readonly index: number,
     readonly name: string,
   ) {}
 
@@ -137,51 +137,51 @@ export function findDetails(
         if ((table.hasCounters ? /\p{N}/u.test(number) : criteria.fits(number)) && isKept(cells)) visit(cells, line);
       }),
   };
-  const profiles = table.names.map((name, place) => new Profile(place, name));
+  const profiles = table.names.map((name, index) => new Profile(index, name));
   const seen = { count: 0, last: "" };
   numbered.each((cells) => {
-    const number = [table.numberIn(cells), ...Object.values(scope).map((place) => cells[place ?? -1])].join("\n");
+    const number = [table.numberIn(cells), ...Object.values(scope).map((index) => cells[index ?? -1])].join("\n");
     if (number !== seen.last) Object.assign(seen, { count: seen.count + 1, last: number });
     // A cancelled invoice often shares its document with the one that replaces it.
     const isCancelled = isVoid(cells);
-    for (const profile of profiles) profile.add(cells[profile.place] ?? "", isCancelled ? undefined : number);
+    for (const profile of profiles) profile.add(cells[profile.index] ?? "", isCancelled ? undefined : number);
   });
   const taken = [...table.parts, table.last, ...Object.values(scope)];
-  const free = profiles.filter(({ place }) => !taken.includes(place));
+  const free = profiles.filter(({ index }) => !taken.includes(index));
   const given = (role: "date" | "document", exported: readonly string[]): ColumnChoice | undefined => {
     const name = criteria.named[role];
     if (criteria[`${role}s`] === false) return choose(undefined, []);
     if (name !== undefined) return choose(profiles[findColumn(table, name)], []);
     if (!isFolioExport(table.names)) return undefined;
-    return choose(exported.flatMap((one) => profiles.filter((profile) => profile.name === one))[0], []);
+    return choose(exported.flatMap((name) => profiles.filter((profile) => profile.name === name))[0], []);
   };
   const namedDocument = given("document", ["document_ref"]);
   const rest = free.filter((one) => one !== namedDocument?.chosen);
   const date =
     given("date", ["document_date", "time"]) ?? chooseDates(numbered, rest, table.numbers.chosen?.name ?? "");
-  const undated = rest.filter((one) => one !== date.chosen && !one.holdsDates);
+  const undated = rest.filter((column) => column !== date.chosen && !column.holdsDates);
   return {
     date,
     document: namedDocument ?? chooseDocuments(numbered, undated, seen.count, criteria),
     dateOrders: DATE_ORDERS.filter((order) =>
-      profiles.every((one) => !one.holdsDates || one.dateOrders.includes(order)),
+      profiles.every((profile) => !profile.holdsDates || profile.dateOrders.includes(order)),
     ),
   };
 }
 
-/** "Invoice date" is plainer than "Date", which is plainer than any other name. */
+/** Prefers "Invoice date" to "Date", and "Date" to any other name. */
 function chooseDates(table: Table, columns: readonly Profile[], numberColumn: string): ColumnChoice {
   const isSpecific = ({ name }: Profile) => namesDocumentDate(name, numberColumn);
-  const isNamed = (one: Profile) => isSpecific(one) || roleOfName(one.name) === "date";
+  const isNamed = (column: Profile) => isSpecific(column) || roleOfName(column.name) === "date";
   // A named column counts even if its cells are unreadable, so that the user is told what is wrong with them.
   const candidates = columns.filter(
-    (one) => one.holdsDates || (isNamed(one) && one.sample.some((text) => /\d/.test(text))),
+    (column) => column.holdsDates || (isNamed(column) && column.sample.some((text) => /\d/.test(text))),
   );
   const tiers = [candidates.filter(isSpecific), candidates.filter(isNamed), candidates];
   const best = tiers.find((tier) => tier.length > 0) ?? [];
   const [first] = best;
   if (first === undefined) return choose(undefined, columns.filter(resemblesDates));
-  const isSuspect = best.every((one) => !isNamed(one) && namesOtherDate(one.name));
+  const isSuspect = best.every((column) => !isNamed(column) && namesOtherDate(column.name));
   if (!isSuspect && (best.length === 1 || areIdentical(table, best))) return choose(first, candidates);
   throw askForColumn("date", table, candidates);
 }
@@ -195,7 +195,7 @@ function resemblesDates({ dates, sample, name }: Profile): boolean {
 
 /**
  * A column fits if its cells are ids, one for each number. A wrong document is worse than none, because a later draw for
- * that id would get an old number. So bare digits and the old system's own keys are never taken on their cells alone.
+ * that id would get an old number. So bare digits and the old system's own keys are never chosen without a matching column name.
  */
 function chooseDocuments(
   table: Table,
@@ -204,19 +204,21 @@ function chooseDocuments(
   criteria: DetailCriteria,
 ): ColumnChoice {
   const holdsNumbers = ({ sample }: Profile) => !isDigitsOnly(criteria) && sample.some(criteria.fits);
-  const isUnique = (one: Profile) => one.clashes * 4 <= one.distinct && !holdsNumbers(one);
+  const isUnique = (column: Profile) => column.clashes * 4 <= column.distinct && !holdsNumbers(column);
   const hasOnlyIds = ({ ids, unusualIds, filled }: Profile) => ids > 0 && ids + unusualIds === filled;
-  const isNamed = (one: Profile) =>
-    roleOfName(one.name) === "document" || (hintsAtDocument(one.name) && isUnique(one) && hasOnlyIds(one));
-  const candidates = columns.filter((one) => one.filled > 0 && (isNamed(one) || (isUnique(one) && mayHoldIds(one))));
+  const isNamed = (column: Profile) =>
+    roleOfName(column.name) === "document" || (hintsAtDocument(column.name) && isUnique(column) && hasOnlyIds(column));
+  const candidates = columns.filter(
+    (column) => column.filled > 0 && (isNamed(column) || (isUnique(column) && mayHoldIds(column))),
+  );
   const named = candidates.filter(isNamed);
   const coversNumbers = ({ clashes, distinct }: Profile) =>
     clashes === 0 && distinct * 2 >= Math.min(numberCount, VALUES_MAX);
-  const isLikely = (one: Profile) =>
-    coversNumbers(one) &&
-    (hintsAtDocument(one.name) ||
-      (one.letteredIds * 2 >= one.filled && !namesForeignId(one.name) && !namesOtherSubject(one.name)));
-  const isPlain = (one: Profile) => isLikely(one) && hasOnlyIds(one) && one.letteredIds === one.filled;
+  const isLikely = (column: Profile) =>
+    coversNumbers(column) &&
+    (hintsAtDocument(column.name) ||
+      (column.letteredIds * 2 >= column.filled && !namesForeignId(column.name) && !namesOtherSubject(column.name)));
+  const isPlain = (column: Profile) => isLikely(column) && hasOnlyIds(column) && column.letteredIds === column.filled;
   const tiers = [
     named.filter(({ name }) => /^documentref/.test(plainName(name))),
     named.filter(({ clashes }) => clashes === 0),

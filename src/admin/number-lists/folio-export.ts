@@ -26,6 +26,6 @@ export function exportedRowReader(names: readonly string[]): ((cells: readonly s
 
 /** Reads `count` in rows shaped like the body of POST /import. In other lists, a "count" column counts other things. */
 export function countReader(names: readonly string[]): ((cells: readonly string[]) => number) | undefined {
-  const place = names.includes("full_number") ? names.indexOf("count") : -1;
-  return place === -1 ? undefined : (cells) => Number(cells[place] || 1);
+  const index = names.includes("full_number") ? names.indexOf("count") : -1;
+  return index === -1 ? undefined : (cells) => Number(cells[index] || 1);
 }

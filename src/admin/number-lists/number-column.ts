@@ -55,32 +55,32 @@ export function findNumbers(table: Table, criteria: ColumnCriteria): NumberTable
   const namedLast = named.last === undefined ? undefined : findColumn(table, named.last);
   const columns = scanColumns(table, criteria, range?.first);
   const name = named.number ?? named.counter;
-  const unclaimed = columns.filter(({ place }) => place !== range?.last && place !== namedLast);
+  const unclaimed = columns.filter(({ index }) => index !== range?.last && index !== namedLast);
   const numbers =
     name === undefined ? chooseNumbers(table, unclaimed, criteria) : choose(columns[findColumn(table, name)], []);
-  const main = columns[numbers.chosen?.place ?? -1];
+  const main = columns[numbers.chosen?.index ?? -1];
   if (main === undefined) {
     const columnList = describeColumns(table.names);
     throw new NoNumbers(
-      `no column holds numbers such as ${criteria.example}; ${columnList}: choose with --number-column`,
+      `no column contains numbers like ${criteria.example}; ${columnList}. Choose one with --number-column`,
     );
   }
   const hasCounters =
     name === undefined ? !main.hasNumbers && roleOfName(main.name) === "counter" : named.number === undefined;
   const fits = hasCounters ? () => false : criteria.fits;
   const repair = numberRepairer(fits, main.sample);
-  const parts = [main.place, ...numberParts.map((part) => findColumn(table, part))] as const;
+  const parts = [main.index, ...numberParts.map((part) => findColumn(table, part))] as const;
   const join = numberJoiner(fits, parts.length);
   return {
     ...table,
     hasCounters,
     parts,
-    last: namedLast ?? (range?.first === main.place ? range.last : undefined),
+    last: namedLast ?? (range?.first === main.index ? range.last : undefined),
     numbers,
     isPlainlyNamed: namesOwnNumber(main),
     repair,
     numberIn: (cells) =>
-      parts.length === 1 ? repair(cells[main.place] ?? "") : join(parts.map((place) => cells[place] ?? "")),
+      parts.length === 1 ? repair(cells[main.index] ?? "") : join(parts.map((index) => cells[index] ?? "")),
   };
 }
 
@@ -90,9 +90,9 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
   const repair = numberRepairer(fits, ["1"]);
   const mayBeFigure = isDigitsOnly(criteria);
   const isNumber = (text: string) => fits(text) || ((mayBeFigure || !FIGURE.test(text)) && fits(repair(text)));
-  const columns = table.names.map((name, place): Column => {
-    const kind = numberName(name) ?? (place === rangeStart ? "document" : undefined);
-    return { place, name, kind, sample: [], hasNumbers: false, hasFractions: false };
+  const columns = table.names.map((name, index): Column => {
+    const kind = numberName(name) ?? (index === rangeStart ? "document" : undefined);
+    return { index, name, kind, sample: [], hasNumbers: false, hasFractions: false };
   });
   const add = (column: Column, text: string): void => {
     if (text === "") return;
@@ -105,7 +105,7 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
     if (column.sample.length < SAMPLE_CELLS) column.sample.push(text);
   };
   table.each((cells) => {
-    for (const column of columns) add(column, cells[column.place] ?? "");
+    for (const column of columns) add(column, cells[column.index] ?? "");
   });
   return columns;
 }
@@ -118,19 +118,19 @@ function chooseNumbers(table: Table, columns: readonly Column[], criteria: Colum
   const winner = plainlyNamed(candidates, isBare);
   if (winner !== undefined) return choose(winner, candidates);
   const isNamed = first.kind !== undefined || roleOfName(first.name) === "counter";
-  const rivals = columns.filter((one) => !candidates.includes(one) && isRival(one, isNamed, isBare));
+  const rivals = columns.filter((column) => !candidates.includes(column) && isRival(column, isNamed, isBare));
   if (rivals.length === 0 && (candidates.length === 1 || areIdentical(table, candidates)))
     return choose(first, candidates);
   throw askForColumn(
     "number",
     table,
-    columns.filter((one) => candidates.includes(one) || rivals.includes(one)),
+    columns.filter((column) => candidates.includes(column) || rivals.includes(column)),
   );
 }
 
 /**
- * Whether a column may hold the numbers although it is no candidate. Its name alone never rules it out: that also takes a
- * candidate that is named for numbers.
+ * Whether a column may hold the numbers although it isn't a candidate. Its name only rules it out if a
+ * candidate has a name that indicates numbers.
  */
 function isRival(column: Column, isCandidateNamed: boolean, isBare: boolean): boolean {
   const { name, kind, sample, hasNumbers, hasFractions } = column;
@@ -147,13 +147,15 @@ function isRival(column: Column, isCandidateNamed: boolean, isBare: boolean): bo
  * "Quote no." never decides: it only contradicts the others.
  */
 function plainlyNamed(candidates: readonly Column[], isBare: boolean): Column | undefined {
-  const [named, other] = candidates.filter((one) => (isBare ? namesOwnNumber(one) : one.kind !== undefined));
+  const [named, other] = candidates.filter((candidate) =>
+    isBare ? namesOwnNumber(candidate) : candidate.kind !== undefined,
+  );
   if (named === undefined || other !== undefined || named.kind === "paper") return undefined;
-  const isContested = candidates.some((one) => one !== named && mentionsInvoice(one.name));
+  const isContested = candidates.some((candidate) => candidate !== named && mentionsInvoice(candidate.name));
   return named.kind === "invoice" || !isContested ? named : undefined;
 }
 
-/** Without any full number, takes a column of counters, or one named for numbers, so that each row is told why it doesn't fit. */
+/** If no cell holds a full number, picks a column by its name, so that each row gets its own error message. */
 function chooseByName(table: Table, columns: readonly Column[]): Column | undefined {
   const filled = columns.filter(hasDigits);
   const counters = filled.filter(({ name }) => roleOfName(name) === "counter");
@@ -161,7 +163,7 @@ function chooseByName(table: Table, columns: readonly Column[]): Column | undefi
   if (named !== undefined || counters.length === 1) return named ?? counters[0];
   if (counters.length > 1) {
     throw new NoNumbers(
-      `several columns may hold the counters; ${describeColumns(table.names)}: choose with --counter-column`,
+      `several columns could contain the counters; ${describeColumns(table.names)}. Choose one with --counter-column`,
     );
   }
   const [generic, other] = filled.filter(({ kind }) => kind !== undefined);

@@ -1,5 +1,5 @@
 import { encodingHint } from "../spreadsheet/encoding.js";
-import { ListError, placeIn } from "../spreadsheet/errors.js";
+import { ListError, lineInSheet } from "../spreadsheet/errors.js";
 import { type FileOptions, openSheets, withoutDatevHeader } from "../spreadsheet/open-sheets.js";
 import { abridge, type Line, type Sheet } from "../spreadsheet/rows.js";
 import { type ColumnRole, namesUtc, plainName } from "./column-names.js";
@@ -58,13 +58,13 @@ export interface NumberList {
   /** Streams the rows in file order, and can be called again. @throws ListError */
   each(visit: (number: ListedNumber) => void): void;
   readonly hasCounters: boolean;
-  /** Whether a row's number leaves its series open. */
+  /** Whether a row's number alone doesn't identify its series. */
   readonly needsSeries: boolean;
   /** The name or position of the column that serves each role. */
   readonly columns: ByRole<string>;
   /** The first cells of those columns. */
   readonly examples: ByRole<readonly string[]>;
-  /** The other columns that could have served. */
+  /** The other candidate columns. */
   readonly alternatives: ByRole<readonly string[]>;
   /** Empty unless the file is a workbook with several sheets. */
   readonly sheets: readonly { readonly name: string; readonly isRead: boolean; readonly isHidden: boolean }[];
@@ -129,22 +129,22 @@ function describeRoles(table: MappedTable): Pick<NumberList, "columns" | "exampl
   const { numbers, date, document, series, scope, last, parts } = table;
   const main = table.hasCounters ? "counter" : "number";
   const choices = Object.entries({ [main]: numbers, date, document });
-  const places = Object.entries({
+  const indexes = Object.entries({
     last,
-    date: date.chosen?.place,
-    document: document.chosen?.place,
+    date: date.chosen?.index,
+    document: document.chosen?.index,
     ...scope,
-    series: series?.place,
+    series: series?.index,
   });
-  const names = places.flatMap(([role, place]) => (place === undefined ? [] : [[role, columnName(table, place)]]));
+  const names = indexes.flatMap(([role, index]) => (index === undefined ? [] : [[role, columnName(table, index)]]));
   const examples = choices.flatMap(([role, { chosen }]) => (chosen ? [[role, firstExamples(chosen.sample)]] : []));
   const alternatives = choices
     .filter(([, { others }]) => others.length > 0)
-    .map(([role, { others }]) => [role, others.map(({ place }) => columnName(table, place))]);
+    .map(([role, { others }]) => [role, others.map(({ index }) => columnName(table, index))]);
   if (series !== undefined) examples.push(["series", [series.value]]);
   if (parts.length > 1) examples.push([main, firstExamples(joinedSample(table))]);
   return {
-    columns: { [main]: parts.map((place) => columnName(table, place)).join(" and "), ...Object.fromEntries(names) },
+    columns: { [main]: parts.map((index) => columnName(table, index)).join(" and "), ...Object.fromEntries(names) },
     examples: Object.fromEntries(examples),
     alternatives: Object.fromEntries(alternatives),
   };
@@ -172,7 +172,7 @@ function numbersAboveHeader(
   const lines = rowsAboveHeader
     .filter(({ cells }) => !hasCounters && fits(cells[parts[0]] ?? ""))
     .map(({ line }) => line);
-  return lines.length === 0 ? [] : [`numbers above the column names are left out: lines ${abridge(lines)}`];
+  return lines.length === 0 ? [] : [`numbers above the header row are ignored: lines ${abridge(lines)}`];
 }
 
 interface Days {
@@ -185,7 +185,7 @@ interface Days {
 function readDays(tables: readonly MappedTable[], options: ListOptions): Days {
   const isNeeded = tables.some(({ hasCounters }) => hasCounters) && options.countersNeedDates;
   if (isNeeded && tables.some(({ date }) => date.chosen === undefined)) {
-    throw new ListError("its counters need a date each to tell their period: choose the column with --date-column");
+    throw new ListError("each counter needs a date to determine its period: choose the date column with --date-column");
   }
   const dates = new DateColumn();
   for (const table of tables.filter(({ date }) => date.chosen !== undefined)) {
@@ -193,10 +193,10 @@ function readDays(tables: readonly MappedTable[], options: ListOptions): Days {
     table.each((cells, line) => {
       // A total or a remark has no number.
       if ((cells[table.parts[0]] ?? "") === "") return;
-      const place = tables.length > 1 ? placeIn(table.sheet.name, line) : line;
+      const location = tables.length > 1 ? lineInSheet(table.sheet.name, line) : line;
       // Rows that are left out still show the order of day and month.
-      if (isNeeded && table.isKept(cells)) dates.add(dateIn(cells), place);
-      else dates.addIfDate(dateIn(cells), place);
+      if (isNeeded && table.isKept(cells)) dates.add(dateIn(cells), location);
+      else dates.addIfDate(dateIn(cells), location);
     });
   }
   const fitting = DATE_ORDERS.filter((order) => tables.every(({ dateOrders }) => dateOrders.includes(order)));
@@ -208,7 +208,7 @@ function readDays(tables: readonly MappedTable[], options: ListOptions): Days {
     if (error instanceof ListQuestion) throw error;
     throw new ListQuestion(`${error.message}; --no-dates imports the numbers without dates`, {
       text: `The dates can't be read: ${error.message}`,
-      choices: [{ label: "Leave the dates out", answer: { dates: false } }],
+      choices: [{ label: "Ignore the dates", answer: { dates: false } }],
     });
   }
 }
@@ -217,7 +217,7 @@ function readDays(tables: readonly MappedTable[], options: ListOptions): Days {
 function dateReader({ date: { chosen } }: MappedTable): (cells: readonly string[]) => string {
   const isUtc = namesUtc(chosen?.name ?? "");
   return (cells) => {
-    const text = cells[chosen?.place ?? -1] ?? "";
+    const text = cells[chosen?.index ?? -1] ?? "";
     const time = isUtc ? readWrittenTime(text) : undefined;
     return time !== undefined && time.offsetMinutes === undefined ? `${text} UTC` : text;
   };
@@ -234,13 +234,13 @@ function eachNumber(
   const [exported, count] = [exportedRowReader(names), countReader(names)];
   table.each((cells, line) => {
     if (!table.isKept(cells)) return;
-    const cell = (place: number | undefined) => (place === undefined ? "" : (cells[place] ?? ""));
+    const cell = (index: number | undefined) => (index === undefined ? "" : (cells[index] ?? ""));
     visit({
-      line: isOneOfSeveral ? placeIn(table.sheet.name, line) : line,
+      line: isOneOfSeveral ? lineInSheet(table.sheet.name, line) : line,
       text: table.numberIn(cells),
       last: table.repair(cell(table.last)),
       date: days?.get(dateIn(cells)) ?? "",
-      documentRef: cell(table.document.chosen?.place),
+      documentRef: cell(table.document.chosen?.index),
       site: cell(scope.site),
       partition: cell(scope.partition),
       documentType: cell(scope.type),
@@ -259,31 +259,31 @@ export interface SheetCriteria extends ColumnCriteria {
 /** Selects all sheets that hold a list of the same shape, even hidden ones. @throws ListError if it is unclear which */
 function selectTables(sheets: readonly Sheet[], criteria: SheetCriteria): readonly NumberTable[] {
   const named = criteria.sheets?.map((name) => findSheet(sheets, name)) ?? [];
-  const { tables, errors, doubts } = readTables(named.length > 0 ? named : sheets, sheets.length > 1, criteria);
+  const { tables, errors, ambiguities } = readTables(named.length > 0 ? named : sheets, sheets.length > 1, criteria);
   if (named.length > 0 && errors[0] !== undefined) throw errors[0];
   if (named.length > 0) return tables;
   const sure = tables.filter(({ isPlainlyNamed }) => isPlainlyNamed);
   // Among plain digits any sheet with amounts seems to hold numbers, so a sheet that names them wins.
   const isSettled = isDigitsOnly(criteria) && sure.length > 0;
-  if (doubts[0] !== undefined && !isSettled) throw doubts[0];
+  if (ambiguities[0] !== undefined && !isSettled) throw ambiguities[0];
   const selected = isSettled ? sure : tables;
   const [first] = selected;
-  if (first === undefined) throw errors[0] ?? new ListError("it is empty");
+  if (first === undefined) throw errors[0] ?? new ListError("the file is empty");
   const other = selected.find((table) => !isAlike(first, table));
   if (other === undefined) return selected;
   const [one, two] = [first, other].map(
     ({ sheet, numbers }) => `${sheet.name} (${firstExamples(numbers.chosen?.sample ?? []).join(", ")})`,
   );
   throw new ListError(
-    `its sheets have numbers in different columns: ${one} and ${two}. Give --sheet once for each sheet with the list`,
+    `the sheets have numbers in different columns: ${one} and ${two}. Pass --sheet for each sheet to read`,
   );
 }
 
-/** `doubts` are the errors of sheets that may hold the list. */
+/** `ambiguities` are the errors of sheets that may hold the list. */
 function readTables(sheets: readonly Sheet[], isOneOfSeveral: boolean, criteria: ColumnCriteria) {
   const tables: NumberTable[] = [];
   const errors: ListError[] = [];
-  const doubts: ListError[] = [];
+  const ambiguities: ListError[] = [];
   for (const sheet of sheets) {
     try {
       tables.push(findNumbers(readTable(sheet, criteria, tables.at(-1)?.names), criteria));
@@ -291,10 +291,10 @@ function readTables(sheets: readonly Sheet[], isOneOfSeveral: boolean, criteria:
       if (!(error instanceof ListError)) throw error;
       const located = isOneOfSeveral ? error.inSheet(sheet.name) : error;
       errors.push(located);
-      if (!(error instanceof NoNumbers)) doubts.push(located);
+      if (!(error instanceof NoNumbers)) ambiguities.push(located);
     }
   }
-  return { tables, errors, doubts };
+  return { tables, errors, ambiguities };
 }
 
 function findSheet(sheets: readonly Sheet[], name: string): Sheet {
@@ -307,16 +307,16 @@ function findSheet(sheets: readonly Sheet[], name: string): Sheet {
   const names = sheets.map((sheet) => sheet.name).filter((one) => one !== "");
   throw new ListError(
     names.length === 0
-      ? "it isn't a workbook, so it has no sheets"
-      : `there is no sheet ${name}; it has ${names.join(", ")}`,
+      ? "the file isn't a workbook, so it has no sheets"
+      : `sheet ${name} not found; the sheets are ${names.join(", ")}`,
   );
 }
 
 /** Whether two sheets name their numbers alike and share at least half of their columns. */
-function isAlike(one: NumberTable, other: NumberTable): boolean {
+function isAlike(a: NumberTable, b: NumberTable): boolean {
   const namesOf = ({ names }: NumberTable) => new Set(names.map(plainName).filter((name) => name !== ""));
-  const numberName = ({ names, parts: [place] }: NumberTable) => plainName(names[place] ?? "") || String(place);
-  const [names, others] = [namesOf(one), namesOf(other)];
+  const numberName = ({ names, parts: [index] }: NumberTable) => plainName(names[index] ?? "") || String(index);
+  const [names, others] = [namesOf(a), namesOf(b)];
   const common = [...names].filter((name) => others.has(name)).length;
-  return numberName(one) === numberName(other) && common * 2 >= Math.max(names.size, others.size);
+  return numberName(a) === numberName(b) && common * 2 >= Math.max(names.size, others.size);
 }

@@ -16,7 +16,7 @@ const ZEROS_MAX = 16;
  * @param sample other cells of the column, which show whether 1.000 means a thousand
  */
 export function numberRepairer(fits: (text: string) => boolean, sample: readonly string[]): (text: string) => string {
-  const hasGroups = sample.some((text) => /^\d{1,3}$/.test(text) || (GROUPED.test(text) && !isDoubtful(text)));
+  const hasGroups = sample.some((text) => /^\d{1,3}$/.test(text) || (GROUPED.test(text) && !isAmbiguous(text)));
   return (text) => {
     if (fits(text)) return text;
     const unmarked = text.replace(INVISIBLE, "").trim().replace(TEXT_MARK, "").trim();
@@ -28,7 +28,7 @@ export function numberRepairer(fits: (text: string) => boolean, sample: readonly
   };
 }
 
-/** A label ends in a sign or a space, so that the N of N71 is none. */
+/** A label must end in punctuation or a space, so the N in N71 isn't one. */
 const LABELLED = /^(\D{0,30}[#№°º.:\s])(?=\S*\d)(\S+)$/u;
 
 /** "71" for "No. 71" and "#71". */
@@ -47,35 +47,35 @@ export function numberJoiner(fits: (text: string) => boolean, count: number): (p
   const plain = numberRepairer(() => false, []);
   const ways = Array.from({ length: ZEROS_MAX + 1 }, (_, width) =>
     JOINERS.flatMap((joiner) =>
-      Array.from({ length: count }, (_, place) => ({ width, joiner, padded: count - 1 - place })),
+      Array.from({ length: count }, (_, index) => ({ width, joiner, padded: count - 1 - index })),
     ),
   )
     .flat()
     // The counter mostly comes last, and zeros before a year could fit by accident.
-    .sort((one, other) => other.padded - one.padded);
+    .sort((a, b) => b.padded - a.padded);
   let last: (typeof ways)[number] | undefined;
   return (cells) => {
     const parts = cells.map(plain);
     const join = ({ width, joiner, padded }: (typeof ways)[number]) =>
       parts
-        .map((part, place) => (place === padded ? part.replace(/^0+(?=\d)/, "").padStart(width, "0") : part))
+        .map((part, index) => (index === padded ? part.replace(/^0+(?=\d)/, "").padStart(width, "0") : part))
         .join(joiner);
     if (parts.includes("")) return parts.at(-1) === "" ? "" : parts.join(" ").trim();
-    const way = last !== undefined && fits(join(last)) ? last : ways.find((one) => fits(join(one)));
+    const way = last !== undefined && fits(join(last)) ? last : ways.find((way) => fits(join(way)));
     last = way ?? last;
     return way === undefined ? parts.join(" ") : join(way);
   };
 }
 
 /** Whether the text could be either thousands or a number with three decimals. */
-function isDoubtful(text: string): boolean {
+function isAmbiguous(text: string): boolean {
   return /^\d{1,3}[.,]000$/.test(text);
 }
 
 function wholeNumber(text: string, hasGroups: boolean): string | undefined {
   if (/^\d+$/.test(text)) return text;
   if (GROUPED.test(text))
-    return isDoubtful(text) && !hasGroups ? undefined : text.replace(FRACTION, "").replace(/\D/g, "");
+    return isAmbiguous(text) && !hasGroups ? undefined : text.replace(FRACTION, "").replace(/\D/g, "");
   const whole = text.replace(FRACTION, "");
   return /^\d+$/.test(whole) ? whole : undefined;
 }
@@ -92,24 +92,25 @@ function withZeros(digits: string, fits: (text: string) => boolean): string | un
   return found;
 }
 
-const SHORTENED = /^\d+(?:[.,]\d+)?E\+?\d+$/i;
-const AGAIN = "format the column as text before you save the list";
+const SCIENTIFIC = /^\d+(?:[.,]\d+)?E\+?\d+$/i;
+const SAVE_AS_TEXT = "format the column as text before you save the list";
 
 /**
  * Explains why a text is not a number of the sequence, if a spreadsheet has mangled one.
  * @param fits whether a text is a full number of the sequence
  */
 export function explainDamage(text: string, fits: (text: string) => boolean): string | undefined {
-  if (SHORTENED.test(text)) return `a spreadsheet shortened it, and its last digits are lost: ${AGAIN}`;
+  if (SCIENTIFIC.test(text))
+    return `a spreadsheet converted it to scientific notation and dropped its last digits: ${SAVE_AS_TEXT}`;
   // 3-12 became 03. Dez, 12. Mrz, Dec-03, or a whole date.
   if ([text, `${text} 2024`].some((date) => Object.keys(readWrittenDate(date)).length > 0)) {
-    return `a spreadsheet took it for a date: ${AGAIN}`;
+    return `a spreadsheet converted it to a date: ${SAVE_AS_TEXT}`;
   }
-  if (isDoubtful(text)) return `it may be one or a thousand: ${AGAIN}`;
+  if (isAmbiguous(text)) return `the separator could mark decimals or thousands: ${SAVE_AS_TEXT}`;
   if (!/^\d+$/.test(text)) return undefined;
   for (let zeros = 1; zeros <= ZEROS_MAX; zeros++) {
     const whole = text.padStart(text.length + zeros, "0");
-    if (fits(whole)) return `a spreadsheet removed the leading zeros of ${whole}: ${AGAIN}`;
+    if (fits(whole)) return `a spreadsheet removed the leading zeros of ${whole}: ${SAVE_AS_TEXT}`;
   }
-  return "it is a bare number: if the column has counters, choose it with --counter-column";
+  return "is a bare number: if the column contains counters, select it with --counter-column";
 }

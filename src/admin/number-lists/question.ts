@@ -3,7 +3,7 @@ import type { Line } from "../spreadsheet/rows.js";
 import type { DateOrder } from "./parse-date.js";
 import { columnName, type Table } from "./table.js";
 
-/** The options that answer a question, under the names that the command line gives them. */
+/** The options that answer a question. The field names match the command-line options. */
 export interface Answer {
   readonly numberColumn?: readonly string[];
   readonly dateColumn?: string;
@@ -59,7 +59,7 @@ export function shellWord(text: string): string {
 
 /** A column that could serve a role. */
 export interface Candidate {
-  readonly place: number;
+  readonly index: number;
   readonly name: string;
   /** Its first non-empty cells. */
   readonly sample: readonly string[];
@@ -72,7 +72,7 @@ export interface ColumnChoice {
 }
 
 export function choose(chosen: Candidate | undefined, candidates: readonly Candidate[]): ColumnChoice {
-  return { chosen, others: candidates.filter((one) => one !== chosen) };
+  return { chosen, others: candidates.filter((candidate) => candidate !== chosen) };
 }
 
 const EXAMPLES = 3;
@@ -86,34 +86,34 @@ const ROLES = {
   number: {
     answer: (name: string): Answer => ({ numberColumn: [name] }),
     none: [],
-    advice: "; for the first and last number of a range, also give --last-column",
+    advice: "; if each row is a range, also pass --last-column",
   },
   date: {
     answer: (name: string): Answer => ({ dateColumn: name }),
-    none: [{ label: "None: leave the dates out", answer: { dates: false } }],
-    advice: ", or give --no-dates",
+    none: [{ label: "None: ignore dates", answer: { dates: false } }],
+    advice: ", or pass --no-dates",
   },
   document: {
     answer: (name: string): Answer => ({ documentColumn: name }),
-    none: [{ label: "None: leave the documents out", answer: { documents: false } }],
-    advice: ", or give --no-documents",
+    none: [{ label: "None: ignore documents", answer: { documents: false } }],
+    advice: ", or pass --no-documents",
   },
 };
 
-/** Builds the question which of the candidates serves a role. */
+/** Builds a question that asks which candidate column to use for a role. */
 export function askForColumn(role: keyof typeof ROLES, table: Table, candidates: readonly Candidate[]): ListQuestion {
   const { answer, none, advice } = ROLES[role];
-  const choices = candidates.map(({ place, name, sample }) => ({
-    label: `${name || `column ${place + 1}`} (${firstExamples(sample).join(", ") || "empty"})`,
-    answer: answer(columnName(table, place)),
+  const choices = candidates.map(({ index, name, sample }) => ({
+    label: `${name || `column ${index + 1}`} (${firstExamples(sample).join(", ") || "empty"})`,
+    answer: answer(columnName(table, index)),
   }));
   const labels = choices.slice(0, COLUMNS_IN_MESSAGE).map(({ label }) => label);
-  const doubt =
+  const problem =
     labels.length === 1
-      ? `the column ${labels[0]} may not hold the ${role}s`
-      : `several columns may hold the ${role}s: ${labels.join(" and ")}`;
-  return new ListQuestion(`${doubt}. Choose with --${role}-column${advice}`, {
-    text: `Which column holds the ${role}s?`,
+      ? `cannot tell whether column ${labels[0]} contains the ${role}s`
+      : `several columns could contain the ${role}s: ${labels.join(" and ")}`;
+  return new ListQuestion(`${problem}. Choose with --${role}-column${advice}`, {
+    text: `Which column contains the ${role}s?`,
     choices: [...choices, ...none],
   });
 }
@@ -123,7 +123,7 @@ export function areIdentical({ each }: Pick<Table, "each">, [first, ...others]: 
   if (first === undefined || others.length === 0) return false;
   let isSame = true;
   each((cells) => {
-    isSame &&= others.every(({ place }) => (cells[place] ?? "") === (cells[first.place] ?? ""));
+    isSame &&= others.every(({ index }) => (cells[index] ?? "") === (cells[first.index] ?? ""));
   });
   return isSame;
 }

@@ -40,21 +40,21 @@ export function filterRows(
   const skip = parseConditions(table, "skip", options);
   const voided = parseConditions(table, "void", options);
   const isChosen = (cells: readonly string[]) =>
-    [...only].every(([place, values]) => values.has(comparable(cells[place]))) && !matches(skip, cells);
+    [...only].every(([index, values]) => values.has(comparable(cells[index]))) && !matches(skip, cells);
   const isVoid = (cells: readonly string[]) => matches(voided, cells);
   const notes: string[] = [];
   const series = findSeries(table, { isChosen, only, skip, scopeColumns }, options, (note) => notes.push(note));
   const isKept = (cells: readonly string[]) =>
-    isChosen(cells) && (series === undefined || comparable(cells[series.place]) === comparable(series.value));
+    isChosen(cells) && (series === undefined || comparable(cells[series.index]) === comparable(series.value));
   if (only.size + skip.size > 0) {
     const count = countRows(table, (cells) => !isChosen(cells));
     const flags = [only.size > 0 && "--only", skip.size > 0 && "--skip"].filter(Boolean).join(" and ");
-    notes.push(`${count} ${count === 1 ? "row is" : "rows are"} left out by ${flags}`);
+    notes.push(`${count} ${count === 1 ? "row is" : "rows are"} excluded by ${flags}`);
   }
   if (series !== undefined && series.otherRows > 0) {
-    const { otherRows, otherValues, place } = series;
-    const rows = otherRows === 1 ? "1 row of other series is" : `${otherRows} rows of other series are`;
-    notes.push(`${rows} left out: ${columnName(table, place)} is ${abridge(otherValues)}; --only chooses`);
+    const { otherRows, otherValues, index } = series;
+    const rows = otherRows === 1 ? "1 row from another series is" : `${otherRows} rows from other series are`;
+    notes.push(`${rows} ignored: ${columnName(table, index)} is ${abridge(otherValues)}; select rows with --only`);
   }
   notes.push(...voidHints(table, (cells) => isKept(cells) && !isVoid(cells)));
   if (voided.size > 0 && countRows(table, isVoid) === 0) notes.push("no row matches --void");
@@ -66,14 +66,14 @@ function parseConditions(table: NumberTable, option: Option, options: RowOptions
   for (const text of options[option] ?? []) {
     const end = text.indexOf("=");
     if (end < 1) throw new ListError(`--${option} ${text}: expected COLUMN=VALUE, such as Status=cancelled`);
-    const place = findColumn(table, text.slice(0, end).trim());
-    conditions.set(place, (conditions.get(place) ?? new Set<string>()).add(comparable(text.slice(end + 1))));
+    const index = findColumn(table, text.slice(0, end).trim());
+    conditions.set(index, (conditions.get(index) ?? new Set<string>()).add(comparable(text.slice(end + 1))));
   }
   return conditions;
 }
 
 function matches(conditions: Conditions, cells: readonly string[]): boolean {
-  for (const [place, values] of conditions) if (values.has(comparable(cells[place]))) return true;
+  for (const [index, values] of conditions) if (values.has(comparable(cells[index]))) return true;
   return false;
 }
 
@@ -84,14 +84,14 @@ function countRows(table: NumberTable, isCounted: RowFilter["isKept"]): number {
 
 /** Suggests --void for each status that means "cancelled". */
 function voidHints(table: NumberTable, isCounted: RowFilter["isKept"]): readonly string[] {
-  const places = [...table.names.keys()].filter((place) => STATUS.test(plainName(table.names[place] ?? "")));
-  return countValues(table, places, isCounted).flatMap((values, index) => {
-    const name = columnName(table, places[index] ?? 0);
+  const indexes = [...table.names.keys()].filter((index) => STATUS.test(plainName(table.names[index] ?? "")));
+  return countValues(table, indexes, isCounted).flatMap((values, at) => {
+    const name = columnName(table, indexes[at] ?? 0);
     return [...values]
       .filter(([value]) => CANCELLED.test(plainName(value)))
       .map(([value, { rows }]) => {
         const flag = answerFlags({ void: [`${name}=${value}`] });
-        return `${rows} ${rows === 1 ? "row has" : "rows have"} ${name} ${value}: ${flag} declares such numbers void`;
+        return `${rows} ${rows === 1 ? "row has" : "rows have"} ${name} ${value}: ${flag} marks their numbers as void`;
       });
   });
 }

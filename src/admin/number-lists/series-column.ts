@@ -13,7 +13,7 @@ export interface SeriesCriteria {
 
 /** The column that tells the sequence's rows from those of other series. */
 export interface SeriesChoice {
-  readonly place: number;
+  readonly index: number;
   /** The value in the sequence's own rows. */
   readonly value: string;
   readonly otherValues: readonly string[];
@@ -39,7 +39,7 @@ interface Group {
 }
 
 interface Column {
-  readonly place: number;
+  readonly index: number;
   readonly name: string;
   readonly groups: ReadonlyMap<string, Group>;
   /** Without the empty one. */
@@ -55,7 +55,7 @@ export function comparable(text = ""): string {
   return text.normalize("NFKC").trim().toLowerCase();
 }
 
-/** Whether a row's number leaves open which series it is of. Full numbers with letters say that themselves. */
+/** Whether a row's number alone doesn't identify its series. Full numbers with letters always do. */
 export function needsSeries({ hasCounters, parts, names }: NumberTable, criteria: SeriesCriteria): boolean {
   return (hasCounters || parts.length > 1 || isDigitsOnly(criteria)) && !isFolioExport(names);
 }
@@ -73,33 +73,38 @@ export function findSeries(
 ): SeriesChoice | undefined {
   if (!needsSeries(table, criteria)) return undefined;
   const { isChosen, only, skip, scopeColumns } = selection;
-  const places = [...table.names.keys()].filter((place) => !scopeColumns.includes(place));
-  const columns = countValues(table, places, isChosen).map((groups, index): Column => {
-    const place = places[index] ?? 0;
-    return { place, name: table.names[place] ?? "", groups, values: [...groups.keys()].filter((one) => one !== "") };
+  const indexes = [...table.names.keys()].filter((index) => !scopeColumns.includes(index));
+  const columns = countValues(table, indexes, isChosen).map((groups, at): Column => {
+    const index = indexes[at] ?? 0;
+    return { index, name: table.names[index] ?? "", groups, values: [...groups.keys()].filter((one) => one !== "") };
   });
   const candidates = columns.filter((column) => isNamed(column) || holdsCodes(column));
   const { prefix = "", example } = criteria;
   // The letters that the numbers start with need not be the sequence's prefix.
   const heads = [prefix, /^\p{L}+/u.exec(example)?.[0], /^(?!\d{4})\w+(?=[-/ ])/.exec(example)?.[0]].map(comparable);
-  const ownValue = ({ values }: Column) => heads.flatMap((head) => values.filter((one) => comparable(one) === head))[0];
+  const ownValue = ({ values }: Column) =>
+    heads.flatMap((head) => values.filter((value) => comparable(value) === head))[0];
   // --only on the column named for the series or type settles it. On any other column, it only settles that one.
   const named = candidates.find(isSeriesName) ?? candidates.find(isNamed);
-  if (named !== undefined && only.has(named.place)) return undefined;
-  const open = candidates.filter(({ place }) => !only.has(place));
-  const matching = open.filter((one) => ownValue(one) !== undefined);
+  if (named !== undefined && only.has(named.index)) return undefined;
+  const open = candidates.filter(({ index }) => !only.has(index));
+  const matching = open.filter((entry) => ownValue(entry) !== undefined);
   const [match, other] = matching.some(isNamed) ? matching.filter(isNamed) : matching;
   if (other !== undefined && matching.some(({ groups }) => groups.size > 1)) throw askForRows(table, matching);
   if (match !== undefined) return chooseValue(match, ownValue(match) ?? "");
   // Ranges, such as receipt books, leave holes between them even within one series.
-  const suspects = open.filter((one) => !table.parts.includes(one.place) && (table.last === undefined || isNamed(one)));
+  const suspects = open.filter(
+    (entry) => !table.parts.includes(entry.index) && (table.last === undefined || isNamed(entry)),
+  );
   const doubtful = suspects.filter(mayTellSeries);
-  for (const { place, values } of suspects.filter((one) => !doubtful.includes(one) && splitsCounters(one))) {
-    const name = columnName(table, place);
+  for (const { index, values } of suspects.filter(
+    (suspect) => !doubtful.includes(suspect) && splitsCounters(suspect),
+  )) {
+    const name = columnName(table, index);
     const flag = answerFlags({ only: [`${name}=${values[0]}`] });
-    note(`column ${name} may tell several series apart (${abridge(values)}): ${flag} chooses one`);
+    note(`column ${name} may distinguish several series (${abridge(values)}): use ${flag} to select one`);
   }
-  if (doubtful.length === 0 || doubtful.some(({ place }) => skip.has(place))) return undefined;
+  if (doubtful.length === 0 || doubtful.some(({ index }) => skip.has(index))) return undefined;
   throw askForRows(table, doubtful.some(isNamed) ? doubtful.filter(isNamed) : doubtful);
 }
 
@@ -131,9 +136,9 @@ function mayTellSeries(column: Column): boolean {
   const { name, values, groups } = column;
   if (isSeriesName(column)) return values.length > 0;
   if (values.length < 2) return false;
-  if (isTypeName(name) || values.some(isKind)) return values.some((one) => isKind(one) || LIKE_PREFIX.test(one));
-  if (values.every((one) => /^[A-Z]{1,4}$/.test(one))) return !isOneRun([...groups.values()]);
-  return values.every((one) => /^\p{L}{1,2}\d?$/u.test(one)) && splitsCounters(column);
+  if (isTypeName(name) || values.some(isKind)) return values.some((value) => isKind(value) || LIKE_PREFIX.test(value));
+  if (values.every((value) => /^[A-Z]{1,4}$/.test(value))) return !isOneRun([...groups.values()]);
+  return values.every((value) => /^\p{L}{1,2}\d?$/u.test(value)) && splitsCounters(column);
 }
 
 /** Whether the column groups the counters into several runs. A column of ids or amounts has a group for each row. */
@@ -149,28 +154,31 @@ function isOneRun(groups: readonly Group[]): boolean {
   return counters <= span && groups.reduce((sum, { min, max }) => sum + max - min + 1, 0) >= span;
 }
 
-function chooseValue({ place, groups }: Column, value: string): SeriesChoice {
+function chooseValue({ index, groups }: Column, value: string): SeriesChoice {
   const others = [...groups].filter(([one]) => comparable(one) !== comparable(value));
   const otherRows = others.reduce((sum, [, { rows }]) => sum + rows, 0);
-  return { place, value, otherValues: others.map(([one]) => one || "empty"), otherRows };
+  return { index, value, otherValues: others.map(([one]) => one || "empty"), otherRows };
 }
 
 function askForRows(table: NumberTable, columns: readonly Column[]): ListQuestion {
-  const choices = columns.flatMap(({ place, groups }) => {
-    const name = columnName(table, place);
+  const choices = columns.flatMap(({ index, groups }) => {
+    const name = columnName(table, index);
     const values = [...groups.keys()];
     const single = values.map((value) => ({
       label: `${name} is ${value || "empty"}`,
       answer: { only: [`${name}=${value}`] },
     }));
-    const all = { label: `All rows, whatever ${name} is`, answer: { only: values.map((value) => `${name}=${value}`) } };
+    const all = {
+      label: `All rows, regardless of ${name}`,
+      answer: { only: values.map((value) => `${name}=${value}`) },
+    };
     return values.length === 1 || values.length > VALUES_MAX ? single : [...single, all];
   });
-  const found = columns.map(({ place, values }) => `column ${columnName(table, place)} has ${abridge(values)}`);
-  const [{ place, values }] = columns as [Column];
-  const example = answerFlags({ only: [`${columnName(table, place)}=${values.find(isKind) ?? values[0]}`] });
+  const found = columns.map(({ index, values }) => `column ${columnName(table, index)} has ${abridge(values)}`);
+  const [{ index, values }] = columns as [Column];
+  const example = answerFlags({ only: [`${columnName(table, index)}=${values.find(isKind) ?? values[0]}`] });
   return new ListQuestion(
-    `its ${found.join(" and ")}: say which rows belong to this sequence, such as ${example}, once for each value`,
+    `${found.join(" and ")}: select the rows that belong to this sequence, for example with ${example} (repeat for each value)`,
     { text: "Which rows belong to this sequence?", choices },
   );
 }
@@ -178,16 +186,16 @@ function askForRows(table: NumberTable, columns: readonly Column[]): ListQuestio
 /** Groups the rows that have a number by their value in each of these columns. Values beyond VALUES_MAX share one group. */
 export function countValues(
   table: NumberTable,
-  places: readonly number[],
+  indexes: readonly number[],
   isCounted: (cells: readonly string[]) => boolean,
 ): readonly ReadonlyMap<string, Group>[] {
-  const columns = places.map((place) => ({ place, groups: new Map<string, Group>() }));
+  const columns = indexes.map((index) => ({ index, groups: new Map<string, Group>() }));
   if (columns.length === 0) return [];
   table.each((cells) => {
     if (!table.parts.some((part) => /\p{N}/u.test(cells[part] ?? "")) || !isCounted(cells)) return;
     const counter = Number(/\d+$/.exec(table.numberIn(cells))?.[0] ?? 0);
-    for (const { place, groups } of columns) {
-      const cell = cells[place] ?? "";
+    for (const { index, groups } of columns) {
+      const cell = cells[index] ?? "";
       const value = groups.has(cell) || groups.size < VALUES_MAX ? cell : "…";
       const group = groups.get(value) ?? { rows: 0, counters: 0, previous: -1, min: counter, max: counter };
       group.rows += 1;

@@ -40,7 +40,7 @@ export class NoNumbers extends ListError {}
 export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames: readonly string[] = []): Table {
   const sample: Row[] = [];
   sheet.each((cells, line) => sample.push({ cells, line }), SAMPLE_ROWS);
-  if (sample.length === 0) throw new NoNumbers("it is empty");
+  if (sample.length === 0) throw new NoNumbers("no rows found");
   const header = sheet.columnNames === undefined ? findHeader(sample, criteria) : undefined;
   const hasNumbers = sample.some(({ cells }) => cells.some(criteria.fits));
   const names = [...(sheet.columnNames ?? header?.cells ?? (hasNumbers ? previousNames : []))];
@@ -60,13 +60,13 @@ export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames:
       isFirstSection = cells.join("\n") === header?.cells.join("\n");
       sections.set(line, isFirstSection ? undefined : alignSection(names, cells));
     } else if (isFirstSection) while (names.length < cells.length) names.push("");
-    if (names.length > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} columns`, line);
+    if (names.length > COLUMNS_MAX) throw new ListError(`the file has more than ${COLUMNS_MAX} columns`, line);
   });
   const each = (visit: VisitRow): void => {
-    let places: readonly number[] | undefined;
+    let indexes: readonly number[] | undefined;
     const visitAligned: VisitRow = (cells, line) => {
-      if (sections.has(line)) places = sections.get(line);
-      else if (line > headerLine) visit(places?.map((place) => cells[place] ?? "") ?? cells, line);
+      if (sections.has(line)) indexes = sections.get(line);
+      else if (line > headerLine) visit(indexes?.map((index) => cells[index] ?? "") ?? cells, line);
     };
     if (cellCount > CACHED_CELLS_MAX) sheet.each(visitAligned);
     else for (const { cells, line } of cache) visitAligned(cells, line);
@@ -83,13 +83,13 @@ function findHeader(sample: readonly Row[], { fits, named }: ColumnCriteria): Ro
   const first = sample.findIndex(({ cells }) => cells.some(isNumber));
   let best: { readonly row: Row; readonly known: number } | undefined;
   let widthAbove = 0;
-  for (const [place, row] of sample.slice(0, TITLE_ROWS_MAX).entries()) {
+  for (const [index, row] of sample.slice(0, TITLE_ROWS_MAX).entries()) {
     const width = filledCells(row);
     // A year or a customer number may precede the header, but no row as wide as the list.
-    const isAbove = first === -1 || place < first || width > widthAbove;
+    const isAbove = first === -1 || index < first || width > widthAbove;
     widthAbove = Math.max(widthAbove, width);
     if (!isAbove || row.cells.some(isNumber)) continue;
-    if (first > 0 && place > first && isSecondHeader(row, best?.row ?? sample[first - 1], sample[first], isNumber))
+    if (first > 0 && index > first && isSecondHeader(row, best?.row ?? sample[first - 1], sample[first], isNumber))
       break;
     const known = row.cells.filter(isKnown).length;
     if (known > (best?.known ?? 0)) best = { row, known };
@@ -116,17 +116,17 @@ function isSecondHeader(
   if (earlier === undefined || numbers === undefined || earlier.line > numbers.line) return false;
   // A single word above a number may be a title above a year.
   if (filledCells(earlier) === 1 && /^(?:19|20)\d\d$/.test(numbers.cells.join(""))) return false;
-  return earlier.cells.some((name, place) => {
+  return earlier.cells.some((name, index) => {
     if (name === "" || namesOtherFigure(name)) return false;
-    return isNumber(numbers.cells[place] ?? "") && (roleOfName(name) === "number" || row.cells.includes(name));
+    return isNumber(numbers.cells[index] ?? "") && (roleOfName(name) === "number" || row.cells.includes(name));
   });
 }
 
-/** A later header has no number, and names a column that can hold the numbers. A footer such as "Total" is none. */
+/** A later header has no number, and names a column that can hold the numbers. A footer such as "Total" isn't a header. */
 function laterHeaderTest(header: Row, sample: readonly Row[], { fits }: ColumnCriteria) {
   const first = sample.find(({ line, cells }) => line > header.line && cells.some((text) => /\d/.test(text)));
-  const numberNames = header.cells.filter((name, place) => {
-    const text = first?.cells[place] ?? "";
+  const numberNames = header.cells.filter((name, index) => {
+    const text = first?.cells[index] ?? "";
     return roleOfName(name) === "number" || fits(text) || (/^\d+$/.test(text) && !namesOtherFigure(name));
   });
   const known = new Set(numberNames.map(plainName).filter((name) => name !== ""));
@@ -141,31 +141,32 @@ function laterHeaderTest(header: Row, sample: readonly Row[], { fits }: ColumnCr
 /** Finds each column in a later header, by its name or else its role, and appends that header's new columns to `names`. */
 function alignSection(names: string[], header: readonly string[]): readonly number[] {
   const plain = header.map(plainName);
-  const places = names.map((name) => (name === "" ? -1 : plain.indexOf(plainName(name))));
+  const indexes = names.map((name) => (name === "" ? -1 : plain.indexOf(plainName(name))));
   const unmatched = (role: ColumnRole) =>
-    [...header.keys()].filter((place) => !places.includes(place) && roleOfName(header[place] ?? "") === role);
+    [...header.keys()].filter((index) => !indexes.includes(index) && roleOfName(header[index] ?? "") === role);
   for (const [column, name] of names.entries()) {
     const role = roleOfName(name);
-    if (places[column] !== -1 || role === undefined) continue;
+    if (indexes[column] !== -1 || role === undefined) continue;
     const [match = -1, other] = unmatched(role);
-    if (other === undefined) places[column] = match;
+    if (other === undefined) indexes[column] = match;
   }
-  for (const [place, name] of header.entries()) {
-    if (name === "" || places.includes(place)) continue;
+  for (const [index, name] of header.entries()) {
+    if (name === "" || indexes.includes(index)) continue;
     names.push(name);
-    places.push(place);
+    indexes.push(index);
   }
-  return places;
+  return indexes;
 }
 
 /** Finds a column by its name or position (3, or C). @throws NoNumbers that lists the columns */
 export function findColumn({ names }: Table, name: string): number {
   const exact = names.indexOf(name);
-  const place = exact === -1 ? names.findIndex((one) => one !== "" && plainName(one) === plainName(name)) : exact;
-  if (place !== -1) return place;
+  const index =
+    exact === -1 ? names.findIndex((candidate) => candidate !== "" && plainName(candidate) === plainName(name)) : exact;
+  if (index !== -1) return index;
   const position = /^\d{1,4}$/.test(name) ? Number(name) : /^[A-Za-z]{1,2}$/.test(name) ? positionOfLetters(name) : 0;
   if (position >= 1 && position <= names.length) return position - 1;
-  throw new NoNumbers(`there is no column ${name}; ${describeColumns(names)}`);
+  throw new NoNumbers(`column ${name} not found; ${describeColumns(names)}`);
 }
 
 function positionOfLetters(letters: string): number {
@@ -173,13 +174,13 @@ function positionOfLetters(letters: string): number {
 }
 
 /** The text by which findColumn() finds this column again: its name if that is unique, otherwise its position. */
-export function columnName({ names }: Table, place: number): string {
-  const name = names[place] ?? "";
-  return name !== "" && names.indexOf(name) === place ? name : String(place + 1);
+export function columnName({ names }: Table, index: number): string {
+  const name = names[index] ?? "";
+  return name !== "" && names.indexOf(name) === index ? name : String(index + 1);
 }
 
 export function describeColumns(names: readonly string[]): string {
   const known = names.filter((name) => name !== "").map((name) => name.slice(0, 40));
-  if (known.length === 0) return "its columns have no names";
-  return `it has the columns ${known.slice(0, 20).join(", ")}${known.length > 20 ? " and others" : ""}`;
+  if (known.length === 0) return "the columns have no names";
+  return `the columns are ${known.slice(0, 20).join(", ")}${known.length > 20 ? " and others" : ""}`;
 }

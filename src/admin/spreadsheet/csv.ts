@@ -15,24 +15,25 @@ const NAMED_SEPARATOR = /^"?sep=(.)"?\r?\n/;
 /** Reads CSV. @param text in UTF-8 @param named the separator; detected if omitted */
 export function csvRows(text: Buffer, named?: string): Rows {
   const sample = text.subarray(0, SAMPLE_BYTES).toString("utf8");
-  const excels = NAMED_SEPARATOR.exec(sample)?.[1];
-  const delimiter = named ?? excels ?? detectSeparator(sample);
+  const declared = NAMED_SEPARATOR.exec(sample)?.[1];
+  const delimiter = named ?? declared ?? detectSeparator(sample);
   return {
-    each: (visit, most = ROWS_MAX) => {
+    each: (visit, limit = ROWS_MAX) => {
       let rows = 0;
       const options = {
         delimiter,
-        from_line: excels === undefined ? 1 : 2,
+        from_line: declared === undefined ? 1 : 2,
         record_delimiter: ["\r\n", "\n", "\r"],
         relax_column_count: true,
         relax_quotes: true,
         skip_empty_lines: true,
         max_record_size: RECORD_BYTES_MAX,
-        ...(most < ROWS_MAX ? { to: most } : {}),
+        ...(limit < ROWS_MAX ? { to: limit } : {}),
         on_record: (record: readonly string[], { lines }: { readonly lines: number }) => {
           rows += 1;
-          if (rows > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} rows: split it`);
-          if (record.length > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} columns`, lines);
+          if (rows > ROWS_MAX)
+            throw new ListError(`the file has more than ${ROWS_MAX} rows: split it into smaller files`);
+          if (record.length > COLUMNS_MAX) throw new ListError(`the file has more than ${COLUMNS_MAX} columns`, lines);
           const cells = record.map((cell) => formulaText(cell.trim()));
           if (cells.some((cell) => cell !== "")) visit(cells, lines);
           // Returning null keeps the parser from collecting the records.
@@ -51,7 +52,7 @@ function withListErrors(read: () => void): void {
     if (!(error instanceof CsvError)) throw error;
     const line = typeof error["lines"] === "number" ? error["lines"] : undefined;
     const isQuote = error.code === "CSV_QUOTE_NOT_CLOSED" || error.code === "CSV_MAX_RECORD_SIZE";
-    throw new ListError(isQuote ? "a quote in or before this line is never closed" : error.message, line);
+    throw new ListError(isQuote ? "unclosed quote on or before this line" : error.message, line);
   }
 }
 

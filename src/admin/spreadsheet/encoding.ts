@@ -25,20 +25,21 @@ const REPLACEMENT = "\ufffd";
  */
 export function decodeText(file: Buffer, named?: string): ListText {
   if (named !== undefined) return { bytes: toUtf8(file, named), encoding: named, isAssumed: false };
-  const marked = MARKS.find(({ mark }) => mark.every((byte, place) => file[place] === byte));
+  const marked = MARKS.find(({ mark }) => mark.every((byte, index) => file[index] === byte));
   const encoding = marked?.encoding ?? unmarkedUtf16(file);
   if (encoding === "utf-8" && isUtf8(file)) return { bytes: file.subarray(3), encoding, isAssumed: false };
   if (encoding !== undefined && encoding !== "utf-8") {
     return { bytes: toUtf8(file, encoding), encoding, isAssumed: false };
   }
-  if (file.includes(0)) throw new ListError("it contains null bytes, so it isn't text: expected CSV, xlsx or NDJSON");
+  if (file.includes(0))
+    throw new ListError("the file contains null bytes, so it isn't text: expected CSV, xlsx or NDJSON");
   if (isUtf8(file)) return { bytes: file, encoding: "utf-8", isAssumed: false };
   rejectBrokenUtf8(file);
   return { bytes: toUtf8(file, "windows-1252"), encoding: "windows-1252", isAssumed: true };
 }
 
 export function encodingHint(assumed: string): string {
-  return `Read as ${assumed}: name the --encoding if letters look wrong.`;
+  return `Read as ${assumed}. If characters look wrong, pass --encoding.`;
 }
 
 /**
@@ -51,17 +52,14 @@ function rejectBrokenUtf8(file: Buffer): void {
   const whole = text.match(/[\u0080-\ufffc]/g)?.length ?? 0;
   if (whole < text.split(REPLACEMENT).length) return;
   const line = text.slice(0, broken).split(/\r\n|\n|\r/).length;
-  throw new ListError(
-    "it is UTF-8 except for a character in this line: correct it, or name the file's --encoding",
-    line,
-  );
+  throw new ListError("invalid UTF-8 on this line: fix the character, or pass --encoding", line);
 }
 
 /** Plain text in UTF-16 has a zero in every second byte. */
 function unmarkedUtf16(file: Buffer): string | undefined {
   const sample = file.subarray(0, SAMPLE_BYTES);
   const zeros = [0, 0];
-  for (const [place, byte] of sample.entries()) if (byte === 0) zeros[place % 2] = (zeros[place % 2] ?? 0) + 1;
+  for (const [index, byte] of sample.entries()) if (byte === 0) zeros[index % 2] = (zeros[index % 2] ?? 0) + 1;
   const [even = 0, odd = 0] = zeros;
   if (odd > sample.length / 4 && even === 0) return "utf-16le";
   return even > sample.length / 4 && odd === 0 ? "utf-16be" : undefined;
@@ -72,7 +70,7 @@ function toUtf8(file: Buffer, encoding: string): Buffer {
   try {
     return Buffer.from(decode(file), "utf8");
   } catch {
-    throw new ListError(`it is not text in ${encoding}`);
+    throw new ListError(`the file is not valid ${encoding} text`);
   }
 }
 
@@ -82,8 +80,6 @@ function createDecoder(encoding: string): (bytes: Uint8Array) => string {
     // Without `stream`, Node 20.18.3 and later read windows-1252 as Latin-1, which has no € or ’.
     return (bytes) => decoder.decode(bytes, { stream: true }) + decoder.decode();
   } catch {
-    throw new ListError(
-      `${encoding} is not an encoding; expected one such as utf-8, windows-1252, iso-8859-2 or shift_jis`,
-    );
+    throw new ListError(`${encoding} is not a known encoding; try utf-8, windows-1252, iso-8859-2 or shift_jis`);
   }
 }

@@ -21,12 +21,12 @@ export class ListError extends Error {
 
   /** Adds the name of the sheet, for a workbook with several. */
   inSheet(sheet: string): ListError {
-    if (typeof this.line === "number") return this.reworded(this.#what, placeIn(sheet, this.line));
-    return this.line === undefined ? this.reworded(`the sheet ${sheet}: ${this.#what}`) : this;
+    if (typeof this.line === "number") return this.reworded(this.#what, lineInSheet(sheet, this.line));
+    return this.line === undefined ? this.reworded(`sheet ${sheet}: ${this.#what}`) : this;
   }
 }
 
 /** Names a row as spreadsheets do: Feb!18. */
-export function placeIn(sheet: string, line: number): Line {
+export function lineInSheet(sheet: string, line: number): Line {
   return sheet === "" ? line : `${sheet}!${line}`;
 }

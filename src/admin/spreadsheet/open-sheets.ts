@@ -11,9 +11,9 @@ export interface FileOptions {
 
 const ZIP_SIGNATURE = [0x50, 0x4b, 0x03, 0x04];
 const UNSUPPORTED = [
-  { signature: [0xd0, 0xcf, 0x11, 0xe0], what: "a workbook of Excel 97 to 2003, or one with a password" },
-  { signature: [0x25, 0x50, 0x44, 0x46], what: "a PDF file" },
-  { signature: [0x1f, 0x8b], what: "a compressed file" },
+  { signature: [0xd0, 0xcf, 0x11, 0xe0], what: "an Excel 97-2003 or password-protected workbook" },
+  { signature: [0x25, 0x50, 0x44, 0x46], what: "a PDF" },
+  { signature: [0x1f, 0x8b], what: "gzip-compressed" },
 ] as const;
 
 /** Opens a CSV, xlsx or JSON file, recognised by its content. @throws ListError */
@@ -21,18 +21,18 @@ export async function openSheets(
   file: Buffer,
   { encoding, separator }: FileOptions,
 ): Promise<{ readonly sheets: readonly Sheet[]; readonly assumedEncoding: string | undefined }> {
-  const startsWith = (signature: readonly number[]) => signature.every((byte, place) => file[place] === byte);
+  const startsWith = (signature: readonly number[]) => signature.every((byte, index) => file[index] === byte);
   if (startsWith(ZIP_SIGNATURE)) {
     // Only workbooks need the zip and XML libraries.
     const { sheetRows } = await import("./xlsx.js");
     return { sheets: sheetRows(file), assumedEncoding: undefined };
   }
   const unsupported = UNSUPPORTED.find(({ signature }) => startsWith(signature));
-  if (unsupported !== undefined) throw new ListError(`it is ${unsupported.what}: save the list as xlsx or CSV`);
+  if (unsupported !== undefined) throw new ListError(`the file is ${unsupported.what}: save the list as xlsx or CSV`);
   const text = decodeText(file, encoding);
   const [first = ""] = text.bytes.subarray(0, 1000).toString("latin1").trimStart();
   if (first === "<")
-    throw new ListError("it is a web page or XML: open it in a spreadsheet, and save it as xlsx or CSV");
+    throw new ListError("the file is HTML or XML: open it in a spreadsheet, and save it as xlsx or CSV");
   const rows =
     separator === undefined && (first === "{" || first === "[")
       ? jsonRows(text.bytes)
@@ -46,7 +46,7 @@ export async function openSheets(
 function parseSeparator(name: string): string {
   const separator = name === "tab" ? "\t" : name;
   if (separator.length === 1 && separator !== '"') return separator;
-  throw new ListError(`${name} is not a separator; expected tab or one character, such as ${SEPARATORS[0]}`);
+  throw new ListError(`${name} is not a valid separator; expected tab or a single character, such as ${SEPARATORS[0]}`);
 }
 
 const NEWLINE = 0x0a;
@@ -61,16 +61,16 @@ interface Item {
 /** Reads NDJSON or an array of objects. @param text in UTF-8 */
 function jsonRows(text: Buffer): Rows {
   const items = () =>
-    text.subarray(0, 100).toString("latin1").trimStart().startsWith("[") ? listed(text) : lines(text);
+    text.subarray(0, 100).toString("latin1").trimStart().startsWith("[") ? arrayItems(text) : lines(text);
   const columnNames = namesIn(items());
   return {
     columnNames,
-    each: (visit, most = ROWS_MAX) => {
+    each: (visit, limit = ROWS_MAX) => {
       let rows = 0;
       for (const item of items()) {
-        if (rows === most) {
-          if (most < ROWS_MAX) return;
-          throw new ListError(`it has more than ${ROWS_MAX} rows: split it`);
+        if (rows === limit) {
+          if (limit < ROWS_MAX) return;
+          throw new ListError(`the file has more than ${ROWS_MAX} rows: split it into smaller files`);
         }
         const fields = fieldsOf(item);
         const cells = columnNames.map((name) => cellText(fields[name]));
@@ -85,7 +85,8 @@ function namesIn(items: Iterable<Item>): readonly string[] {
   const names = new Set<string>();
   for (const item of items) {
     for (const name of Object.keys(fieldsOf(item))) names.add(name);
-    if (names.size > COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} names`, item.line);
+    if (names.size > COLUMNS_MAX)
+      throw new ListError(`the file has more than ${COLUMNS_MAX} distinct fields`, item.line);
   }
   return [...names];
 }
@@ -109,27 +110,27 @@ function* lines(text: Buffer): Iterable<Item> {
     const stop = newline === -1 ? text.length : newline;
     const json = text.toString("utf8", begin, stop).trim();
     begin = stop + 1;
-    if (json !== "") yield { value: parsed(json, line), line };
+    if (json !== "") yield { value: parseJson(json, line), line };
   }
 }
 
-function* listed(text: Buffer): Iterable<Item> {
-  const list = parsed(text.toString("utf8"), undefined);
+function* arrayItems(text: Buffer): Iterable<Item> {
+  const list = parseJson(text.toString("utf8"), undefined);
   // Line numbers mean little in an array, so count the objects instead.
-  if (Array.isArray(list)) for (const [place, value] of list.entries()) yield { value, line: place + 1 };
+  if (Array.isArray(list)) for (const [index, value] of list.entries()) yield { value, line: index + 1 };
 }
 
-function parsed(json: string, line: number | undefined): unknown {
+function parseJson(json: string, line: number | undefined): unknown {
   try {
     return JSON.parse(json);
   } catch {
-    throw new ListError(line === undefined ? "it is not valid JSON" : "expected one JSON object a line", line);
+    throw new ListError(line === undefined ? "the file is not valid JSON" : "expected one JSON object per line", line);
   }
 }
 
 const MARKS = ["EXTF", "DTVF"];
 /** The field of the first line that has the start of the fiscal year, as YYYYMMDD. */
-const FISCAL_YEAR_START_PLACE = 12;
+const FISCAL_YEAR_START_INDEX = 12;
 
 /**
  * DATEV's first line describes the batch, and its dates are DDMM within the fiscal year that this line names.
@@ -140,19 +141,19 @@ export function withoutDatevHeader(sheet: Sheet): Sheet {
   sheet.each((cells) => top.push(cells), 2);
   const [batch = [], names = []] = top;
   if (!MARKS.includes(batch[0] ?? "")) return sheet;
-  const datePlace = names.indexOf("Belegdatum");
+  const dateIndex = names.indexOf("Belegdatum");
   return {
     ...sheet,
-    each: (visit, most) => {
+    each: (visit, limit) => {
       let yearStart = "";
       sheet.each((cells, line) => {
-        if (MARKS.includes(cells[0] ?? "")) yearStart = cells[FISCAL_YEAR_START_PLACE] ?? "";
+        if (MARKS.includes(cells[0] ?? "")) yearStart = cells[FISCAL_YEAR_START_INDEX] ?? "";
         else
           visit(
-            cells.map((text, place) => (place === datePlace ? withYear(text, yearStart) : text)),
+            cells.map((text, index) => (index === dateIndex ? withYear(text, yearStart) : text)),
             line,
           );
-      }, most);
+      }, limit);
     },
   };
 }

@@ -20,12 +20,12 @@ export async function readListFile(path: string): Promise<Buffer> {
   } catch (error) {
     throw new ListError(describeError(error as NodeJS.ErrnoException));
   }
-  if (length > LIST_BYTES_MAX) throw new ListError("it has more than 256 MB: split it by period");
+  if (length > LIST_BYTES_MAX) throw new ListError("the file is larger than 256 MB: split it by period");
   return Buffer.concat(chunks);
 }
 
 function describeError({ code, message }: NodeJS.ErrnoException): string {
-  if (code === "ENOENT") return "there is no such file";
-  if (code === "EISDIR") return "it is a folder, not a file";
-  return `it cannot be read: ${message}`;
+  if (code === "ENOENT") return "file not found";
+  if (code === "EISDIR") return "expected a file, but found a folder";
+  return `cannot read the file: ${message}`;
 }

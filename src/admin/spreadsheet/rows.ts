@@ -3,8 +3,8 @@ export type VisitRow = (cells: readonly string[], line: number) => void;
 
 /** The rows of any kind of file, as the text that a user would see. They can be iterated repeatedly. */
 export interface Rows {
-  /** Visits the non-empty rows. @param most stop after this many */
-  each(visit: VisitRow, most?: number): void;
+  /** Visits the non-empty rows. @param limit stop after this many */
+  each(visit: VisitRow, limit?: number): void;
   /** The column names of a format that has no header row, such as JSON. */
   readonly columnNames?: readonly string[];
 }
@@ -21,8 +21,8 @@ export interface Row {
   readonly line: number;
 }
 
-export function textsIn(rows: readonly Row[], place: number): readonly string[] {
-  return rows.flatMap(({ cells }) => (cells[place] === undefined || cells[place] === "" ? [] : [cells[place]]));
+export function textsIn(rows: readonly Row[], index: number): readonly string[] {
+  return rows.flatMap(({ cells }) => (cells[index] === undefined || cells[index] === "" ? [] : [cells[index]]));
 }
 
 /** A row's position: 18, or Feb!18 if several sheets were read. */

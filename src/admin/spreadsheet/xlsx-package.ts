@@ -30,7 +30,7 @@ export function openWorkbook(file: Buffer): Workbook {
     readRelations(file, "").find(({ type }) => type.endsWith("/officeDocument"))?.target ?? "xl/workbook.xml";
   if (!names.has(main) || !main.endsWith(".xml")) throw new ListError(otherPackage(names));
   const relations = readRelations(file, main);
-  const targetOf = (type: string) => relations.find((one) => one.type.endsWith(type))?.target;
+  const targetOf = (type: string) => relations.find((relation) => relation.type.endsWith(type))?.target;
   const sheets: WorkbookSheet[] = [];
   let countsFrom1904 = false;
   readXml(part(file, main), {
@@ -43,15 +43,15 @@ export function openWorkbook(file: Buffer): Workbook {
       // Skip chart sheets.
       if (sheet === undefined || !sheet.type.endsWith("/worksheet")) return;
       if (sheets.length === SHEETS_MAX)
-        throw new ListError(`it has more than ${SHEETS_MAX} sheets: save the list as CSV`);
+        throw new ListError(`the workbook has more than ${SHEETS_MAX} sheets: save the list as CSV`);
       sheets.push({ name: decoded(title), isHidden: /hidden$/i.test(state), xml: () => part(file, sheet.target) });
     },
   });
   const [texts, styles] = [targetOf("/sharedStrings"), targetOf("/styles")];
   return {
     sheets,
-    texts: texts === undefined ? [] : textsIn(part(file, texts)),
-    formats: styles === undefined ? [] : formatsIn(part(file, styles), countsFrom1904),
+    texts: texts === undefined ? [] : readSharedStrings(part(file, texts)),
+    formats: styles === undefined ? [] : readFormats(part(file, styles), countsFrom1904),
   };
 }
 
@@ -61,21 +61,21 @@ function otherPackage(names: ReadonlySet<string>): string {
     : names.has("xl/workbook.bin")
       ? "a binary Excel workbook"
       : "a zip archive, not an Excel workbook";
-  return `it is ${kind}: save the list as xlsx or CSV`;
+  return `the file is ${kind}: save the list as xlsx or CSV`;
 }
 
 /** Unzips one file of the package. @throws Error if it is missing */
 function part(file: Buffer, name: string): Uint8Array {
-  const found = partIfAny(file, name);
+  const found = findPart(file, name);
   if (found === undefined) throw new Error(`${name} is missing`);
   return found;
 }
 
-function partIfAny(file: Buffer, wanted: string): Uint8Array | undefined {
+function findPart(file: Buffer, wanted: string): Uint8Array | undefined {
   const filter = ({ name, originalSize }: UnzipFileInfo) => {
     if (name !== wanted) return false;
     if (originalSize <= PART_BYTES_MAX) return true;
-    throw new ListError("it unpacks to more than 512 MB: save the list as CSV");
+    throw new ListError("the workbook is larger than 512 MB uncompressed: save the list as CSV");
   };
   return unzipSync(file, { filter })[wanted];
 }
@@ -91,7 +91,7 @@ interface Relation {
 function readRelations(file: Buffer, source: string): readonly Relation[] {
   const folder = source.slice(0, source.lastIndexOf("/") + 1);
   const name = `${folder}_rels/${source.slice(folder.length)}.rels`;
-  const xml = partIfAny(file, name);
+  const xml = findPart(file, name);
   const relations: Relation[] = [];
   if (xml === undefined) return relations;
   readXml(xml, {
@@ -105,7 +105,7 @@ function readRelations(file: Buffer, source: string): readonly Relation[] {
   return relations;
 }
 
-function textsIn(xml: Uint8Array): readonly string[] {
+function readSharedStrings(xml: Uint8Array): readonly string[] {
   const texts: string[] = [];
   const text = new CellText();
   readXml(xml, {
@@ -147,7 +147,7 @@ export class CellText {
   }
 }
 
-function formatsIn(xml: Uint8Array, countsFrom1904: boolean): readonly (CellFormat | undefined)[] {
+function readFormats(xml: Uint8Array, countsFrom1904: boolean): readonly (CellFormat | undefined)[] {
   const codes = new Map<number, string>();
   const formats: (CellFormat | undefined)[] = [];
   let isOfCells = false;
@@ -203,7 +203,7 @@ export function readXml(xml: Uint8Array, { open, close, text, isDone }: XmlVisit
     parser.write(decoder.decode(xml.subarray(from, from + CHUNK_BYTES), { stream: true }));
     if (isDone?.() === true) return;
     silentChunks += 1;
-    if (silentChunks > SILENT_CHUNKS_MAX) throw new Error("an element has no end");
+    if (silentChunks > SILENT_CHUNKS_MAX) throw new Error("unterminated XML element");
   }
   parser.end();
 }

@@ -12,7 +12,7 @@ export function sheetRows(file: Buffer): readonly Sheet[] {
   return workbook.sheets.map(({ name, isHidden, xml }) => ({
     name,
     isHidden,
-    each: (visit, most = ROWS_MAX) => withListErrors(() => eachRow(xml(), workbook, visit, most)),
+    each: (visit, limit = ROWS_MAX) => withListErrors(() => eachRow(xml(), workbook, visit, limit)),
   }));
 }
 
@@ -24,7 +24,7 @@ interface OpenCell {
   formula: string;
 }
 
-function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow, most: number): void {
+function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow, limit: number): void {
   const text = new CellText();
   let line = 0;
   let rows = 0;
@@ -57,26 +57,26 @@ function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow,
       if (name === inside) inside = "";
       else if (name === "c" && cell !== undefined) {
         const shown = (cell.type === "inlineStr" ? text.value : displayedText(cell, texts)).trim();
-        if (shown !== "") enterCell(cells, cell.column, shown, line);
+        if (shown !== "") setCell(cells, cell.column, shown, line);
         cell = undefined;
-      } else if (name === "row" && cells.length > 0 && rows < most) {
+      } else if (name === "row" && cells.length > 0 && rows < limit) {
         visit(cells, line);
         rows += 1;
       }
     },
-    isDone: () => rows >= most,
+    isDone: () => rows >= limit,
   });
 }
 
-function enterCell(cells: string[], column: number, shown: string, line: number): void {
-  if (column >= COLUMNS_MAX) throw new ListError(`it has more than ${COLUMNS_MAX} columns`, line);
+function setCell(cells: string[], column: number, shown: string, line: number): void {
+  if (column >= COLUMNS_MAX) throw new ListError(`the file has more than ${COLUMNS_MAX} columns`, line);
   while (cells.length <= column) cells.push("");
   cells[column] = shown;
 }
 
 /** The zero-based column of a cell reference: 27 for "AB12". */
-function columnIndex(place: string): number | undefined {
-  const [letters] = /^[A-Z]{1,3}/.exec(place) ?? [];
+function columnIndex(reference: string): number | undefined {
+  const [letters] = /^[A-Z]{1,3}/.exec(reference) ?? [];
   if (letters === undefined) return undefined;
   let column = 0;
   for (const letter of letters) column = column * 26 + letter.charCodeAt(0) - 64;
@@ -102,6 +102,8 @@ function withListErrors<Result>(read: () => Result): Result {
     return read();
   } catch (error) {
     if (error instanceof ListError) throw error;
-    throw new ListError(`it is a damaged Excel workbook (${(error as Error).message}): save it again, or as CSV`);
+    throw new ListError(
+      `the Excel workbook is corrupt (${(error as Error).message}): save it again, or export it as CSV`,
+    );
   }
 }

@@ -41,13 +41,13 @@ export function verifyAuditorFile(
   const expected = Number(first) > Number(last) ? "none" : `${first} to ${last}`;
   const present = records.length === 0 ? "none" : `${Object(records[0]).record} to ${Object(records.at(-1)).record}`;
   if (present !== expected || !Array.isArray(file["records"]))
-    add("missing", `the report needs the records ${expected}, but the file has ${present}`);
+    add("missing", `records needed by the report: ${expected}; records in the file: ${present}`);
   if (records.length > 0 && found.prefix !== prefix)
-    add("altered", `the records are of ${found.prefix}, not of ${prefix}`);
+    add("altered", `the records belong to ${found.prefix}, not ${prefix}`);
   if (figures.firstRecord === 0 && !found.isBeginningProven)
-    add("altered", "the checkpoint doesn't prove the records from before the chain");
+    add("altered", "the checkpoint doesn't cover the records that predate the hash chain");
   for (const detail of figures.end()) add("figure", detail);
-  // The lines of the records aren't lines of the file.
+  // The chain check's line numbers don't correspond to lines in this file.
   const inChain = found.faults.map((fault) => ({ ...fault, line: undefined }));
   return { ...found, prefix: String(prefix), faults: [...faults, ...inChain] };
 }

@@ -32,14 +32,14 @@ export class JournalCheck {
     if (!isJournalKey(key)) return;
     const links = linksIn(value);
     if (links === undefined) {
-      this.#fault(`${key} is no entry: it was altered`);
+      this.#fault(`${key} is not a valid journal entry: it was altered`);
       return;
     }
     const { index, previous, link } = links;
     if (previous !== this.#link) {
       const before = this.#last === undefined ? "the beginning" : `entry ${this.#last}`;
       this.#fault(
-        `entry ${index} does not follow ${before}: one of them was altered, or others were removed or put between them`,
+        `entry ${index} does not follow ${before}: one of them was altered, or entries between them were removed or inserted`,
       );
     }
     this.#entries++;
@@ -49,14 +49,14 @@ export class JournalCheck {
       if (checkpoint.record !== index) continue;
       this.#compared.add(checkpoint);
       if (checkpoint.link === link) this.#provenTo = index;
-      else this.#fault(`up to entry ${index} this is not what the checkpoint of ${checkpoint.time} was made of`);
+      else this.#fault(`the journal up to entry ${index} does not match the checkpoint of ${checkpoint.time}`);
     }
   }
 
   end(): JournalReport {
     for (const checkpoint of this.#checkpoints) {
       if (this.#compared.has(checkpoint)) continue;
-      this.#fault(`the checkpoint of ${checkpoint.time} was made at entry ${checkpoint.record}, which is not there`);
+      this.#fault(`the checkpoint of ${checkpoint.time} refers to entry ${checkpoint.record}, which is missing`);
     }
     return { entries: this.#entries, last: this.#last, provenTo: this.#provenTo, faults: this.#faults };
   }

@@ -25,7 +25,7 @@ export function readCheckpoints(text: string, trustedKey: string | undefined): r
   try {
     body = JSON.parse(text);
   } catch {
-    throw new CheckpointFault("it is no JSON: expected an answer of GET /checkpoints");
+    throw new CheckpointFault("invalid JSON: expected a response from GET /checkpoints");
   }
   return parseCheckpoints(body, trustedKey);
 }
@@ -34,18 +34,18 @@ export function readCheckpoints(text: string, trustedKey: string | undefined): r
 export function parseCheckpoints(body: unknown, trustedKey: string | undefined): readonly SignedCheckpoint[] {
   const { checkpoints: listed, journal, earlier } = Object(body) as Readonly<Record<string, unknown>>;
   const found: readonly unknown[] = Array.isArray(listed) ? [...listed, journal ?? []].flat() : [body];
-  const verified = [earlier ?? []].flat().map((one) => checked(Object(one), trustedKey));
-  return found.map((one) => {
-    const checkpoint = checked(Object(one), trustedKey);
+  const verified = [earlier ?? []].flat().map((one) => verifyCheckpoint(Object(one), trustedKey));
+  return found.map((match) => {
+    const checkpoint = verifyCheckpoint(Object(match), trustedKey);
     return { ...checkpoint, earlier: verified.find(({ prefix }) => prefix === checkpoint.prefix) };
   });
 }
 
-function checked(fields: Readonly<Record<string, unknown>>, trustedKey: string | undefined): SignedCheckpoint {
+function verifyCheckpoint(fields: Readonly<Record<string, unknown>>, trustedKey: string | undefined): SignedCheckpoint {
   const { record } = fields;
   const missing = TEXTS.find((name) => typeof fields[name] !== "string");
   if (missing !== undefined || typeof record !== "number") {
-    throw new CheckpointFault(`a checkpoint has no ${missing ?? "record"}: expected an answer of GET /checkpoints`);
+    throw new CheckpointFault(`a checkpoint has no ${missing ?? "record"}: expected a response from GET /checkpoints`);
   }
   const text = (name: (typeof TEXTS)[number]) => String(fields[name]);
   const checkpoint = {
@@ -56,12 +56,12 @@ function checked(fields: Readonly<Record<string, unknown>>, trustedKey: string |
     time: text("time"),
     publicKey: text("public_key"),
   };
-  const which = `the checkpoint of ${checkpoint.prefix || "the journal"} at ${record}`;
+  const label = `the checkpoint of ${checkpoint.prefix || "the journal"} at ${record}`;
   if (trustedKey !== undefined && checkpoint.publicKey !== trustedKey) {
-    throw new CheckpointFault(`${which} was signed with another key, ${checkpoint.publicKey}`);
+    throw new CheckpointFault(`${label} was signed with a different key: ${checkpoint.publicKey}`);
   }
   if (!isSigned(checkpointText(checkpoint), checkpoint.publicKey, text("signature"))) {
-    throw new CheckpointFault(`${which} is not what was signed: the signature does not fit`);
+    throw new CheckpointFault(`${label} has an invalid signature`);
   }
   return checkpoint;
 }

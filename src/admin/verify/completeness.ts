@@ -34,14 +34,14 @@ export class NumberAccounts {
     const { kind } = record;
     // A changed definition may skip ahead to avoid issuing a number twice.
     if (kind === "configured") this.#changes++;
-    if (kind === "reset") this.#passOver(this.#seriesOf(record), record, Number(record["new_value"]));
+    if (kind === "reset") this.#skipTo(this.#getSeries(record), record, Number(record["new_value"]));
     if (kind !== "reset" && record["skipped"] !== undefined && record["filled"] !== true) {
-      // An import skipped numbers that the old system never issued, or a draw the safety distance of a restore.
-      const last = rangesOf([record["skipped"]])[0]?.last;
-      if (last !== undefined) this.#passOver(this.#seriesOf(record), record, last);
+      // An import skipped numbers that the old system never issued, or a draw skipped a restore's safety distance.
+      const last = parseRanges([record["skipped"]])[0]?.last;
+      if (last !== undefined) this.#skipTo(this.#getSeries(record), record, last);
     }
     // A fill doesn't show where the counter stands, which matters if a partial export begins with one.
-    if (record["filled"] === true && this.#seriesOf(record).reached === undefined) return;
+    if (record["filled"] === true && this.#getSeries(record).reached === undefined) return;
     if (
       kind === "drawn" ||
       kind === "takenOver" ||
@@ -49,9 +49,9 @@ export class NumberAccounts {
       (kind === "confirmed" && record["drawn"] === true)
     ) {
       // Reused numbers lie below the fresh ones, and one range can join several reused pieces.
-      const highestReused = rangesOf(record["reused"]).at(-1)?.last ?? -1;
-      const fresh = rangesOf(record["ranges"]).filter(({ last }) => last > highestReused);
-      for (const range of fresh) this.#draw(this.#seriesOf(record), range, Number(record["step"] ?? 1));
+      const highestReused = parseRanges(record["reused"]).at(-1)?.last ?? -1;
+      const fresh = parseRanges(record["ranges"]).filter(({ last }) => last > highestReused);
+      for (const range of fresh) this.#draw(this.#getSeries(record), range, Number(record["step"] ?? 1));
     }
   }
 
@@ -61,7 +61,7 @@ export class NumberAccounts {
     );
   }
 
-  #seriesOf(record: ExportedRecord): Series {
+  #getSeries(record: ExportedRecord): Series {
     const [period, scopeKey] = [String(record["period"] ?? ""), String(record["scope_key"] ?? "")];
     const epoch = Number(record["epoch"] ?? 0);
     const key = JSON.stringify([period, scopeKey, epoch]);
@@ -80,8 +80,8 @@ export class NumberAccounts {
     return series;
   }
 
-  #passOver(series: Series, record: ExportedRecord, reached: number): void {
-    const skipped = rangesOf([record["skipped"]])[0];
+  #skipTo(series: Series, record: ExportedRecord, reached: number): void {
+    const skipped = parseRanges([record["skipped"]])[0];
     series.first ??= skipped?.first;
     series.reached = reached;
     series.changes = this.#changes;
@@ -100,7 +100,7 @@ export class NumberAccounts {
   }
 }
 
-function rangesOf(value: unknown): readonly NumberRange[] {
+function parseRanges(value: unknown): readonly NumberRange[] {
   const listed: readonly unknown[] = Array.isArray(value) ? value : [];
   return listed.flatMap((range) => {
     const { first_counter: first, last_counter: last } = Object(range);

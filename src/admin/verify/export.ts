@@ -71,15 +71,15 @@ export class ExportCheck {
   read(line: string): ExportedRecord | undefined {
     this.#line++;
     const { record: text, links } = withoutLinks(line);
-    const record = parsed(text);
+    const record = parseRecord(text);
     const number = record?.["record"];
     if (record === undefined || typeof number !== "number" || typeof record["prefix"] !== "string") {
-      this.#fault("altered", this.#line, "this is no record");
+      this.#fault("altered", this.#line, "this line is not a valid record");
       return undefined;
     }
     this.#prefix ||= record["prefix"];
     if (record["prefix"] !== this.#prefix) {
-      this.#fault("inserted", this.#line, `this is a record of ${record["prefix"]}, not of ${this.#prefix}`);
+      this.#fault("inserted", this.#line, `this record belongs to ${record["prefix"]}, not ${this.#prefix}`);
       return undefined;
     }
     if (number === 0) {
@@ -96,12 +96,12 @@ export class ExportCheck {
   end(): ExportReport {
     const [open] = this.#entry;
     if (open !== undefined)
-      this.#fault("missing", open.line, "records behind this one are missing: it is not whole without them");
+      this.#fault("missing", open.line, "the file is truncated: the records that follow this one are missing");
     const last = this.#next === undefined ? undefined : this.#next - 1;
     for (const checkpoint of this.#checkpoints) {
       if (checkpoint.prefix !== this.#prefix || this.#compared.has(checkpoint)) continue;
-      const reach = last === undefined ? "none" : `records ${this.#first} to ${last}`;
-      const detail = `the checkpoint of ${checkpoint.time} was made at record ${checkpoint.record}, where the file has no such record: it has ${reach}`;
+      const reach = last === undefined ? "no records" : `records ${this.#first} to ${last}`;
+      const detail = `the checkpoint of ${checkpoint.time} refers to record ${checkpoint.record}, but the file has ${reach}`;
       this.#fault("checkpoint", undefined, detail);
     }
     const { records: earlier } = this.#earlier;
@@ -123,7 +123,7 @@ export class ExportCheck {
   /** Reads a record from before the chain. All of those must precede the chain's first record. */
   #readEarlier(record: ExportedRecord, text: string): void {
     if (this.#next !== undefined || this.#entry.length > 0) {
-      this.#fault("inserted", this.#line, "this record is in no chain, though there was one when it was written");
+      this.#fault("inserted", this.#line, "this record has no hash link, although the chain had already started");
       return;
     }
     this.#followEarlier(record);
@@ -151,9 +151,9 @@ export class ExportCheck {
       if (prefix !== this.#prefix || known === undefined) continue;
       if (link === known.link) isProven = true;
       else if (records >= known.record || !this.#isPart) {
-        const those = `${known.record} records from before there were chains`;
-        const detail = `the checkpoint of ${time} knows ${those}; the file has ${records === known.record ? "others" : records}`;
-        this.#fault(kindOf(records - known.record), undefined, detail);
+        const those = `${known.record} records that predate the hash chain`;
+        const detail = `the checkpoint of ${time} covers ${those}; the file has ${records === known.record ? "different ones" : records}`;
+        this.#fault(faultKind(records - known.record), undefined, detail);
       }
     }
     return isProven;
@@ -165,26 +165,26 @@ export class ExportCheck {
     const [begin] = lines;
     const end = lines.at(-1);
     if (begin === undefined || end === undefined) return;
-    const places = lines.map((line) => this.#placeOf(line));
+    const positions = lines.map((line) => this.#checkOrder(line));
     // An inserted or moved record must not affect the checks of later ones.
-    if (places.includes("behind")) return;
-    const isInOrder = !places.includes("ahead");
+    if (positions.includes("behind")) return;
+    const isInOrder = !positions.includes("ahead");
     this.#records += lines.length;
     const text = lines.map((line) => `${line.text}\n`).join("");
     const isWhole = nextLink(previous, text) === link;
     const records = begin === end ? `record ${end.record}` : `one of the records from ${begin.record} to ${end.record}`;
-    if (isInOrder && !isWhole) this.#fault("altered", begin.line, `${records} is not what was written`);
+    if (isInOrder && !isWhole) this.#fault("altered", begin.line, `${records} does not match its hash`);
     else if (isInOrder && this.#link !== undefined && previous !== this.#link) {
       this.#fault("altered", begin.line, `${records} does not follow the previous record: one of them was rewritten`);
     } else if (isInOrder && previous === "" && begin.record !== 1) {
-      this.#fault("altered", begin.line, `${records} claims to be the first of all`);
+      this.#fault("altered", begin.line, `${records} wrongly claims to start the chain`);
     }
     this.#link = link;
     this.#compare(end, link);
   }
 
   /** Compares a record's number with the one that is expected next. */
-  #placeOf({ record, line }: Line): "next" | "ahead" | "behind" {
+  #checkOrder({ record, line }: Line): "next" | "ahead" | "behind" {
     const next = this.#next ?? (this.#isPart && this.#earlier.records === 0 ? record : 1);
     this.#first ??= record;
     if (record === next) {
@@ -200,14 +200,14 @@ export class ExportCheck {
     }
     const missed = this.#missing.find(({ first, last }) => first <= record && record <= last);
     if (missed === undefined) {
-      this.#fault("inserted", line, `record ${record} does not belong here, behind record ${next - 1}`);
+      this.#fault("inserted", line, `record ${record} is out of place after record ${next - 1}`);
       return "behind";
     }
     // The record was moved, so it no longer counts as missing.
-    const place = missed.fault === undefined ? -1 : this.#faults.indexOf(missed.fault);
-    if (place >= 0) this.#faults.splice(place, 1);
+    const index = missed.fault === undefined ? -1 : this.#faults.indexOf(missed.fault);
+    if (index >= 0) this.#faults.splice(index, 1);
     missed.fault = undefined;
-    this.#fault("moved", line, `record ${record} stands behind record ${next - 1}: the order was changed`);
+    this.#fault("moved", line, `record ${record} comes after record ${next - 1}: the records were reordered`);
     return "behind";
   }
 
@@ -217,7 +217,7 @@ export class ExportCheck {
       this.#compared.add(checkpoint);
       if (checkpoint.link === link) this.#provenTo = record;
       else {
-        const detail = `up to record ${record} this is not what the checkpoint of ${checkpoint.time} was made of`;
+        const detail = `the records up to ${record} do not match the checkpoint of ${checkpoint.time}`;
         this.#fault("checkpoint", line, detail);
       }
     }
@@ -230,12 +230,12 @@ export class ExportCheck {
   }
 }
 
-function kindOf(surplus: number): Fault["kind"] {
+function faultKind(surplus: number): Fault["kind"] {
   if (surplus === 0) return "altered";
   return surplus > 0 ? "inserted" : "missing";
 }
 
-function parsed(text: string): ExportedRecord | undefined {
+function parseRecord(text: string): ExportedRecord | undefined {
   try {
     const value: unknown = JSON.parse(text);
     return typeof value === "object" && value !== null ? (value as ExportedRecord) : undefined;

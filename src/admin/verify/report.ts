@@ -52,7 +52,7 @@ export class ReportCheck {
       const { prefix, record, time } = checkpoint;
       this.#faults.push(...differences({ prefix, record, time }, report, "", "its checkpoint says"));
       if (this.hasValidChecksum && !hasValidChecksum(report, checkpoint))
-        this.#faults.push("the report was edited: its signature doesn't fit");
+        this.#faults.push("the report was edited: its signature doesn't match");
     }
     this.#guard(() => this.#prepare(zone));
   }
@@ -60,7 +60,7 @@ export class ReportCheck {
   #prepare(zone: ZoneLookup): void {
     const report = this.#report;
     const [first, last] = [readDay(report, "first_day"), readDay(report, "last_day")];
-    if (first === undefined || last === undefined) throw new TypeError("first_day or last_day is no date");
+    if (first === undefined || last === undefined) throw new TypeError("first_day or last_day is not a valid date");
     const days = { first, last };
     if (this.hasValidChecksum) {
       this.#records = new PeriodRecords(new RecordDays(report["calendars"] as Calendar[]), days);
@@ -74,8 +74,8 @@ export class ReportCheck {
     // A fiscal year is named for the year in which it ends.
     const named = /^\d{4}$/.test(period) && dayText(last).startsWith(period) ? days : daysOfPeriod(definition, period);
     if (named?.first !== first || named.last !== last)
-      this.#faults.push(`period is ${period}, but the days are others`);
-    this.#faults.push(...differences({ is_over: dates.writtenOn(report) > last }, report, "", "its time says"));
+      this.#faults.push(`period is ${period}, but first_day and last_day don't match it`);
+    this.#faults.push(...differences({ is_over: dates.writtenOn(report) > last }, report, "", "its timestamp implies"));
     for (const entry of NUMBER_LISTS.flatMap((list) => entries(report[list]))) {
       for (const end of ["first_counter", "last_counter"]) this.#texts.set(textId(entry, entry[end]), {});
     }
@@ -134,7 +134,7 @@ export class ReportCheck {
     const counted = others.map((entry) => ({ count: this.#unsealed?.countOthers(entry) }));
     this.#faults.push(...differences(counted, others, "other_periods"));
     const count = (dated: string) =>
-      others.reduce((sum, one) => sum + (one["dated"] === dated ? Number(one["count"]) : 0), 0);
+      others.reduce((sum, entry) => sum + (entry["dated"] === dated ? Number(entry["count"]) : 0), 0);
     if (others.length < LISTED_MAX) {
       this.#faults.push(
         ...differences(otherPeriods, { earlier: count("earlier"), later: count("later") }, "other_periods"),
@@ -190,11 +190,11 @@ function entries(list: unknown): readonly SavedReport[] {
 function inOrder(list: readonly SavedReport[]): readonly SavedReport[] {
   const key = (one: SavedReport) =>
     JSON.stringify(["period", "scope_key", "first_counter", "last_counter", "record"].map((field) => one[field]));
-  return list.toSorted((one, other) => (key(one) < key(other) ? -1 : Number(key(one) > key(other))));
+  return list.toSorted((a, b) => (key(a) < key(b) ? -1 : Number(key(a) > key(b))));
 }
 
 /** Compares every value of `expected` with the saved one. Other fields of `saved` are ignored. */
-function differences(expected: unknown, saved: unknown, path = "", source = "the records give"): readonly string[] {
+function differences(expected: unknown, saved: unknown, path = "", source = "the records show"): readonly string[] {
   if (typeof expected !== "object" || expected === null || typeof saved !== "object" || saved === null) {
     return expected === saved
       ? []
@@ -262,7 +262,7 @@ class UnsealedRules {
     return counts.find((count) => count === entry["count"]) ?? counts[0] ?? 0;
   }
 
-  /** Adds what was skipped between the previous number and the last. What follows is added if it was skipped in time, or the counter ends. */
+  /** Adds the numbers skipped up to the period's last one. Later ones count if they were skipped during the period, or if the counter resets after it. */
   withSkipped(all: readonly PeriodSeries[]): readonly PeriodSeries[] {
     const skipped = this.#skipped();
     const nextPeriod = periodOf(civilFromDays(this.#days.last + 1), this.#rule());
@@ -273,7 +273,7 @@ class UnsealedRules {
         if (first < last) return first > previous;
         return first <= next && (this.#dates.writtenOn(cause) <= this.#days.last || nextPeriod !== name.period);
       });
-      return { name, ranges: [...ranges, ...own].sort((one, other) => one.first - other.first) };
+      return { name, ranges: [...ranges, ...own].sort((a, b) => a.first - b.first) };
     });
   }
 

@@ -52,7 +52,7 @@ export async function waitForMembers(
 /** @throws CommandFailure if no node answers and one rejects the key, since waiting wouldn't help */
 function clusterViews(reports: readonly NodeReport[]): readonly Cluster[] {
   const views = reports.flatMap(({ cluster }) => cluster ?? []);
-  const refusal = reports.find(({ failure }) => /^it answers 40[13]/.test(failure));
+  const refusal = reports.find(({ failure }) => /^it returned HTTP 40[13]/.test(failure));
   if (views.length === 0 && refusal !== undefined) throw new CommandFailure(exitCode.forbidden, failureOf(refusal));
   return views;
 }

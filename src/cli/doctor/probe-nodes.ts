@@ -70,19 +70,19 @@ export async function probeNodes(
 
 async function probe(
   origin: URL,
-  isFound: boolean,
+  isDiscovered: boolean,
   ask: (origin: URL, path: string) => Promise<Reply>,
 ): Promise<NodeReport> {
-  const nothing = { address: origin.host, cluster: undefined, health: undefined, metrics: "", isFound };
+  const nothing = { address: origin.host, cluster: undefined, health: undefined, metrics: "", isDiscovered };
   try {
     const cluster = await ask(origin, "/api/v1/cluster");
     const [health, metrics] = await Promise.all([ask(origin, "/health"), ask(origin, "/metrics")]);
-    const read = metrics.status === 200 ? { metrics: metrics.text } : { metricsRefusal: metrics.status };
+    const read = metrics.status === 200 ? { metrics: metrics.text } : { metricsErrorStatus: metrics.status };
     const about = { ...nothing, health: parseJson<NodeReport["health"]>(health.text), ...read };
     const body = parseJson<Cluster & { readonly detail?: string }>(cluster.text);
     if (cluster.status === 200 && Array.isArray(body?.nodes)) return { ...about, cluster: body, failure: "" };
     const detail = body?.detail ?? "not a response from Folio";
-    return { ...about, failure: `it answers ${cluster.status}: ${detail}` };
+    return { ...about, failure: `it returned HTTP ${cluster.status}: ${detail}` };
   } catch (error) {
     const { cause, message } = error as Error;
     return { ...nothing, failure: cause instanceof Error && cause.message !== "" ? cause.message : message };

@@ -63,13 +63,19 @@ function toReader(connection: Connection): Reader {
 }
 
 async function probe(connection: Connection, base: string): Promise<NodeReport> {
-  // isFound keeps a dead node from being reported twice, since the others report it.
-  const nothing = { address: new URL(base).host, cluster: undefined, health: undefined, metrics: "", isFound: true };
+  // isDiscovered keeps a dead node from being reported twice, since the others report it.
+  const nothing = {
+    address: new URL(base).host,
+    cluster: undefined,
+    health: undefined,
+    metrics: "",
+    isDiscovered: true,
+  };
   try {
     const [cluster, health, metrics] = await Promise.all(
       ["api/v1/cluster", "health", "metrics"].map((path) => connection.fetchFrom(base, path)),
     );
-    if (cluster?.ok !== true) return { ...nothing, failure: `it answers ${cluster?.status}` };
+    if (cluster?.ok !== true) return { ...nothing, failure: `it returned HTTP ${cluster?.status}` };
     const readings = { health: await health?.json(), metrics: metrics?.ok === true ? await metrics.text() : "" };
     return { ...nothing, ...readings, cluster: await cluster.json(), failure: "" };
   } catch (error) {

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { snippetsOf } from "../../admin/snippets.js";
+import { buildSnippets } from "../../admin/snippets.js";
 import { useShared } from "../state.js";
 
 /** The draw call, for a developer to copy. */
@@ -7,7 +7,7 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
   const { cluster, connection, showToast } = useShared();
   const [language, setLanguage] = useState("curl");
   const grpcAddresses = (cluster?.nodes ?? []).map((node) => node.grpc_address).filter((address) => address !== "");
-  const snippets = snippetsOf({ bases: [...connection.bases].sort(), grpcAddresses, prefix, scope });
+  const snippets = buildSnippets({ bases: [...connection.bases].sort(), grpcAddresses, prefix, scope });
   const text = snippets.find((one) => one.language === language)?.text ?? "";
   const copy = async (): Promise<void> => {
     try {

@@ -1,7 +1,7 @@
 import { plainName } from "../../admin/number-lists/column-names.js";
 import { numberRepairer } from "../../admin/number-lists/number-text.js";
 import { encodingHint } from "../../admin/spreadsheet/encoding.js";
-import { ListError, placeIn } from "../../admin/spreadsheet/errors.js";
+import { ListError, lineInSheet } from "../../admin/spreadsheet/errors.js";
 import { openSheets } from "../../admin/spreadsheet/open-sheets.js";
 import { type Line, type Row, type Sheet, textsIn } from "../../admin/spreadsheet/rows.js";
 import {
@@ -55,7 +55,7 @@ export async function readProductList(file: Buffer, options: ListReading = {}): 
   const lines = new Map<string, Line>();
   const products = lists.flatMap(({ sheet, columns }) =>
     productsIn(sheet, columns).map(({ line, product }) => {
-      const place = lists.length > 1 ? placeIn(sheet.name, line) : line;
+      const place = lists.length > 1 ? lineInSheet(sheet.name, line) : line;
       const { product_id: id } = product;
       const other = lines.get(id);
       if (other !== undefined) throw new ListError(`${id} stands in line ${other}, too: keep one of them`, place);

@@ -40,10 +40,10 @@ t.test("neither a name nor a sign before the digits rules out a column of number
     "Customer no.,Job / 71,30 / 72,31",
   ]) {
     const { asked, numbers } = await read(DIGITS, rows, [rows.slice(0, 3)]);
-    t.strictSame({ asked, numbers }, { asked: ["Which column holds the numbers?"], numbers: "71, 72" }, rows);
+    t.strictSame({ asked, numbers }, { asked: ["Which column contains the numbers?"], numbers: "71, 72" }, rows);
   }
   for (const rows of ["Doc,Job / RE-71,30 / RE-72,31", "Paper,Job / Rg 71,30 / Rg 72,31"]) {
-    await t.rejects(read(DIGITS, rows), /several columns may hold the numbers/, rows);
+    await t.rejects(read(DIGITS, rows), /several columns could contain the numbers/, rows);
   }
   await t.rejects(read(LETTERED, "Own,Job / #R-71,R-30 / #R-72,R-31"), /several columns/);
 });
@@ -73,7 +73,7 @@ t.test("an unusual id doesn't drop a column of documents", async (t) => {
     ["Vorgang", "_x7Kp+Q2w=", "-9LmZ3aa4="],
   ] as const) {
     const { asked, numbers } = await read(LETTERED, `Invoice,${name} / R-1,${first} / R-2,${second}`, [name]);
-    const expected = { asked: ["Which column holds the documents?"], numbers: `R-1 ${first}, R-2 ${second}` };
+    const expected = { asked: ["Which column contains the documents?"], numbers: `R-1 ${first}, R-2 ${second}` };
     t.strictSame({ asked, numbers }, expected, first);
   }
   t.equal((await read(LETTERED, "Invoice,Who / R-1,Smith / R-2,Jones")).numbers, "R-1, R-2", "names are no ids");
@@ -91,7 +91,7 @@ t.test("a column isn't taken for the documents just because it alone has UUIDs",
       t.equal((await read(LETTERED, rows, [name], true)).numbers, `R-1 ${ids[0]}, R-2 ${ids[1]}`, rows);
       const { numbers, preview } = await read(LETTERED, rows, ["None"]);
       t.equal(numbers, "R-1, R-2", `${rows}, while no draw names a document`);
-      if (customer !== "c") t.match(preview, new RegExp(`--document-column can choose ${name}, ${customer}`));
+      if (customer !== "c") t.match(preview, new RegExp(`use --document-column to select ${name}, ${customer}`));
     }
   }
 });
@@ -120,7 +120,7 @@ t.test("the preview names columns that may hold dates or a second series", async
     ["2025-01-01", "open", "open"],
   ]) {
     const rows = `Invoice,Kelt / ${cells.map((cell, index) => `R-${index + 1},${cell}`).join(" / ")}`;
-    t.match((await read(LETTERED, rows)).preview, "dates: no column; --date-column can choose Kelt", rows);
+    t.match((await read(LETTERED, rows)).preview, "dates: no column; use --date-column to select Kelt", rows);
   }
   const series = (a: string, b: string) => `Invoice no.,Book / 1,${a} / 2,${a} / 501,${b} / 502,${b}`;
   t.equal((await read(DIGITS, series("a", "b"), ["Book is a"])).numbers, "1, 2");

@@ -66,11 +66,11 @@ t.test("columns are detected by their names in several languages, and by their c
   t.same(summary(await placed(INV, twice, { named: { number: "Storno zu" } })), ["INV2025-0001"]);
   t.match(
     await errorMessage(INV, twice, { named: { number: "Beleg" } }),
-    /no column Beleg; it has the columns Rechnung, Storno zu/,
+    /column Beleg not found; the columns are Rechnung, Storno zu/,
   );
   t.match(
     await errorMessage(INV, "Name,Stadt\nEva,Ulm\n"),
-    /no column holds numbers such as INV2025-0001.*--number-column/,
+    /no column contains numbers like INV2025-0001.*--number-column/,
   );
 });
 
@@ -82,7 +82,7 @@ t.test("full numbers are built from the counter, date and site columns", async (
     "DN-MUC-2025-0001",
     "DN-SIN-2025-0003",
   ]);
-  t.match(await errorMessage(DN, "Counter;Site\n1;SIN\n"), /need a date each.*--date-column/);
+  t.match(await errorMessage(DN, "Counter;Site\n1;SIN\n"), /needs a date.*--date-column/);
   const { misfits } = await placed(DN, "Counter;Site;Date\n1;;2025-01-01\n1.25;SIN;2025-01-01\n");
   t.match(misfits, [
     { line: 2, reason: /the site is missing/ },
@@ -111,15 +111,15 @@ t.test("the date order is inferred from the whole column, or else the user is as
   const ambiguous = list("01/02/2025", "03/04/2025");
   t.match(
     await errorMessage(daily, ambiguous),
-    /line 2: "01\/02\/2025" may be two days.*--date-order dmy \(2025-02-01\) or --date-order mdy/,
+    /line 2: "01\/02\/2025" is an ambiguous date.*--date-order dmy \(2025-02-01\) or --date-order mdy/,
   );
   t.same(await days(ambiguous, { dateOrder: "mdy" }), ["2025-01-02", "2025-03-04"]);
   t.match(
     await errorMessage(daily, list("13/02/2025", "02/13/2025")),
-    /different orders: line 3 has "02\/13\/2025", and line 2 "13\/02\/2025"/,
+    /month-first formats: line 3 has "02\/13\/2025", and line 2 has "13\/02\/2025"/,
   );
-  t.match(await errorMessage(daily, list("31.02.2025")), /line 2: "31.02.2025" is not a date/);
-  t.match(await errorMessage(daily, list("45992")), /line 2: "45992" is how a spreadsheet counts days/);
+  t.match(await errorMessage(daily, list("31.02.2025")), /line 2: "31.02.2025" is not a valid date/);
+  t.match(await errorMessage(daily, list("45992")), /line 2: "45992" looks like a spreadsheet's serial date/);
 });
 
 t.test("errors explain how a spreadsheet mangled a number", async (t) => {
@@ -130,36 +130,38 @@ t.test("errors explain how a spreadsheet mangled a number", async (t) => {
     return misfits.map(({ line, reason }) => `${line}: ${reason}`);
   };
   t.match(await reasons(plain, "000000000001", "1,23E+11", "1.23457E+11", "42", "00x"), [
-    /^3: a spreadsheet shortened it/,
-    /^4: a spreadsheet shortened it/,
-    /^6: it does not fit the format/,
+    /^3: a spreadsheet converted it to scientific notation/,
+    /^4: a spreadsheet converted it to scientific notation/,
+    /^6: does not match the sequence's format/,
   ]);
   t.match(await reasons(hyphens, "3-25", "03. Dez", "12. Mrz", "Dec-03", "2025-12-03"), [
-    /^3: a spreadsheet took it for a date/,
+    /^3: a spreadsheet converted it to a date/,
     /^4: .*date/,
     /^5: .*date/,
     /^6: .*date/,
   ]);
   const digits = workbook({ List: [["Number"], [1234567890123456]] });
-  t.match((await placed({ ...plain, template: "{SEQ:16}" }, digits)).misfits, [{ line: 2, reason: /shortened it/ }]);
+  t.match((await placed({ ...plain, template: "{SEQ:16}" }, digits)).misfits, [
+    { line: 2, reason: /scientific notation/ },
+  ]);
 });
 
 t.test("the error for a file that isn't a list says what kind of file it is", async (t) => {
   for (const [file, message] of [
-    ["", /it is empty/],
-    [Buffer.from([0xd0, 0xcf, 0x11, 0xe0, 0, 0]), /a workbook of Excel 97 to 2003, or one with a password/],
-    ["%PDF-1.7", /a PDF file/],
-    ["<html><table><tr><td>INV2025-0001", /a web page or XML/],
+    ["", /no rows found/],
+    [Buffer.from([0xd0, 0xcf, 0x11, 0xe0, 0, 0]), /an Excel 97-2003 or password-protected workbook/],
+    ["%PDF-1.7", /is a PDF/],
+    ["<html><table><tr><td>INV2025-0001", /is HTML or XML/],
     [Buffer.from([1, 0, 0, 0, 5, 0, 0, 0]), /null bytes, so it isn't text: expected CSV, xlsx or NDJSON/],
-    [workbook({ List: [["Number"]] }).subarray(0, 700), /a damaged Excel workbook/],
-    ['{"full_number":"INV2025-0001"}\n{', /line 2: expected one JSON object a line/],
-    ['Number,Note\nINV2025-0001,"open\nINV2025-0002,x\n', /a quote in or before this line is never closed/],
-    [Buffer.concat([Buffer.from(LIST), Buffer.from([0xe9, 10])]), /line 4: it is UTF-8 except for a character/],
+    [workbook({ List: [["Number"]] }).subarray(0, 700), /Excel workbook is corrupt/],
+    ['{"full_number":"INV2025-0001"}\n{', /line 2: expected one JSON object per line/],
+    ['Number,Note\nINV2025-0001,"open\nINV2025-0002,x\n', /unclosed quote on or before this line/],
+    [Buffer.concat([Buffer.from(LIST), Buffer.from([0xe9, 10])]), /line 4: invalid UTF-8 on this line/],
   ] as const) {
     t.match(await errorMessage(INV, file as string), message);
   }
-  t.match(await errorMessage(INV, LIST, { encoding: "latein" }), /latein is not an encoding/);
-  t.match(await errorMessage(INV, LIST, { separator: "--" }), /-- is not a separator/);
+  t.match(await errorMessage(INV, LIST, { encoding: "latein" }), /latein is not a known encoding/);
+  t.match(await errorMessage(INV, LIST, { separator: "--" }), /-- is not a valid separator/);
   t.match(await errorMessage(INV, workbook({ List: [["Number"]] }), { sheets: ["Other"] }), /Other.*List/);
 });
 

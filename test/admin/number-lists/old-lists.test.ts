@@ -36,7 +36,7 @@ t.test("all sheets with the list are read, however the program writes them", asy
   t.same(summary(await placed(INV, workbook(year), { sheets: ["feb"] })), ["INV2025-0002 b", "INV2025-0003 c"]);
   t.match(
     await errorMessage(INV, workbook(year), { sheets: ["Apr"] }),
-    /no sheet Apr; it has Notes, Jan, Feb, Mar, Printed/,
+    /sheet Apr not found; the sheets are Notes, Jan, Feb, Mar, Printed/,
   );
 });
 
@@ -88,8 +88,8 @@ t.test("the column's name decides where several may hold the numbers", async (t)
     /several columns.*Id \(1, 2\) and Order Number \(1001, 1002\).*--number-column/,
   );
   t.match(await errorMessage(SEQ, "1001,Birch,120\n1002,Ostra,60"), /column 1 \(1001, 1002\) and column 3 \(120, 60\)/);
-  t.match(await errorMessage(INV, "Invoice no,Order\n,order-1"), /no column holds numbers.*Invoice no, Order/);
-  t.match(await errorMessage(SEQ, "Date,Amount\n2025-01-02,120"), /no column holds numbers.*Date, Amount/);
+  t.match(await errorMessage(INV, "Invoice no,Order\n,order-1"), /no column contains numbers.*Invoice no, Order/);
+  t.match(await errorMessage(SEQ, "Date,Amount\n2025-01-02,120"), /no column contains numbers.*Date, Amount/);
   const four = await placed(digits("{SEQ:4}"), "Invoice no,Amount\n17,1200\n18,1350");
   t.same(summary(four), ["0017", "0018"], "an amount that fits is no invoice");
   t.match(four, { columns: { number: "Invoice no" }, examples: { number: ["17", "18"] } });
@@ -111,7 +111,7 @@ t.test("a row with a first and a last number expands to the whole range", async 
   const body = '{"full_number":"INV2025-0001","count":3}\n{"full_number":"INV2025-0009"}';
   t.equal((await placed(INV, body)).numbers.length, 4, "as calls that import take it");
   const { misfits } = await placed(INV, "From,To\nINV2025-0003,INV2025-0001\nINV2025-0001,INV2026-0002");
-  t.match(misfits, [{ reason: /INV2025-0001 does not follow/ }, { reason: /INV2026-0002 does not follow/ }]);
+  t.match(misfits, [{ reason: /INV2025-0001 does not come after/ }, { reason: /INV2026-0002 does not come after/ }]);
 });
 
 t.test("Folio's own exports yield every number, including batched, reserved and reused ones", async (t) => {
@@ -143,7 +143,7 @@ t.test("an export of several sequences names the sequence of each foreign row", 
   const reserved = { ...record, kind: "reserved", prefix: "CN" };
   const list = await placed(INV, JSON.stringify([drawn, reserved]));
   t.same(summary(list), ["INV2025-0001", "INV2025-0002"]);
-  t.match(list.misfits, [{ line: 2, reason: "it is one of CN" }]);
+  t.match(list.misfits, [{ line: 2, reason: "the row belongs to sequence CN" }]);
 });
 
 t.test("numbers reformatted by a spreadsheet are accepted if they are unambiguous", async (t) => {
@@ -161,7 +161,7 @@ t.test("numbers reformatted by a spreadsheet are accepted if they are unambiguou
     t.same(summary(await placed(SEQ7, `Receipt No,Amount\n${text},10.00`)), [number], text);
   }
   t.same(summary(await placed(SEQ, "No\n999\n1.000\n1.001")), ["999", "1000", "1001"]);
-  t.match((await placed(SEQ, "No\n1.000")).misfits, [{ reason: /one or a thousand/ }]);
+  t.match((await placed(SEQ, "No\n1.000")).misfits, [{ reason: /decimals or thousands/ }]);
   t.match((await placed(INV, "Invoice no,Date\n17,2025-01-02")).misfits, [{ reason: /--counter-column/ }]);
   const years = { ...INV, template: "{YYYY}{SEQ:4}" };
   t.match((await placed(years, "Invoice\n20250001\n250002")).misfits, [{ text: "250002" }], "no year 25");
@@ -204,5 +204,5 @@ t.test("workbooks are streamed, and one that unpacks to gigabytes is rejected", 
   for (let at = file.indexOf("PK\x01\x02"); at !== -1; at = file.indexOf("PK\x01\x02", at + 4)) {
     file.writeUInt32LE(0x7fffffff, at + 24);
   }
-  t.match(await errorMessage(INV, file), /damaged Excel workbook/);
+  t.match(await errorMessage(INV, file), /Excel workbook is corrupt/);
 });

@@ -70,7 +70,7 @@ t.test("the file that `folio close` saves", async (t) => {
       stdout: /The figures for November 2026 match the records. Count: 5 /,
     });
     t.notMatch(text, "SECRET");
-    t.match(await verifyEdited(text, "--key", "other"), { code: 4, stdout: /another key/ });
+    t.match(await verifyEdited(text, "--key", "other"), { code: 4, stdout: /a different key/ });
   });
 
   await t.test("fails on any edit", async (t) => {
@@ -86,7 +86,7 @@ t.test("the file that `folio close` saves", async (t) => {
     );
     t.match(await verifyEdited(JSON.stringify({ ...file, total: 2, gaps: [] })), {
       code: 4,
-      stdout: /total is 2, but the records give 5.*gaps has 0 entries/s,
+      stdout: /total is 2, but the records show 5.*gaps has 0 entries/s,
     });
     t.match(await verifyEdited(text.replace('"total"', '"total": 2, "total"')), { code: 4, stdout: /appears twice/ });
     t.match(await verifyEdited(text.slice(0, -9)), { code: 4, stderr: /cut off/ });

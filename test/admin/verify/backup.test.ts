@@ -26,11 +26,11 @@ t.test("verify detects an altered, removed, added or moved journal entry", async
   altered[altered.length - 1] = (altered.at(-1) ?? 0) ^ 1;
   t.match(check([one, two, { ...three, value: altered }, four, five, six]).faults, [/entry 4 does not follow entry 3/]);
   const broken = check([one, two, { ...three, value: Buffer.from("no block") }, four, five, six]);
-  t.match(broken.faults, [/^j\/0+3 is no entry/, /entry 4 does not follow entry 2/]);
+  t.match(broken.faults, [/^j\/0+3 is not a valid journal entry/, /entry 4 does not follow entry 2/]);
   t.match(check([one, two, four, five, six]).faults, [/entry 4 does not follow entry 2/]);
   t.match(check([one, two, three, three, four, five, six]).faults, [/entry 3 does not follow entry 3/]);
   t.match(check([one, three, two, four, five, six]).faults, [/entry 3/, /entry 2/, /entry 4/]);
-  t.match(check([one, two, three, four]).faults, [/at entry 5, which is not there/]);
+  t.match(check([one, two, three, four]).faults, [/to entry 5, which is missing/]);
 });
 
 interface Row {

@@ -31,7 +31,7 @@ t.test("a node signs the checkpoints that its backup and exports are verified ag
   const part = await folio(["verify", exported, "--checkpoint", kept, "--key", key, "-o", "json"]);
   t.match(JSON.parse(part.stdout), { valid: true, last_record: 4, proven_to_record: 3 });
   const other = await folio(["verify", exported, "--checkpoint", kept, "--key", "another"]);
-  t.match(other, { code: 2, stderr: /signed with another key/ });
+  t.match(other, { code: 2, stderr: /signed with a different key/ });
 
   const file = join(dataDir, "checkpoint-key.pem");
   t.equal((await stat(file)).mode & 0o777, 0o600);

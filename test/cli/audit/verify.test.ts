@@ -76,5 +76,5 @@ t.test("an export is verified offline, and each way to tamper with it is found",
   t.match(await tampered(older, one, two, three, four, five), { valid: true, records_without_proof: 1 });
 
   await writeFile(kept, checkpoints.stdout.replace('"record": 5', '"record": 4'));
-  t.match(await verify(file), { code: 2, stderr: /the signature does not fit/ });
+  t.match(await verify(file), { code: 2, stderr: /has an invalid signature/ });
 });

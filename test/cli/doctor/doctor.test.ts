@@ -37,7 +37,7 @@ const well = {
 
 function look(fields: object | undefined, rest: Partial<NodeReport> = {}): NodeReport {
   const cluster = fields as NodeReport["cluster"];
-  return { address: "10.0.0.1:8080", cluster, health: {}, metrics: "", failure: "", isFound: false, ...rest };
+  return { address: "10.0.0.1:8080", cluster, health: {}, metrics: "", failure: "", isDiscovered: false, ...rest };
 }
 
 const problems = (looks: readonly NodeReport[]) =>
@@ -49,20 +49,26 @@ t.test("doctor finds no faults in a healthy cluster", async (t) => {
 
 t.test("each fault is named once, with what to do", async (t) => {
   const faults: readonly (readonly [NodeReport | readonly NodeReport[], RegExp])[] = [
-    [look({ ...well, healthy: false, nodes: [member(1), member(2)] }), /^the cluster: no majority is in touch/],
+    [
+      look({ ...well, healthy: false, nodes: [member(1), member(2)] }),
+      /^the cluster: a majority of nodes is unreachable/,
+    ],
     [
       look({ ...well, ready: false, reason: "No leader is known." }),
-      /^node 1 .*: does not serve: No leader is known\.$/,
+      /^node 1 .*: is not serving requests: No leader is known\.$/,
     ],
     [look(well, { health: { warning: "The clock is ahead." } }), /^node 1 .*: The clock is ahead\.$/],
     [
       look({ ...well, nodes: [member(1), member(2), member(3, { lag: 20_000 })] }),
       /^node 3 .*is 20000 log entries behind/,
     ],
-    [look({ ...well, nodes: [member(1), member(2)] }), /^the cluster: with 2 voters, no node may fail$/],
+    [
+      look({ ...well, nodes: [member(1), member(2)] }),
+      /^the cluster: with 2 voters, no node failure can be tolerated$/,
+    ],
     [
       look({ ...well, nodes: [1, 2, 3, 4].map((id) => member(id)) }),
-      /^the cluster: with 4 voters, no more nodes may fail than with 3$/,
+      /^the cluster: with 4 voters, fault tolerance is no better than with 3$/,
     ],
     [
       look({ ...well, nodes: [member(1), member(2), member(3, { address: "10.0.0.2:7071" })] }),
@@ -70,27 +76,27 @@ t.test("each fault is named once, with what to do", async (t) => {
     ],
     [
       look({ ...well, nodes: [member(1), member(2), member(3, { version: "1.1.0" })] }),
-      /versions 1\.0\.0 and 1\.1\.0$/,
+      /versions: 1\.0\.0 and 1\.1\.0$/,
     ],
     [look({ ...well, last_backup: null, archive: { lag_seconds: 90, problem: "" } }), /archive is 90 s behind/],
     [look({ ...well, archive: { lag_seconds: 1, problem: "The archive is full." } }), /The archive is full/],
-    [look({ ...well, last_backup: null }), /^the cluster: no backup was ever made/],
+    [look({ ...well, last_backup: null }), /^the cluster: no backup has been taken/],
     [look({ ...well, last_backup: { time: new Date(NOW - 5 * DAY_MS).toISOString() } }), /backup is 5 days old$/],
-    [look(well, { metrics: 'raft_state_divergence_total{what="rows"} 1' }), /data and another node's differ$/],
+    [look(well, { metrics: 'raft_state_divergence_total{what="rows"} 1' }), /data differs from another node's$/],
     [
       look(well, { metrics: `tls_certificate_expiry_timestamp_seconds{to="peers"} ${NOW / 1000 + 200_000}` }),
-      /shows to peers expires in 2 days$/,
+      /certificate for peers expires in 2 days$/,
     ],
-    [look(well, { metrics: "cluster_time_ahead_seconds 60" }), /60 s ahead of its clock$/],
+    [look(well, { metrics: "cluster_time_ahead_seconds 60" }), /60 s ahead of this node's clock$/],
     [
       look(well, { metrics: "storage_disk_size_bytes 1e12\nstorage_disk_free_bytes 5e10" }),
-      /^node 1 .*: the disk with its data has 47683 MiB free$/,
+      /^node 1 .*: its data disk has only 47683 MiB free$/,
     ],
     [look(well, { metrics: 'sequence_range_used_ratio{prefix="CL"} 0.95' }), /^sequence CL: 95 % of the numbers/],
     [look(well, { metrics: "idempotency_keys 81\nidempotency_keys_max 100" }), /81 of 100 idempotency keys/],
-    [look(well, { metricsRefusal: 401 }), /^node 1 .*: its metrics couldn't be read: it answers 401$/],
-    [look(well, { metricsRefusal: 502 }), /^node 1 .*: its metrics couldn't be read: it answers 502$/],
-    [[look(well), look({ ...well, cluster_id: "d" })], /^the cluster: the nodes that answer belong to 2 clusters$/],
+    [look(well, { metricsErrorStatus: 401 }), /^node 1 .*: could not read its metrics: HTTP 401$/],
+    [look(well, { metricsErrorStatus: 502 }), /^node 1 .*: could not read its metrics: HTTP 502$/],
+    [[look(well), look({ ...well, cluster_id: "d" })], /^the cluster: the nodes belong to 2 different clusters$/],
   ];
   for (const [looks, expected] of faults) {
     const found = problems([looks].flat());
@@ -113,7 +119,7 @@ t.test("doctor advises renewing an expired certificate, whether the caller or a 
   t.match(diagnose([silent], NOW), [{ problem: /certificate has expired$/, remedy: renewal }]);
   const metrics = `tls_certificate_expiry_timestamp_seconds{to="peers"} ${NOW / 1000 - 60}`;
   const alone = look({ ...well, healthy: false, nodes: [member(1), member(2, { reachable: false })] }, { metrics });
-  t.match(diagnose([alone], NOW)[0], { problem: /^the certificate .* peers has expired$/, remedy: renewal });
+  t.match(diagnose([alone], NOW)[0], { problem: /^its TLS certificate for peers has expired$/, remedy: renewal });
   const unknown = { ...silent, failure: "unable to verify the first certificate" };
   t.match(diagnose([unknown], NOW), [{ remedy: /--ca$/ }]);
 });
@@ -123,10 +129,10 @@ t.test("doctor prints one line for each open security issue", (t) => {
   const peers = { problem: "the peer port is plain", remedy: "set PEER_TLS_DIR", is_exposed: true };
   const text = (...notes: readonly object[][]) =>
     safetyText(safetyLines(notes.map((safety, place) => look({ ...well, node_id: place + 1, safety }))) ?? []);
-  t.equal(text([], []), "Is this cluster safe? Yes: every call needs a key of your own.");
+  t.equal(text([], []), "Is this cluster safe? Yes: every request needs an API key that you created.");
   t.match(
     text([open], [open]),
-    /Only this machine can reach it\. Before others do:\n {2}- anyone can draw\. .*set API_KEYS\.$/,
+    /It is only reachable from this machine\. Before you expose it:\n {2}- anyone can draw\. .*set API_KEYS\.$/,
   );
   t.match(text([open], [open, peers]), /safe\? No:\n {2}- anyone can draw.*\n {2}- node 2: the peer port is plain/);
   t.equal(safetyLines([look(well)]), undefined, "nodes of earlier versions do not tell");
@@ -136,9 +142,9 @@ t.test("doctor prints one line for each open security issue", (t) => {
 t.test("a node that is down is reported once, whether its peers or the caller can't reach it", async (t) => {
   const silent = look(undefined, { address: "10.0.0.3:8080", failure: "connect ECONNREFUSED" });
   const missed = { ...well, nodes: [member(1), member(2), member(3, { reachable: false })] };
-  t.same(problems([look(missed), silent]), ["node 3 (10.0.0.3:7070): does not answer the other nodes"]);
-  t.same(problems([look(well), silent]), ["10.0.0.3:8080: does not report its status: connect ECONNREFUSED"]);
-  t.same(problems([look(well), { ...silent, isFound: true }]), [], "it may be out of the caller's reach alone");
+  t.same(problems([look(missed), silent]), ["node 3 (10.0.0.3:7070): is unreachable from the other nodes"]);
+  t.same(problems([look(well), silent]), ["10.0.0.3:8080: status request failed: connect ECONNREFUSED"]);
+  t.same(problems([look(well), { ...silent, isDiscovered: true }]), [], "it may be out of the caller's reach alone");
 });
 
 t.test("metric samples are parsed with any text in their labels", async (t) => {
@@ -177,7 +183,10 @@ t.test("folio doctor reports faults in its output and exit code", async (t) => {
 
   backend.view = { ...view, nodes: [...nodes.slice(1), peer] };
   const found = await folio(`doctor --server ${url} -o table`);
-  t.match(found, { code: 1, stdout: /^node 2 \(127\.0\.0\.1:1\): does not answer the other nodes\. To do: .+\.\n$/ });
+  t.match(found, {
+    code: 1,
+    stdout: /^node 2 \(127\.0\.0\.1:1\): is unreachable from the other nodes\. To do: .+\.\n$/,
+  });
   t.equal((await folio("doctor --server 127.0.0.1:9")).code, 6);
 });
 
@@ -188,7 +197,7 @@ t.test("folio doctor says that it needs a key for monitoring, and takes one", as
   const doctor = `doctor --server ${url} -o table`;
   t.match(await folio(`${doctor} --api-key admin-key`), {
     code: 1,
-    stdout: /metrics .* 401\. To do: .*--monitoring-key/,
+    stdout: /metrics: HTTP 401\. To do: .*--monitoring-key/,
   });
   t.match(await folio(`${doctor} --api-key admin-key --monitoring-key watch-key`), {
     code: 0,

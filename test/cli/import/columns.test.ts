@@ -15,7 +15,7 @@ t.test("an import proposes, and a person decides", async (t) => {
     t.same(await imported("N"), []);
     t.match(await type("1\n", "import", "N", list, ...WRITE), {
       code: 0,
-      stderr: /Which column holds the numbers\?\n {2}1\) Inv # \(12, 13\)\n.*add --number-column "Inv #"/s,
+      stderr: /Which column contains the numbers\?\n {2}1\) Inv # \(12, 13\)\n.*add --number-column "Inv #"/s,
     });
     t.same(await imported("N"), ["12..13"]);
   });
@@ -41,13 +41,16 @@ t.test("an import proposes, and a person decides", async (t) => {
     );
     t.same(stdout.split("\n").slice(0, 4), [
       "numbers: column Invoice # (P-1)",
-      "dates: column Date Issued (2026-03-02); --date-column can choose Date Paid",
-      "documents: no column; --document-column can choose ID",
+      "dates: column Date Issued (2026-03-02); use --date-column to select Date Paid",
+      "documents: no column; use --document-column to select ID",
       "series: part of each number",
     ]);
-    t.match((await run("import", "P", file("Invoice\nP-1"))).stdout, /^no dates: all count for \w+ 20\d\d$/m);
+    t.match(
+      (await run("import", "P", file("Invoice\nP-1"))).stdout,
+      /^no dates: all numbers are assigned to \w+ 20\d\d$/m,
+    );
     const partly = await run("import", "P", file("Invoice,Date\nP-1,2026-03-02\nP-2,soon"));
-    t.match(partly.stdout, /^no date, or one outside the number's period: lines 3 count for/m);
+    t.match(partly.stdout, /^no date, or one outside the number's period: lines 3 are assigned to/m);
   });
 
   await t.test("doubtful dates are asked about", async (t) => {

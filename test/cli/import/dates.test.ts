@@ -18,7 +18,7 @@ INV2025-3,c,2025-03-20,2025-05-06`);
     const right = ["INV", list, "--date-column", "Kelt"];
     t.match(await run("reconcile", ...right), {
       code: 4,
-      stdout: /2025-03-02 in the list, 2025-04-01 in Folio.*2 with another date/s,
+      stdout: /2025-03-02 in the list, 2025-04-01 in Folio.*2 with a different date/s,
     });
     t.match(await run("reconcile", "INV", list, "--no-dates"), { code: 0 });
     t.match(
@@ -37,7 +37,7 @@ INV2025-3,c,2025-03-20,2025-05-06`);
     ]);
     t.match(await run("reconcile", ...right), { code: 0 });
     const march = file("Invoice\nINV2025-2", "march.csv");
-    t.match((await run("reconcile", "INV", march, "--period", "2025-03")).stdout, /2 absent in the list/);
+    t.match((await run("reconcile", "INV", march, "--period", "2025-03")).stdout, /2 missing from the list/);
   });
 
   await t.test("numbers without dates, a range, and Folio's own draws and reservations", async (t) => {
@@ -55,7 +55,7 @@ INV2025-3,c,2025-03-20,2025-05-06`);
       "R",
       file("No,Date\nR-1,2026-03-02\nR-2,2026-03-02\nR-3,2026-12-02\nR-4,2026-11-30"),
     );
-    t.match(stdout, /R-3.*2026-12-02 in the list, 2026-11-30 in Folio.*4 handed out: 1 with another date\.\n$/s);
+    t.match(stdout, /R-3.*2026-12-02 in the list, 2026-11-30 in Folio.*4 handed out: 1 with a different date\.\n$/s);
   });
 
   await t.test("a closed month keeps its dates, and the others are corrected", async (t) => {

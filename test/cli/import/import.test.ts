@@ -37,7 +37,7 @@ t.test("a list is previewed, then imported, and each period continues from it", 
   t.match(shown.stdout, /^dates: no column$/m);
   t.match(
     shown.stdout,
-    /^no dates: all count for December 2024, December 2025\n.*returns its old number; --no-documents/m,
+    /^no dates: all numbers are assigned to December 2024, December 2025\n.*returns its imported number\. Pass --no-documents/m,
   );
   t.match(shown.stdout, /^1 number of 2024: INV2024-0017 to INV2024-0017\n3 numbers of 2025, 1 twice, 1 missing: /m);
   t.match(shown.stdout, /Nothing was written: --write takes 4 numbers over\.\n$/);

@@ -43,9 +43,9 @@ t.test("importing messy spreadsheets", async (t) => {
     await define("A", DASHED);
     const counters = ["--counter-column", "Folio"];
     const done = await run("import", "A", file("Serie,Folio\nA,1\nA,2\nNC,900"), ...counters, ...WRITE);
-    t.match(done.stdout, /1 row of other series is left out: Serie is NC/);
+    t.match(done.stdout, /1 row from another series is ignored: Serie is NC/);
     t.same(await imported("A"), ["A-1..A-2"]);
-    t.match(await run("reconcile", "A", file("Tipo,Folio\nA,1\nNC,2"), ...counters), { code: 4, stdout: /1 absent/ });
+    t.match(await run("reconcile", "A", file("Tipo,Folio\nA,1\nNC,2"), ...counters), { code: 4, stdout: /1 missing/ });
     const three = file("Serie,Folio\nA,1\nA,2\nNC,900\nP,70");
     t.match(await run("reconcile", "A", three, ...counters, "--skip", "Serie=NC"), { code: 0 });
     const others = file("Serie,Folio\nF,1\nF,2\nNC,900");
@@ -53,8 +53,8 @@ t.test("importing messy spreadsheets", async (t) => {
     t.match(await run("reconcile", "A", others, ...counters, "--only", "serie=f"), { code: 0 });
     t.match(await run("reconcile", "A", others, ...counters, "--skip", "Serie=NC"), { code: 0 });
     for (const [choice, stderr] of [
-      ["Serie=X", /no row is left/],
-      ["Sere=F", /no column Sere/],
+      ["Serie=X", /no rows match/],
+      ["Sere=F", /column Sere not found/],
       ["F", /COLUMN=VALUE/],
     ] as const) {
       t.match(await run("reconcile", "A", others, ...counters, "--only", choice), { code: 2, stderr });
@@ -82,12 +82,15 @@ t.test("importing messy spreadsheets", async (t) => {
       "CAT-004 2026-03-08",
     ]);
     const headless = await run("import", "CAT", file(list.slice(list.indexOf("CAT"))));
-    t.match(headless.stdout, /numbers above the column names are left out: lines 1, 2/);
+    t.match(headless.stdout, /numbers above the header row are ignored: lines 1, 2/);
   });
 
   await t.test("the preview names the numbers before the list, and an older list fills them", async (t) => {
     await define("LATE", DASHED);
-    t.match((await run("import", "LATE", file("No\nLATE-103\nLATE-104"))).stdout, /1 to 102 would count as skipped/);
+    t.match(
+      (await run("import", "LATE", file("No\nLATE-103\nLATE-104"))).stdout,
+      /1 to 102 would be marked as skipped/,
+    );
     await run("import", "LATE", file("No\nLATE-103\nLATE-104"), ...WRITE);
     t.notMatch((await run("import", "LATE", file("No\nLATE-105"))).stdout, /skipped/);
     await run("import", "LATE", file("No\nLATE-101\nLATE-102"), ...WRITE);
@@ -124,7 +127,7 @@ t.test("importing messy spreadsheets", async (t) => {
     t.match(await run("reconcile", "ALL", ...files), { code: 0 });
     t.match(await run("import", "ALL", ...files, file("", "empty.csv")), {
       code: 2,
-      stderr: /empty\.csv: it is empty/,
+      stderr: /empty\.csv: no rows found/,
     });
   });
 
@@ -171,7 +174,7 @@ t.test("importing messy spreadsheets", async (t) => {
     const list = file("InvoiceNumber,Reference\nXE-1,Monthly\nXE-2,Monthly\nXE-3,PO 7");
     t.match(
       (await run("import", "XE", list, ...WRITE)).stdout,
-      /documents are left out: column Reference is not unique/,
+      /documents are ignored: column Reference is not unique/,
     );
     t.same(await imported("XE"), ["XE-1..XE-3"]);
   });
@@ -188,7 +191,7 @@ t.test("importing messy spreadsheets", async (t) => {
     for (const name of ["Tea", "\xd7\xe0\xe9"]) {
       await readProductList(bytes(`sku;name\nT;${name}`), { onHint: (hint) => hints.push(hint) });
     }
-    t.same(hints, ["Read as windows-1252: name the --encoding if letters look wrong."]);
+    t.same(hints, ["Read as windows-1252. If characters look wrong, pass --encoding."]);
     t.match((await run("import", "W", file(cyrillic))).stderr, /Íîìåð.*--encoding/);
     t.match((await run("import", "W", file(cyrillic), "--encoding", "windows-1251")).stderr, /Номер/);
   });

@@ -28,7 +28,7 @@ t.test("reconcile doesn't take a void number of one series for its twin in anoth
   t.match(await run("reconcile", "INV", file("Invoice\nOLD-0001\nNEW-0002")), { code: 0 });
   t.match(await run("reconcile", "INV", file("Invoice\nOLD-0001\nOLD-0002\nNEW-0002")), {
     code: 4,
-    stdout: /1 given up, but in the list/,
+    stdout: /1 released or void, but in the list/,
   });
 });
 

@@ -197,14 +197,14 @@ t.test("every command explains itself, with examples and exit codes", async (t) 
   for (const [index, { code, stdout }] of outcomes.entries()) {
     t.equal(code, 0);
     t.match(stdout, new RegExp(`Examples:\n  \\$ .*folio ${names[index]}|Examples:\n  \\$ folio ${names[index]}`));
-    t.match(stdout, /Exit codes:\n {2}0 {2}done/);
+    t.match(stdout, /Exit codes:\n {2}0 {2}success/);
     t.match(stdout, /FOLIO_SERVER/);
   }
   for (const name of ["restore", "recover", "repair"]) {
     const { code, stdout } = await folio([name, "--help"]);
     t.equal(code, 0);
     t.match(stdout, new RegExp(`Examples?:\n  \\$ folio ${name}`));
-    t.match(stdout, /Exit codes:\n {2}0 {2}done/);
+    t.match(stdout, /Exit codes:\n {2}0 {2}success/);
   }
   const groups = ["members", "clock", "config", "node", "cluster", "cluster remove", "cluster add"];
   const helps = await Promise.all(groups.map((name) => folio([...name.split(" "), "--help"])));

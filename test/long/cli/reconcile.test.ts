@@ -47,8 +47,8 @@ t.test("reconcile accepts a list that matches the issued numbers, and reports ea
     { kind: "document", first_full_number: "INV000001", listed_documents: ["order-2"], document_ref: "order-1" },
   ]);
   const table = await folio(["reconcile", "INV", file, "-o", "table"], env);
-  t.match(table.stdout, /for another document.*INV000001.*order-2.*order-1/);
-  t.match(table.stdout, /8 numbers in the list, 8 handed out: 1 for another document\.\n$/);
+  t.match(table.stdout, /issued for a different document.*INV000001.*order-2.*order-1/);
+  t.match(table.stdout, /8 numbers in the list, 8 handed out: 1 issued for a different document\.\n$/);
 });
 
 t.test(
@@ -108,7 +108,7 @@ t.test("a list that tells more or less than the sequence's numbers gives no fals
   t.match(shown.stdout, /--period 2026-02 leaves out numbers of other months/);
   t.match(shown.stdout, /--skip-others leaves them out/);
   t.match(shown.stdout, /column Reference hardly has the documents that Folio knows/);
-  t.match(shown.stdout, /2 absent in the list, 1 never handed out\.\n$/);
+  t.match(shown.stdout, /2 missing from the list, 1 never issued\.\n$/);
   const narrowed = ["--period", "2026-02", "--skip-others"];
   const agreeing = await reconcile(february, ...narrowed, "-o", "json");
   t.match(JSON.parse(agreeing.stdout), { listed: 2, handed_out: 2, others_left_out: 1, findings: [] });
@@ -144,7 +144,7 @@ t.test("a list with a finding for each of its many rows becomes a table", async 
   const lines = stdout.split("\n");
   t.equal(
     lines.at(-2),
-    "129000 numbers in the list, 1 handed out: 128999 never handed out, 1 for several documents in the list.",
+    "129000 numbers in the list, 1 handed out: 128999 never issued, 1 listed for several documents.",
   );
   const [line = "", ...others] = lines.filter((one) => /^│.*INV000001/.test(one));
   t.match(

@@ -17,7 +17,7 @@ t.test("a cluster that counts from 1 stops when a survivor calls, until an admin
   await nodes.stop(4, 1);
   await nodes.start(1);
   await nodes.until(1, ({ reason }) => reason.includes(`folio members dismiss ${older}`));
-  t.match((await nodes.folio("doctor")).stdout, /started empty.*decide which data counts/s);
+  t.match((await nodes.folio("doctor")).stdout, /started empty.*decide which data to keep/s);
 
   t.match(await nodes.folio("members dismiss 12"), { stderr: /cluster_id.*32 hexadecimal digits/ });
   t.match(await nodes.folio(`members dismiss ${"0".repeat(32)}`), { stderr: `Clusters that have: ${older}` });

@@ -115,7 +115,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     for (const line of [
       "documents: column Order no. (Zürich-1",
       "missing: 3",
-      "to 4712 would count as skipped",
+      "to 4712 would be marked as skipped",
       "“Void” Status=void",
     ]) {
       await page.getByText(line).waitFor();
@@ -129,7 +129,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await page.getByText("4 numbers imported").waitFor();
     await open(page, "Compare a list");
     await choose("Invoice;Paid;Sent\nINV2019-0001;2019-03-04;2019-02-03\n");
-    await page.getByRole("group", { name: "Which column holds the dates?" }).waitFor();
+    await page.getByRole("group", { name: "Which column contains the dates?" }).waitFor();
     await requireAccessible(t, page, "a question");
     await press(page, "Sent (2019-02-03)");
     await page.getByText("With another date: 2019-02-03 in the list, 2019-12-31 in Folio").waitFor();
@@ -142,7 +142,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     t.equal(await rows.count(), 3);
     await requireAccessible(t, page, "a comparison");
     await choose("Invoice\nINV2017-4713\n");
-    await rows.getByText("Given up, but in the list").waitFor();
+    await rows.getByText("Released or void, but in the list").waitFor();
     const many = Array.from({ length: 3000 }, (_, place) => `INV2018-${String(place + 1).padStart(4, "0")}`);
     await choose(`Invoice\n${many.join("\n")}\n`);
     await page.getByText(/^There are more\. folio reconcile INV FILE lists them all\.$/).waitFor();
@@ -170,7 +170,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
 
   await t.test("Cluster: what needs attention, its runbook, and a new key", async (t) => {
     await follow("Cluster");
-    await page.getByText(/no backup was ever made/).waitFor();
+    await page.getByText(/no backup has been taken/).waitFor();
     await reach(page, page.getByText("Runbook"));
     await page.keyboard.press("Enter");
     await page.getByText(/no good folio backup for two days/).waitFor();

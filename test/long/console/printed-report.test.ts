@@ -23,7 +23,7 @@ t.test("the printed report can be read without the screen", { skip: noBrowser },
   }
   const { stdout } = await folio("report DN 2026-11 -o table", env);
   t.match(stdout, /1 to 50 \(50\) +site HAMBURG.*1 to 50 \(50\) +site SINGAPORE/s, "bare counters name their site");
-  t.match(stdout, /unknown \(unnamed login \w{8}\).*An unnamed login doesn't say who used it/s);
+  t.match(stdout, /unknown \(unnamed login \w{8}\).*An unnamed login doesn't identify its user/s);
 
   const page = await (await openBrowser(t)).newPage({ viewport: { width: 672, height: 1000 } });
   await page.goto(`${server}/console/#/sequences/DN/2026-11?key=${await make("maria", "administrator")}`);

@@ -48,13 +48,13 @@ async function temporaryFolder(t: Test): Promise<string> {
   return folder;
 }
 
-function placeIn(dataDir: string) {
+function lineInSheet(dataDir: string) {
   return { dataDir, nodeId: 1, notice: () => undefined };
 }
 
 async function assertFilled(t: Test, dataDir: string, storeId: string): Promise<void> {
   t.same((await readdir(dataDir)).sort(), ["log", "state"]);
-  const stores = await openStores(placeIn(dataDir));
+  const stores = await openStores(lineInSheet(dataDir));
   t.match(stores.log, { storeId, recovery: { hardState: { term: FILLED_TERM } } });
   await closeStores(stores);
 }
@@ -65,15 +65,15 @@ t.test("stores being filled by another process are left alone, and are usable on
   const filling = await other.tell({ kind: "fill", dataDir });
   t.equal(filling.kind, "holds");
   await t.rejects(
-    fillStores(placeIn(dataDir), () => Promise.resolve()),
+    fillStores(lineInSheet(dataDir), () => Promise.resolve()),
     /is in use/,
   );
-  await t.rejects(openStores(placeIn(dataDir)), { code: "DAMAGED", message: /still runs/ });
+  await t.rejects(openStores(lineInSheet(dataDir)), { code: "DAMAGED", message: /still runs/ });
   const filled = await other.tell("go on");
   t.equal(filled.kind, "done");
   if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
   await t.rejects(
-    fillStores(placeIn(dataDir), () => Promise.resolve()),
+    fillStores(lineInSheet(dataDir), () => Promise.resolve()),
     /is not empty/,
   );
   if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
@@ -84,7 +84,7 @@ t.test("stores left half filled by a killed process are replaced", async (t) => 
   const other = new OtherProcess(t);
   t.match(await other.tell({ kind: "fill", dataDir }), { kind: "holds" });
   await other.kill();
-  await t.rejects(openStores(placeIn(dataDir)), { code: "DAMAGED", message: /was interrupted/ });
+  await t.rejects(openStores(lineInSheet(dataDir)), { code: "DAMAGED", message: /was interrupted/ });
   const filled = await new OtherProcess(t).finish({ kind: "fill", dataDir });
   t.equal(filled.kind, "done");
   if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
