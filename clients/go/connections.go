@@ -19,8 +19,8 @@ type connection struct {
 	address string
 	channel *grpc.ClientConn
 	client  nodeClient
-	// draws is nil if each draw has to be its own call.
-	draws         *draws
+	// draws is nil if every draw must be a unary call.
+	draws         *drawRouter
 	isReplacement bool
 	openedAt      time.Time
 
@@ -69,7 +69,7 @@ func (c *connections) dial(address, target string, extra ...grpc.DialOption) (*c
 		if c.options.APIKey != "" {
 			headers.Set(apiKeyHeader, c.options.APIKey)
 		}
-		opened.draws = &draws{client: client, address: address, headers: headers, patience: c.options.Deadline}
+		opened.draws = &drawRouter{client: client, address: address, headers: headers, timeoutMax: c.options.Deadline}
 	}
 	return opened, nil
 }
@@ -81,6 +81,16 @@ func (c *connections) acquire(address string) *connection {
 	used := c.current[address]
 	used.attemptsRunning++
 	return used
+}
+
+// reconnect is like acquire, but first replaces the given connection unless another attempt already has.
+func (c *connections) reconnect(suspect *connection) *connection {
+	c.mutex.Lock()
+	if !c.closed && c.current[suspect.address] == suspect {
+		c.replace(suspect)
+	}
+	c.mutex.Unlock()
+	return c.acquire(suspect.address)
 }
 
 // release ends an attempt. A working node responds before the timeout, if only to say that it has no leader.
@@ -132,7 +142,7 @@ func (c *connections) replace(old *connection) {
 	opened.isReplacement = true
 	if old.draws != nil {
 		old.draws.mutex.Lock()
-		opened.draws.avoidedUntil = old.draws.avoidedUntil
+		opened.draws.backoff = old.draws.backoff
 		old.draws.mutex.Unlock()
 	}
 	c.current[old.address], c.retired[old] = opened, true

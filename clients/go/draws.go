@@ -12,82 +12,156 @@ import (
 	"folio-numbers/folio/sequentialid"
 )
 
+// ../README.md#streams explains these rules.
 const (
-	// callsMax: with more draws than this in flight at a node, they share a stream. A unary call costs more than the draw.
-	callsMax = 8
-	// Draws also share a stream after this many unary calls without a pause.
-	callsInARowMax = 64
-	drawPause      = 100 * time.Millisecond
+	// With more draws than this in flight at a node, the client is busy and they share a stream.
+	unaryInFlightMax = 8
+	// Draws also use a stream after this many have succeeded one after the other, without a long pause.
+	drawsBeforeStream = 2
+	longPause         = 10 * time.Second
+	// A stream that has been quiet for this long may have been dropped by a proxy.
+	idleAfter = 100 * time.Millisecond
+	// If such a stream doesn't respond within this time, the draw is resent on a new connection.
+	resendAfter = 250 * time.Millisecond
 	// This many draws of the largest size fit in a message that a node accepts.
 	drawsPerMessageMax = 64
 	drawBytesMax       = 4096
-	// streamLife: nodes end streams after 45 s.
-	streamLife = 30 * time.Second
-	// streamsAvoided: if streams don't seem to work (an older node, a proxy), draws use unary calls for this long.
-	streamsAvoided = time.Minute
+	// Nodes end streams after 45 s.
+	streamLifetime = 30 * time.Second
+	// If streams don't seem to work (an older node, a proxy), draws use unary calls for this long.
+	streamBackoff = time.Minute
 )
 
-// draws decides which single draws at a node share a stream.
-type draws struct {
+// drawRouter decides whether a single draw at a node uses a stream or a unary call.
+type drawRouter struct {
 	client  nodeClient
 	address string
 	// headers are sent when a stream is opened.
 	headers metadata.MD
-	// patience is the longest that a draw can wait.
-	patience time.Duration
-	inFlight atomic.Int32
+	// timeoutMax is the longest that a draw can wait.
+	timeoutMax time.Duration
+	inFlight   atomic.Int32
 
-	mutex        sync.Mutex
-	stream       *drawStream
-	avoidedUntil time.Time
-	callsInARow  int
-	lastDrawAt   time.Time
+	mutex         sync.Mutex
+	stream        *drawStream
+	backoff       streamBackoffs
+	recentDraws   int
+	countedAt     time.Time
+	lastSuccessAt time.Time
 }
 
-// streamed returns neither a number nor a failure if the draw has to be its own call.
-func (d *draws) streamed(
-	ctx context.Context, requestID string, request *sequentialid.GetNextRequest, timeout time.Duration,
-) (*sequentialid.GetNextResponse, *Error) {
-	// What callers add to the headers of a draw travels with that draw only.
+// streamBackoffs say until when draws avoid streams: all draws, and those of a client that isn't busy.
+type streamBackoffs struct{ all, sparse time.Time }
+
+// drawResult has neither a number nor a failure if the node certainly didn't read the draw.
+type drawResult struct {
+	number  *sequentialid.GetNextResponse
+	failure *Error
+}
+
+// unaryDraw sends a draw as a unary call, on the current connection or on one that replaces it.
+type unaryDraw func(reconnect bool) drawResult
+
+// drawAttempt is one attempt of a single draw.
+type drawAttempt struct {
+	requestID string
+	request   *sequentialid.GetNextRequest
+	deadline  time.Time
+	// isIdempotent is true if a key or a document makes it safe to send the request twice.
+	isIdempotent bool
+}
+
+func (d *drawRouter) draw(ctx context.Context, attempt drawAttempt, unary unaryDraw) (result drawResult) {
+	began, isBusy := time.Now(), d.inFlight.Add(1) > unaryInFlightMax
+	defer d.inFlight.Add(-1)
+	// A stream can't carry the caller's metadata for a single draw.
 	headers, _ := metadata.FromOutgoingContext(ctx)
-	if len(headers) > 0 || ctx.Err() != nil || proto.Size(request) > drawBytesMax {
-		return nil, nil
+	if len(headers) == 0 && ctx.Err() == nil && proto.Size(attempt.request) <= drawBytesMax {
+		if stream := d.chooseStream(began, isBusy, attempt.isIdempotent); stream != nil {
+			if pending := stream.add(attempt, isBusy); pending != nil {
+				result = d.await(ctx, pending, attempt.deadline, unary)
+			}
+		}
 	}
-	stream := d.chooseStream(time.Now())
-	if stream == nil {
-		return nil, nil
+	if result == (drawResult{}) {
+		result = unary(false)
 	}
-	return stream.draw(ctx, requestID, request, timeout)
+	if result.number != nil {
+		d.recordSuccess(began, time.Now())
+	}
+	return result
 }
 
-// chooseStream returns nil while the client is not busy, or streams are avoided.
-func (d *draws) chooseStream(now time.Time) *drawStream {
+// await waits for a streamed draw, and resends it if a proxy may have dropped the idle stream.
+func (d *drawRouter) await(ctx context.Context, pending *pendingDraw, deadline time.Time, unary unaryDraw) drawResult {
+	if !pending.mayResend {
+		return pending.finish(ctx, deadline)
+	}
+	delay := shorter(resendAfter, time.Until(deadline)/3)
+	pending.wait(ctx, delay)
+	if ctx.Err() != nil || !pending.seemsLost() {
+		return pending.finish(ctx, deadline)
+	}
+	d.mutex.Lock()
+	d.backoff.sparse = time.Now().Add(streamBackoff)
+	d.mutex.Unlock()
+	resent := unary(true)
+	if resent.number != nil {
+		// If the node was only slow, the stream has the original response, which isn't marked as a replay.
+		if resent.number.Replayed {
+			pending.wait(ctx, shorter(delay, time.Until(deadline)))
+		}
+		if first := pending.result(context.Canceled); resent.number.Replayed && first.number != nil {
+			return first
+		}
+		return resent
+	}
+	// The failure of the second copy says nothing about the first.
+	if first := pending.finish(ctx, deadline); first.number != nil || (first.failure != nil && first.failure.mayHaveDrawn()) {
+		return first
+	}
+	return resent
+}
+
+// chooseStream returns nil if the draw should be a unary call.
+func (d *drawRouter) chooseStream(now time.Time, isBusy, isIdempotent bool) *drawStream {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	if now.Sub(d.lastDrawAt) > drawPause {
-		d.callsInARow = 0
-	}
-	d.lastDrawAt = now
-	if d.inFlight.Load() <= callsMax && d.callsInARow < callsInARowMax {
-		d.callsInARow++
+	isSteady := d.recentDraws >= drawsBeforeStream && now.Sub(d.lastSuccessAt) <= longPause && now.After(d.backoff.sparse)
+	if !(isBusy || (isSteady && isIdempotent)) || now.Before(d.backoff.all) {
 		return nil
 	}
-	if now.Before(d.avoidedUntil) {
-		return nil
+	if d.stream != nil && !isIdempotent && d.stream.isIdle(now) {
+		// This draw couldn't be resent if a proxy has dropped the stream.
+		d.stream.expiry.Reset(0)
+		d.stream = nil
 	}
 	if d.stream == nil || now.After(d.stream.endsAt) {
-		d.stream = openDrawStream(d, now.Add(streamLife))
+		d.stream = openDrawStream(d, now.Add(streamLifetime))
 	}
 	return d.stream
 }
 
-func (d *draws) avoidStreams() {
+func (d *drawRouter) recordSuccess(began, now time.Time) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	d.avoidedUntil = time.Now().Add(streamsAvoided)
+	if now.Sub(d.lastSuccessAt) > longPause {
+		d.recentDraws = 0
+	}
+	// A burst counts once: it doesn't show that more draws will follow.
+	if d.recentDraws < drawsBeforeStream && !began.Before(d.countedAt) {
+		d.recentDraws, d.countedAt = d.recentDraws+1, now
+	}
+	d.lastSuccessAt = now
 }
 
-func (d *draws) forget(stream *drawStream) {
+func (d *drawRouter) avoidStreams() {
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	d.backoff.all = time.Now().Add(streamBackoff)
+}
+
+func (d *drawRouter) forget(stream *drawStream) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	if d.stream == stream {

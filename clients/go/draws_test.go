@@ -11,8 +11,8 @@ import (
 	"folio-numbers/folio/sequentialid"
 )
 
-// busyNode has so many draws under way that the next ones share a stream, whose other end is the test.
-type busyNode struct {
+// fakeNode lets the test play the server side of a stream.
+type fakeNode struct {
 	nodeClient
 	sent    chan *sequentialid.StreamedDraw
 	answers chan *sequentialid.StreamedAnswer
@@ -20,18 +20,18 @@ type busyNode struct {
 
 type fakeStream struct {
 	sequentialid.SequentialIDService_StreamNextClient
-	node *busyNode
+	node *fakeNode
 	ctx  context.Context
 }
 
-func newBusyNode() (*busyNode, *draws) {
-	node := &busyNode{sent: make(chan *sequentialid.StreamedDraw), answers: make(chan *sequentialid.StreamedAnswer)}
-	draws := &draws{client: node, headers: metadata.MD{}, patience: time.Minute}
-	draws.inFlight.Store(callsMax + 1)
+func newBusyNode() (*fakeNode, *drawRouter) {
+	node := &fakeNode{sent: make(chan *sequentialid.StreamedDraw), answers: make(chan *sequentialid.StreamedAnswer)}
+	draws := &drawRouter{client: node, headers: metadata.MD{}, timeoutMax: time.Minute}
+	draws.inFlight.Store(unaryInFlightMax + 1)
 	return node, draws
 }
 
-func (n *busyNode) StreamNext(
+func (n *fakeNode) StreamNext(
 	ctx context.Context, _ ...grpc.CallOption,
 ) (sequentialid.SequentialIDService_StreamNextClient, error) {
 	return &fakeStream{node: n, ctx: ctx}, nil
@@ -50,73 +50,95 @@ func (s *fakeStream) Recv() (*sequentialid.StreamNextResponse, error) {
 	return &sequentialid.StreamNextResponse{Answers: []*sequentialid.StreamedAnswer{<-s.node.answers}}, nil
 }
 
-func (n *busyNode) answer(requestID, fullNumber string) {
+func (n *fakeNode) answer(requestID, fullNumber string) {
 	number := &sequentialid.GetNextResponse{FullNumber: fullNumber}
 	n.answers <- &sequentialid.StreamedAnswer{RequestId: requestID, Number: number}
 }
 
-// drawing returns the number, or why there is none.
-func drawing(ctx context.Context, draws *draws, requestID string) <-chan string {
+// startDraw sends the number or the error code. A unary call returns the number "unary".
+func startDraw(ctx context.Context, draws *drawRouter, requestID string) <-chan string {
+	return startDrawWith(ctx, draws, requestID, func(bool) drawResult { return numbered("unary", false) })
+}
+
+func startDrawWith(ctx context.Context, draws *drawRouter, requestID string, unary unaryDraw) <-chan string {
 	drawn := make(chan string, 1)
 	go func() {
-		number, failure := draws.streamed(ctx, requestID, &sequentialid.GetNextRequest{Prefix: "SG"}, time.Minute)
-		if failure != nil {
-			drawn <- string(failure.Code)
+		result := draws.draw(ctx, drawAttempt{requestID, &sequentialid.GetNextRequest{Prefix: "SG"}, time.Now().Add(time.Minute), true}, unary)
+		if result.failure != nil {
+			drawn <- string(result.failure.Code)
 			return
 		}
-		drawn <- firstText(number.GetFullNumber(), "alone")
+		drawn <- result.number.FullNumber
 	}()
 	return drawn
+}
+
+func numbered(fullNumber string, replayed bool) drawResult {
+	return drawResult{number: &sequentialid.GetNextResponse{FullNumber: fullNumber, Replayed: replayed}}
 }
 
 func requireDrawn(t *testing.T, drawn <-chan string, expected string) {
 	t.Helper()
 	if actual := <-drawn; actual != expected {
-		t.Errorf("%s, not %s", actual, expected)
+		t.Errorf("got %s, want %s", actual, expected)
 	}
 }
 
-func TestALateAnswerIsNobodyElses(t *testing.T) {
+func TestALateResponseNeverReachesAnotherDraw(t *testing.T) {
 	node, draws := newBusyNode()
 	ctx, cancel := context.WithCancel(context.Background())
-	gone := drawing(ctx, draws, "same")
+	gone := startDraw(ctx, draws, "same")
 	<-node.sent
 	cancel()
 	requireDrawn(t, gone, string(OutcomeUnknown))
-	requireDrawn(t, drawing(context.Background(), draws, "same"), "alone")
-	other := drawing(context.Background(), draws, "other")
+	requireDrawn(t, startDraw(context.Background(), draws, "same"), "unary")
+	other := startDraw(context.Background(), draws, "other")
 	<-node.sent
 	node.answer("same", "SG000001")
 	node.answer("other", "SG000002")
 	requireDrawn(t, other, "SG000002")
 }
 
-func TestHeadersOfACallerTravelWithItsDrawOnly(t *testing.T) {
+func TestADrawWithMetadataIsAUnaryCall(t *testing.T) {
 	_, draws := newBusyNode()
-	drawn := drawing(metadata.AppendToOutgoingContext(context.Background(), "traceparent", "00-1-2-01"), draws, "traced")
-	requireDrawn(t, drawn, "alone")
+	drawn := startDraw(metadata.AppendToOutgoingContext(context.Background(), "traceparent", "00-1-2-01"), draws, "traced")
+	requireDrawn(t, drawn, "unary")
 }
 
 func TestADrawThatTimedOutUnsentIsNeverSent(t *testing.T) {
 	_, draws := newBusyNode()
 	// It has no sender, like a stream whose node reads nothing.
-	stream := &drawStream{draws: draws, waiting: map[string]chan *sequentialid.StreamedAnswer{}}
-	_, failure := stream.draw(context.Background(), "late", &sequentialid.GetNextRequest{}, time.Millisecond)
-	if left := stream.gather(); failure.Code != NotExecuted || len(left) > 0 {
+	stream := &drawStream{router: draws, waiting: map[string]*pendingDraw{}}
+	failure := stream.add(drawAttempt{requestID: "late"}, true).finish(context.Background(), time.Now()).failure
+	if left := stream.nextBatch(); failure.Code != NotExecuted || len(left) > 0 {
 		t.Errorf("%v, with %d draws left to send", failure, len(left))
 	}
 }
 
-func TestALoneCallerUsesTheStreamUntilItPauses(t *testing.T) {
+func TestSparseDrawsUseAStreamUntilALongPause(t *testing.T) {
 	_, draws := newBusyNode()
-	draws.inFlight.Store(1)
 	now := time.Now()
-	for count := 1; count <= 2*callsInARowMax; count++ {
-		if streamed := draws.chooseStream(now) != nil; streamed != (count > callsInARowMax) {
-			t.Fatalf("draw %d: streamed is %v", count, streamed)
+	for round := 0; round < 2; round++ {
+		for count := 1; count <= 10; count++ {
+			if streamed := draws.chooseStream(now, false, true) != nil; streamed != (count > drawsBeforeStream) {
+				t.Fatalf("draw %d: streamed is %v", count, streamed)
+			}
+			draws.recordSuccess(now, now)
+			now = now.Add(longPause / 2)
 		}
+		now = now.Add(longPause)
 	}
-	if draws.chooseStream(now.Add(2*drawPause)) != nil {
-		t.Error("a draw after a pause was streamed")
+}
+
+func TestAResentDrawReturnsTheOriginalResponse(t *testing.T) {
+	for _, second := range []drawResult{numbered("replay", true), {failure: &Error{Code: RateLimitExceeded}}} {
+		node, draws := newBusyNode()
+		draws.inFlight.Store(0)
+		draws.recentDraws, draws.lastSuccessAt = drawsBeforeStream, time.Now()
+		drawn := startDrawWith(context.Background(), draws, "slow", func(bool) drawResult {
+			node.answer((<-node.sent).RequestId, "original")
+			return second
+		})
+		requireDrawn(t, drawn, "original")
 	}
 }

@@ -14,82 +14,144 @@ import (
 	"folio-numbers/folio/sequentialid"
 )
 
-// drawStream is one StreamNext.
+// drawStream is one StreamNext call.
 type drawStream struct {
-	draws  *draws
+	router *drawRouter
 	endsAt time.Time
+	// expiry tells the sender to end the stream.
+	expiry *time.Timer
 	// wake signals the sender that there are unsent draws.
 	wake chan struct{}
 
 	mutex  sync.Mutex
 	unsent []*sequentialid.StreamedDraw
-	// waiting has a channel for each request id, which is closed if no answer comes. A caller that gave up stays in it, so
-	// that a late answer reaches no other draw. nil: the stream has ended, as err says.
-	waiting    map[string]chan *sequentialid.StreamedAnswer
-	err        error
-	answeredAt time.Time
+	// waiting has the draws by request id. Abandoned draws stay in it, so that a late response can't reach another draw.
+	// It is nil once the stream has ended, and err says why.
+	waiting     map[string]*pendingDraw
+	err         error
+	respondedAt time.Time
+	// wasIdle is true from the first draw after a quiet period until the next response.
+	wasIdle bool
 }
 
-func openDrawStream(draws *draws, endsAt time.Time) *drawStream {
-	stream := &drawStream{
-		draws:   draws,
-		endsAt:  endsAt,
-		wake:    make(chan struct{}, 1),
-		waiting: map[string]chan *sequentialid.StreamedAnswer{},
-	}
+// pendingDraw is a draw that was added to a stream.
+type pendingDraw struct {
+	stream  *drawStream
+	draw    *sequentialid.StreamedDraw
+	addedAt time.Time
+	// mayResend is false for the draws of a busy stream: no proxy drops it as idle, and copies would add to the load.
+	mayResend bool
+	// done is closed when the response arrives, or the stream ends without one.
+	done     chan struct{}
+	response *sequentialid.StreamedAnswer
+}
+
+func openDrawStream(router *drawRouter, endsAt time.Time) *drawStream {
+	stream := &drawStream{router: router, endsAt: endsAt, wake: make(chan struct{}, 1), waiting: map[string]*pendingDraw{}}
+	stream.expiry = time.NewTimer(time.Until(endsAt))
 	go stream.run()
 	return stream
 }
 
-// draw returns neither a number nor a failure if the node certainly did not look at the draw.
-func (s *drawStream) draw(
-	ctx context.Context, requestID string, request *sequentialid.GetNextRequest, timeout time.Duration,
-) (*sequentialid.GetNextResponse, *Error) {
-	began := time.Now()
-	draw := &sequentialid.StreamedDraw{RequestId: requestID, Request: request, TimeoutMs: timeout.Milliseconds()}
-	answered := s.add(draw)
-	if answered == nil {
-		return nil, nil
-	}
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
-	ended := context.DeadlineExceeded
-	select {
-	case answer, there := <-answered:
-		switch {
-		case there && answer.Number != nil:
-			return answer.Number, nil
-		case there:
-			return nil, s.refusal(answer)
-		// A node responds to every draw that it has read before it ends a stream with OK.
-		case s.withdraw(draw) || s.err == io.EOF || status.Code(s.err) == codes.Unimplemented:
-			return nil, nil
-		default:
-			return nil, failureOf(streamError(s.err), true, s.draws.address, requestID)
-		}
-	case <-ctx.Done():
-		ended = ctx.Err()
-	case <-timer.C:
-	}
-	if ended == context.DeadlineExceeded && !s.hasAnsweredSince(began) {
-		s.draws.avoidStreams()
-	}
-	return nil, failureOf(status.FromContextError(ended).Err(), !s.withdraw(draw), s.draws.address, requestID)
-}
-
-// add returns nil where the stream has ended, or another draw has the same id: callers may choose it.
-func (s *drawStream) add(draw *sequentialid.StreamedDraw) chan *sequentialid.StreamedAnswer {
-	// Buffered, since the caller may have given up by then.
-	answered := make(chan *sequentialid.StreamedAnswer, 1)
+// add queues a draw. It returns nil if the stream has ended, or another draw has the same id, which callers may choose.
+func (s *drawStream) add(attempt drawAttempt, isBusy bool) *pendingDraw {
+	now, requestID := time.Now(), attempt.requestID
+	// A timeout of 0 would mean none.
+	timeout := longer(attempt.deadline.Sub(now), time.Millisecond)
+	draw := &sequentialid.StreamedDraw{RequestId: requestID, Request: attempt.request, TimeoutMs: timeout.Milliseconds()}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if _, taken := s.waiting[draw.RequestId]; taken || s.waiting == nil {
+	if _, taken := s.waiting[requestID]; taken || s.waiting == nil {
 		return nil
 	}
-	s.waiting[draw.RequestId] = answered
+	if len(s.waiting) == 0 && now.Sub(s.respondedAt) > idleAfter {
+		s.wasIdle = !isBusy || !s.respondedAt.IsZero()
+	}
+	mayResend := attempt.isIdempotent && (!isBusy || s.wasIdle)
+	pending := &pendingDraw{stream: s, draw: draw, addedAt: now, mayResend: mayResend, done: make(chan struct{})}
+	s.waiting[requestID] = pending
 	s.unsent = append(s.unsent, draw)
 	s.wakeSender()
-	return answered
+	return pending
+}
+
+// isIdle reports whether the stream has been quiet for so long that a proxy may have dropped it.
+func (s *drawStream) isIdle(now time.Time) bool {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return s.wasIdle || (len(s.waiting) == 0 && !s.respondedAt.IsZero() && now.Sub(s.respondedAt) > idleAfter)
+}
+
+// wait returns when the draw is done, the timeout has passed, or the context ends.
+func (p *pendingDraw) wait(ctx context.Context, timeout time.Duration) {
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	select {
+	case <-p.done:
+	case <-ctx.Done():
+	case <-timer.C:
+	}
+}
+
+func (p *pendingDraw) isDone() bool {
+	select {
+	case <-p.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// seemsLost reports whether the stream broke, or has been silent since the draw was added.
+func (p *pendingDraw) seemsLost() bool {
+	if !p.isDone() {
+		return !p.stream.hasRespondedSince(p.addedAt)
+	}
+	if p.response != nil {
+		return false
+	}
+	failure := p.endFailure()
+	return failure != nil && failure.mayHaveDrawn()
+}
+
+// finish waits for the result until the deadline.
+func (p *pendingDraw) finish(ctx context.Context, deadline time.Time) drawResult {
+	if !p.isDone() {
+		p.wait(ctx, time.Until(deadline))
+	}
+	if ctx.Err() == context.Canceled {
+		return p.result(context.Canceled)
+	}
+	if !p.isDone() && !p.stream.hasRespondedSince(p.addedAt) {
+		p.stream.router.avoidStreams()
+	}
+	return p.result(context.DeadlineExceeded)
+}
+
+// result doesn't wait: it abandons a draw that isn't done, for the given reason.
+func (p *pendingDraw) result(reason error) drawResult {
+	s := p.stream
+	switch {
+	case !p.isDone():
+		isSent := !s.withdraw(p.draw)
+		return drawResult{failure: failureOf(status.FromContextError(reason).Err(), isSent, s.router.address, p.draw.RequestId)}
+	case p.response == nil:
+		return drawResult{failure: p.endFailure()}
+	case p.response.Number == nil:
+		return drawResult{failure: s.rejection(p.response)}
+	default:
+		return drawResult{number: p.response.Number}
+	}
+}
+
+// endFailure is the error of a draw whose stream ended first, or nil if the node certainly didn't read it.
+func (p *pendingDraw) endFailure() *Error {
+	s := p.stream
+	// A node responds to every draw that it has read before it ends a stream with OK.
+	if s.isUnsent(p.draw) || s.err == io.EOF || status.Code(s.err) == codes.Unimplemented {
+		return nil
+	}
+	return failureOf(streamError(s.err), true, s.router.address, p.draw.RequestId)
 }
 
 func (s *drawStream) wakeSender() {
@@ -99,33 +161,46 @@ func (s *drawStream) wakeSender() {
 	}
 }
 
-// withdraw is true if the draw was not sent; then it never will be.
+// withdraw removes a draw from the queue. It returns false if the draw was already sent.
 func (s *drawStream) withdraw(draw *sequentialid.StreamedDraw) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	for index, unsent := range s.unsent {
-		if unsent == draw {
-			s.unsent = append(s.unsent[:index], s.unsent[index+1:]...)
-			delete(s.waiting, draw.RequestId)
-			return true
-		}
+	index := s.unsentIndex(draw)
+	if index >= 0 {
+		s.unsent = append(s.unsent[:index], s.unsent[index+1:]...)
+		delete(s.waiting, draw.RequestId)
 	}
-	return false
+	return index >= 0
 }
 
-func (s *drawStream) hasAnsweredSince(moment time.Time) bool {
+func (s *drawStream) isUnsent(draw *sequentialid.StreamedDraw) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	return s.answeredAt.After(moment)
+	return s.unsentIndex(draw) >= 0
 }
 
-// run opens the stream and hands out its answers until it ends.
+func (s *drawStream) unsentIndex(draw *sequentialid.StreamedDraw) int {
+	for index, unsent := range s.unsent {
+		if unsent == draw {
+			return index
+		}
+	}
+	return -1
+}
+
+func (s *drawStream) hasRespondedSince(moment time.Time) bool {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return s.respondedAt.After(moment)
+}
+
+// run opens the stream and delivers its responses until it ends.
 func (s *drawStream) run() {
-	ctx := metadata.NewOutgoingContext(context.Background(), s.draws.headers)
-	// By then all of its draws have timed out.
-	ctx, cancel := context.WithDeadline(ctx, s.endsAt.Add(s.draws.patience))
+	ctx := metadata.NewOutgoingContext(context.Background(), s.router.headers)
+	// By then all its draws have timed out.
+	ctx, cancel := context.WithDeadline(ctx, s.endsAt.Add(s.router.timeoutMax))
 	defer cancel()
-	stream, err := s.draws.client.StreamNext(ctx)
+	stream, err := s.router.client.StreamNext(ctx)
 	if err != nil {
 		// A node that is down says nothing about streams, and may come back as the leader.
 		s.end(err)
@@ -135,27 +210,25 @@ func (s *drawStream) run() {
 	for err == nil {
 		var response *sequentialid.StreamNextResponse
 		if response, err = stream.Recv(); err == nil {
-			s.answer(response.Answers)
+			s.deliver(response.Answers)
 		}
 	}
-	if !s.hasAnsweredSince(time.Time{}) {
-		s.draws.avoidStreams()
+	if !s.hasRespondedSince(time.Time{}) {
+		s.router.avoidStreams()
 	}
 	s.end(err)
 }
 
 func (s *drawStream) send(stream sequentialid.SequentialIDService_StreamNextClient) {
-	life := time.NewTimer(time.Until(s.endsAt))
-	defer life.Stop()
 	ended := stream.Context().Done()
 	for {
 		select {
 		case <-s.wake:
-			if draws := s.gather(); len(draws) > 0 && stream.Send(&sequentialid.StreamNextRequest{Draws: draws}) != nil {
-				// The receiver hears why.
+			if draws := s.nextBatch(); len(draws) > 0 && stream.Send(&sequentialid.StreamNextRequest{Draws: draws}) != nil {
+				// Recv returns the error.
 				return
 			}
-		case <-life.C:
+		case <-s.expiry.C:
 			_ = stream.CloseSend()
 			return
 		case <-ended:
@@ -164,64 +237,70 @@ func (s *drawStream) send(stream sequentialid.SequentialIDService_StreamNextClie
 	}
 }
 
-// gather takes the draws of the next message.
-func (s *drawStream) gather() []*sequentialid.StreamedDraw {
-	if s.draws.inFlight.Load() > 1 {
-		// Callers that were answered together ask again together.
+// nextBatch dequeues the draws for the next message.
+func (s *drawStream) nextBatch() []*sequentialid.StreamedDraw {
+	if s.router.inFlight.Load() > 1 {
+		// Callers that got their responses together are about to draw again: let them join this message.
 		runtime.Gosched()
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
+	if s.waiting == nil {
+		// The stream has ended, and these draws count as unsent.
+		return nil
+	}
 	count := len(s.unsent)
 	if count > drawsPerMessageMax {
 		count = drawsPerMessageMax
 		s.wakeSender()
 	}
-	gathered := s.unsent[:count]
+	batch := s.unsent[:count]
 	s.unsent = s.unsent[count:]
-	return gathered
+	return batch
 }
 
-func (s *drawStream) answer(answers []*sequentialid.StreamedAnswer) {
+func (s *drawStream) deliver(responses []*sequentialid.StreamedAnswer) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.answeredAt = time.Now()
-	for _, answer := range answers {
-		if answered, expected := s.waiting[answer.RequestId]; expected {
-			delete(s.waiting, answer.RequestId)
-			answered <- answer
+	s.respondedAt, s.wasIdle = time.Now(), false
+	for _, response := range responses {
+		if pending, expected := s.waiting[response.RequestId]; expected {
+			delete(s.waiting, response.RequestId)
+			pending.response = response
+			close(pending.done)
 		}
 	}
 }
 
 func (s *drawStream) end(err error) {
-	s.draws.forget(s)
+	s.router.forget(s)
+	s.expiry.Stop()
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	s.err = err
-	for _, answered := range s.waiting {
-		close(answered)
+	for _, pending := range s.waiting {
+		close(pending.done)
 	}
 	s.waiting = nil
 }
 
-// refusal is what a unary call would have failed with.
-func (s *drawStream) refusal(answer *sequentialid.StreamedAnswer) *Error {
-	failure := answer.GetFailure()
+// rejection is the error that a unary call would have returned.
+func (s *drawStream) rejection(response *sequentialid.StreamedAnswer) *Error {
+	failure := response.GetFailure()
 	if !known[Code(failure.GetCode())] {
-		message := s.draws.address + ": an answer that says nothing"
-		return &Error{Code: OutcomeUnknown, Message: message, RequestID: answer.RequestId}
+		message := s.router.address + ": the response has neither a number nor a known error code"
+		return &Error{Code: OutcomeUnknown, Message: message, RequestID: response.RequestId}
 	}
 	return &Error{
 		Code:       Code(failure.Code),
 		Message:    failure.Message,
 		Field:      failure.Field,
-		RequestID:  answer.RequestId,
+		RequestID:  response.RequestId,
 		RetryAfter: time.Duration(failure.RetryAfterSeconds) * time.Second,
 	}
 }
 
-// streamError: how a stream ends says nothing of each draw on it, unless Folio says it.
+// streamError discards a stream's status code, which says nothing about its draws unless it has Folio's error details.
 func streamError(err error) error {
 	ended := status.Convert(err)
 	if len(ended.Proto().GetDetails()) > 0 {

@@ -96,6 +96,11 @@ func (e *Error) isLateTurn() bool {
 	return e.Code == OutcomeUnknown && e.Field == "idempotency_key"
 }
 
+// mayHaveDrawn reports whether the attempt may have been executed.
+func (e *Error) mayHaveDrawn() bool {
+	return (e.Code == OutcomeUnknown && !e.isLateTurn()) || e.Code == InternalError
+}
+
 // because: a context that ended is why the call did, whatever gRPC said of it.
 func (e *Error) because(ended error) *Error {
 	if ended == nil {

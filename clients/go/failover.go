@@ -73,14 +73,14 @@ func newAttempts(limits RetryLimits, deadline time.Duration, repeatability repea
 		repeatability: repeatability,
 		nodes:         nodes,
 		endsAt:        endsAt,
-		lastBeginsAt:  endsAt.Add(-least(lastAttemptMin, deadline/4)),
-		attemptTime:   most(least(attemptMin, deadline/2), deadline/share),
+		lastBeginsAt:  endsAt.Add(-shorter(lastAttemptMin, deadline/4)),
+		attemptTime:   longer(shorter(attemptMin, deadline/2), deadline/share),
 	}
 }
 
 // timeout returns the timeout of the next attempt.
 func (a *attempts) timeout() time.Duration {
-	return most(time.Millisecond, least(time.Until(a.endsAt), a.attemptTime))
+	return longer(time.Millisecond, shorter(time.Until(a.endsAt), a.attemptTime))
 }
 
 // after says how long to wait before the next attempt, and whether there is one.
@@ -112,8 +112,8 @@ func (a *attempts) pause(failure *Error) time.Duration {
 	for round := 1; round < a.count/a.nodes && ceiling < a.limits.BackoffMax; round++ {
 		ceiling *= 2
 	}
-	drawn := time.Duration(rand.Float64() * float64(least(ceiling, a.limits.BackoffMax)))
-	return most(drawn, least(failure.RetryAfter, a.limits.BackoffMax))
+	drawn := time.Duration(rand.Float64() * float64(shorter(ceiling, a.limits.BackoffMax)))
+	return longer(drawn, shorter(failure.RetryAfter, a.limits.BackoffMax))
 }
 
 // outcome picks the error that the call ends with. A rejection doesn't settle an earlier attempt with an unknown
@@ -136,16 +136,16 @@ func (a *attempts) outcome(last *Error) *Error {
 	return &unknown
 }
 
-func least(one, other time.Duration) time.Duration {
-	if one < other {
-		return one
+func shorter(a, b time.Duration) time.Duration {
+	if a < b {
+		return a
 	}
-	return other
+	return b
 }
 
-func most(one, other time.Duration) time.Duration {
-	if one > other {
-		return one
+func longer(a, b time.Duration) time.Duration {
+	if a > b {
+		return a
 	}
-	return other
+	return b
 }

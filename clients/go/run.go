@@ -41,14 +41,23 @@ func run[Request proto.Message, Response, Record any](
 	single, _ := any(request).(*sequentialid.GetNextRequest)
 	response, err := withFailover(ctx, c, call, func(node *connection, timeout time.Duration) (Response, *Error) {
 		deadline := time.Now().Add(timeout)
-		if single != nil && node.draws != nil && !c.balancer.isClosed() {
-			node.draws.inFlight.Add(1)
-			defer node.draws.inFlight.Add(-1)
-			if number, failure := node.draws.streamed(ctx, requestID, single, timeout); number != nil || failure != nil {
-				return any(number).(Response), failure
-			}
+		unary := func(node *connection) (Response, *Error) {
+			return attempt(metadata.AppendToOutgoingContext(ctx, headers...), node, deadline, request, rpc, requestID)
 		}
-		return attempt(metadata.AppendToOutgoingContext(ctx, headers...), node, deadline, request, rpc, requestID)
+		if single == nil || node.draws == nil || c.balancer.isClosed() {
+			return unary(node)
+		}
+		draw := drawAttempt{requestID, single, deadline, call.repeatability == keyed}
+		result := node.draws.draw(ctx, draw, func(reconnect bool) drawResult {
+			used := node
+			if reconnect {
+				used = c.connections.reconnect(node)
+				defer c.connections.release(used, time.Now(), time.Until(deadline))
+			}
+			number, failure := unary(used)
+			return drawResult{any(number).(*sequentialid.GetNextResponse), failure}
+		})
+		return any(result.number).(Response), result.failure
 	})
 	if err != nil {
 		return nothing, err
@@ -118,7 +127,7 @@ func tryNodes[Response any](
 // timeFor is the client's deadline, or what the context leaves of it.
 func (c *Client) timeFor(ctx context.Context) time.Duration {
 	if end, limited := ctx.Deadline(); limited {
-		return least(c.deadline, time.Until(end))
+		return shorter(c.deadline, time.Until(end))
 	}
 	return c.deadline
 }

@@ -14,6 +14,7 @@ import { drawsInLanes } from "./lanes.js";
 import { type Driver, folderFor, outputOf, type Workbench } from "./language.js";
 import { python } from "./python.js";
 import { type Behaviour, CLIENT_KEY, Run } from "./run.js";
+import { testSparseDraws } from "./sparse-draws.js";
 import { overRest, typescriptDriver } from "./typescript.js";
 
 /** An environment that was made ready for all languages must not leave one out quietly. */
@@ -55,6 +56,7 @@ t.test("every client does the same", async (t) => {
     clients += 1;
     const usesRest = language === "fetch";
     if (!usesRest) await drawsInLanes(t, driver);
+    if (language === "Go") await testSparseDraws(t, driver);
     for (const [number, { name, steps, not_in = "", only_in = language }] of behaviours.entries()) {
       if (not_in.split(" ").includes(language) || only_in !== language) continue;
       await t.test(name, async (t) => {

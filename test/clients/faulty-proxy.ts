@@ -32,6 +32,17 @@ export interface FaultyProxy {
   close(): Promise<void>;
 }
 
+/**
+ * What a proxy does to a stream that it considers idle. "reset": it resets the stream at once. The others strike at the
+ * next draw, which is dropped, or reaches the node and loses its response, silently or with a reset.
+ */
+export type IdleFault = "reset" | "drop request" | "drop response" | "reset at request" | "reset at response";
+
+export interface GrpcProxy extends FaultyProxy {
+  /** Applies a fault to the draw streams that are open now, and returns how many there are. */
+  breakStreams(fault: IdleFault): number;
+}
+
 export interface ProxyOptions {
   /** For the first call, the second, ...; all others pass. */
   readonly faults?: readonly Fault[];
@@ -46,7 +57,7 @@ export interface ProxyOptions {
   readonly mutual?: boolean;
 }
 
-export async function faultyProxyTo(node: string, options: ProxyOptions = {}): Promise<FaultyProxy> {
+export async function faultyProxyTo(node: string, options: ProxyOptions = {}): Promise<GrpcProxy> {
   const { faults = [], always, streams, gathers = 0, tls, mutual } = options;
   const server =
     tls === undefined
@@ -55,6 +66,7 @@ export async function faultyProxyTo(node: string, options: ProxyOptions = {}): P
   const onward = http2.connect(`http://${node}`);
   const sessions = new Set<http2.ServerHttp2Session>();
   const arrivals = new Arrivals();
+  const openStreams = new Set<(fault: IdleFault) => void>();
   let asked = 0;
   server.on("session", (session: http2.ServerHttp2Session) => {
     sessions.add(session);
@@ -76,6 +88,16 @@ export async function faultyProxyTo(node: string, options: ProxyOptions = {}): P
         body.pipe(call);
         passBack(stream, call, fault === "lose");
         if (fault === "cut") cutShort(stream, call);
+        if (!isStream) return;
+        const breakStream = (idleFault: IdleFault): void => {
+          const reset = () => stream.destroy(new Error("idle timeout"));
+          if (idleFault === "reset") return void reset();
+          const source: Readable = idleFault.endsWith("request") ? body : call;
+          source.unpipe().resume();
+          if (idleFault.startsWith("reset")) source.once("data", reset);
+        };
+        openStreams.add(breakStream);
+        stream.on("close", () => openStreams.delete(breakStream));
       });
     }
   });
@@ -85,6 +107,11 @@ export async function faultyProxyTo(node: string, options: ProxyOptions = {}): P
     address: `${HOST}:${(server.address() as AddressInfo).port}`,
     asked: () => asked,
     reached: (count) => arrivals.reached(count),
+    breakStreams: (fault) => {
+      const broken = [...openStreams];
+      for (const breakStream of broken) breakStream(fault);
+      return broken.length;
+    },
     close: async () => {
       onward.destroy();
       for (const session of sessions) session.destroy();

@@ -9,6 +9,8 @@ export interface Firewall {
   readonly address: string;
   /** Existing connections stay open but carry nothing more. New ones work. */
   forget(): void;
+  /** Closes the existing connections. New ones work. */
+  disconnect(): void;
   /** Resolves when it accepts connections again. */
   outage(durationMs: number): Promise<void>;
   close(): void;
@@ -29,9 +31,12 @@ export async function firewallTo(node: string): Promise<Firewall> {
   });
   await once(server.listen(0, HOST), "listening");
   const { port } = server.address() as AddressInfo;
+  const disconnect = (): void => {
+    for (const socket of sockets) socket.destroy();
+  };
   const close = (): void => {
     server.close();
-    for (const socket of sockets) socket.destroy();
+    disconnect();
   };
   return {
     address: `${HOST}:${port}`,
@@ -43,6 +48,7 @@ export async function firewallTo(node: string): Promise<Firewall> {
       await pause(durationMs);
       await once(server.listen(port, HOST), "listening");
     },
+    disconnect,
     close,
   };
 }

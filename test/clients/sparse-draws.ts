@@ -1,0 +1,189 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { Registry } from "prom-client";
+import type { Test } from "tap";
+import { ApiKeys } from "../../src/api/auth/api-keys.js";
+import type { Backend } from "../../src/api/backend.js";
+import { RequestMetrics } from "../../src/api/observability/request-metrics.js";
+import { OperatingFailure } from "../../src/lib/errors.js";
+import { domainBackend } from "../api/harness/domain-backend.js";
+import { startTestServer } from "../api/harness/grpc.js";
+import { World } from "../sequence/world.js";
+import { faultyProxyTo, type IdleFault, type ProxyOptions } from "./faulty-proxy.js";
+import { firewallTo } from "./firewall.js";
+import type { Driver, Fields } from "./language.js";
+
+const KEY = "test-client";
+/** No test waits this long, so a draw that only recovers through its timeout fails the test. */
+const DEADLINE_MS = 3_600_000;
+
+/** A gRPC server over a state in memory, and a client whose retries are turned off. */
+async function createFixture(t: Test, driver: Driver) {
+  const registry = new Registry();
+  const shared = await domainBackend(t, new World());
+  const keys = new ApiKeys({ clients: [KEY], admins: [] });
+  const node = {
+    isKeyRevoked: false,
+    /** Runs before each proposal. */
+    beforePropose: async (_deadlineMs: number): Promise<void> => undefined,
+  };
+  const backend: Backend = {
+    ...shared,
+    propose: async (command, options) => {
+      await node.beforePropose(options?.deadlineMs ?? Number.POSITIVE_INFINITY);
+      return shared.propose(command, options);
+    },
+  };
+  const authorise = keys.authorise.bind(keys);
+  keys.authorise = (key, ...rest) => authorise(node.isKeyRevoked ? "revoked" : key, ...rest);
+  const requestMetrics = new RequestMetrics(registry);
+  const { address, server } = await startTestServer(t, { backend, access: keys, requestMetrics, drainMs: DEADLINE_MS });
+  let counter = 0;
+  const next = (fields: Fields = {}) => driver.run("next", { prefix: "SG", ...fields });
+  const expectNext = async (fields: Fields = {}, expected: Fields = {}) =>
+    t.match(await next(fields), { answer: { counter: ++counter, ...expected } }, `draws number ${counter}`);
+  const served = async (method: string): Promise<number> => {
+    const { values = [] } = (await registry.getSingleMetric("grpc_requests_total")?.get()) ?? {};
+    return values.reduce((sum, { labels, value }) => sum + (labels["method"] === method ? value : 0), 0);
+  };
+  /** Creates the client, and draws until it has had the chance to open a stream. */
+  const connect = async (to = address, options: Fields = {}) => {
+    await driver.run("client", {
+      addresses: [to],
+      api_key: KEY,
+      attempts_max: 1,
+      deadline_ms: DEADLINE_MS,
+      ...options,
+    });
+    t.teardown(() => driver.run("close", {}));
+    for (let count = 0; count < 3; count++) await expectNext();
+  };
+  const connectThroughProxy = async (options: ProxyOptions = {}) => {
+    const proxy = await faultyProxyTo(address, options);
+    t.teardown(() => proxy.close());
+    await connect(proxy.address);
+    return proxy;
+  };
+  const connectThroughFirewall = async () => {
+    const firewall = await firewallTo(address);
+    t.teardown(() => firewall.close());
+    await connect(firewall.address);
+    return firewall;
+  };
+  return { node, server, address, next, expectNext, served, connect, connectThroughProxy, connectThroughFirewall };
+}
+
+type Case = (t: Test, fixture: Awaited<ReturnType<typeof createFixture>>) => Promise<void>;
+
+/** How every gRPC client draws one number at a time (clients/README.md#streams). */
+export async function testSparseDraws(t: Test, driver: Driver): Promise<void> {
+  for (const [name, run] of Object.entries(CASES))
+    await t.test(name, async (t) => run(t, await createFixture(t, driver)));
+}
+
+/** Longer than a client waits before it considers a stream idle, or resends a draw. */
+const QUIET_MS = 400;
+const IDLE_FAULTS: readonly IdleFault[] = [
+  "reset",
+  "drop request",
+  "drop response",
+  "reset at request",
+  "reset at response",
+];
+
+function idleFaultCases(fault: IdleFault): [string, Case][] {
+  const keyless = { idempotency_key: "" };
+  const run =
+    (fields: Fields): Case =>
+    async (t, { connectThroughProxy, expectNext }) => {
+      t.equal((await connectThroughProxy()).breakStreams(fault), 1, "a stream was open");
+      await expectNext(fields);
+      await expectNext();
+    };
+  return [
+    [`a draw survives a broken idle stream: ${fault}`, run({})],
+    [`a draw without a key survives a broken idle stream: ${fault}`, run(keyless)],
+  ];
+}
+
+function burstCase(fields: Fields): Case {
+  return async (t, { connectThroughProxy, next }) => {
+    (await connectThroughProxy()).breakStreams("drop response");
+    await sleep(QUIET_MS);
+    const outcomes = await Promise.all(Array.from({ length: 30 }, () => next(fields)));
+    const counters = outcomes.map((outcome) => Number(Object(outcome).answer?.counter));
+    t.same(
+      counters.sort((a, b) => a - b),
+      counters.map((_, index) => 4 + index),
+    );
+  };
+}
+
+const CASES: Readonly<Record<string, Case>> = {
+  "sparse draws share one stream": async (t, { connectThroughProxy, expectNext, served }) => {
+    const proxy = await connectThroughProxy();
+    await sleep(QUIET_MS);
+    await expectNext({ document_ref: "a" }, { replayed: false });
+    t.same([await served("GetNext"), await served("StreamNext"), proxy.asked()], [2, 2, 3]);
+  },
+
+  ...Object.fromEntries(IDLE_FAULTS.flatMap(idleFaultCases)),
+
+  "a burst survives a dropped idle stream": burstCase({}),
+  "a burst without keys survives a dropped idle stream": burstCase({ idempotency_key: "" }),
+
+  "a draw survives a silently dropped connection": async (_, { connectThroughFirewall, expectNext }) => {
+    (await connectThroughFirewall()).forget();
+    await expectNext();
+    await expectNext();
+  },
+
+  "a draw survives a closed connection": async (_, { connectThroughFirewall, expectNext }) => {
+    (await connectThroughFirewall()).disconnect();
+    await expectNext();
+    await expectNext();
+  },
+
+  "sparse draws fall back to unary calls on an older node": async (t, { connectThroughProxy, expectNext }) => {
+    const proxy = await connectThroughProxy({ streams: "unknown" });
+    await expectNext();
+    t.equal(proxy.asked(), 5, "four draws and one stream");
+  },
+
+  "sparse draws fall back to unary calls if a proxy stalls streams": async (t, { connectThroughProxy, expectNext }) => {
+    const proxy = await connectThroughProxy({ streams: "hang" });
+    await expectNext();
+    t.equal(proxy.asked(), 5, "four draws and one stream");
+  },
+
+  "a slow node draws once, and the number is not marked as a replay": async (_, { node, connect, expectNext }) => {
+    await connect();
+    // Both copies of the draw wait, as they would during an election.
+    const elected = sleep(QUIET_MS);
+    node.beforePropose = () => elected;
+    await expectNext({}, { replayed: false });
+    await expectNext();
+  },
+
+  "a draw that no leader accepts before its deadline is NOT_EXECUTED": async (t, { node, connect, next }) => {
+    await connect(undefined, { deadline_ms: 6000 });
+    node.beforePropose = async (deadlineMs) => {
+      t.ok(deadlineMs < 2000, "the node knows the attempt's deadline");
+      await sleep(Math.min(deadlineMs, 2 * QUIET_MS));
+      throw new OperatingFailure("NOT_EXECUTED", "no leader");
+    };
+    t.match(await next(), { error: { code: "NOT_EXECUTED" } });
+  },
+
+  "a revoked key is rejected on an open stream": async (t, { node, connect, next, served }) => {
+    await connect();
+    node.isKeyRevoked = true;
+    t.match(await next({ request_id: "mine" }), { error: { code: "UNAUTHENTICATED", request_id: "mine" } });
+    t.equal(await served("StreamNext"), 2);
+  },
+
+  "an idle stream doesn't delay a shutdown": async (t, { server, connect, served }) => {
+    await connect();
+    t.equal(await served("StreamNext"), 1);
+    await t.resolves(server.drain());
+  },
+};
