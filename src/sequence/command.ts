@@ -84,7 +84,7 @@ const byResult = new Map<string, AnyCommandKind>(Object.values(COMMANDS).map((ki
 
 export function kindOfResult(result: Exclude<CommandResult, Refused>["kind"]): AnyCommandKind {
   const kind = byResult.get(result);
-  invariant(kind !== undefined, () => `${result} is the result of some command`);
+  invariant(kind !== undefined, () => `no command has the result type ${result}`);
   return kind;
 }
 

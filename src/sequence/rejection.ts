@@ -66,6 +66,6 @@ export function isRefusalCode(text: string): text is RefusalCode {
 }
 
 export function messageOf({ message }: Refused): Message {
-  invariant(message !== undefined, "the rules refuse with a message");
+  invariant(message !== undefined, "a rejection must have a message");
   return message;
 }

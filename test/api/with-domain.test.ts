@@ -117,7 +117,7 @@ t.test("a refusal uses the caller's field name, also in its message", async (t) 
   const wide = await configure(app, "SG", { format_template: "%s%04d", padding_length: 9 });
   t.match(wide, {
     status: 400,
-    body: { detail: /^padding_length 9 contradicts the template/, errors: [{ field: "padding_length" }] },
+    body: { detail: /^padding_length 9 conflicts with the template/, errors: [{ field: "padding_length" }] },
   });
 });
 

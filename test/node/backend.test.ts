@@ -79,7 +79,7 @@ t.test("a command waits until every member supports it", async (t) => {
   const backend = backendOf(cluster.leader);
   const provenance = { principal: "ops", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
   const command: Command = { kind: "delete", provenance, prefix: "SG", reason: "slip", force: false };
-  await t.rejects(backend.propose(command), { code: "NOT_EXECUTED", message: /upgrade all of them/ });
+  await t.rejects(backend.propose(command), { code: "NOT_EXECUTED", message: /upgrade all members/ });
   t.equal(backend.callsWaiting, 0, "it was not even proposed");
 });
 

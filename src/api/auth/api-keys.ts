@@ -146,7 +146,7 @@ export class ApiKeys {
     const hasClients = this.tokens?.areNeeded === true || this.#clients.length > 0 || this.#cluster.isClosed;
     const open = isForClients && !hasClients;
     if (key === undefined || key === "") {
-      return open ? this.#anonymous : refused("UNAUTHENTICATED", "this call needs a key in X-API-Key");
+      return open ? this.#anonymous : refused("UNAUTHENTICATED", "this request requires an API key in X-API-Key");
     }
     if (open && this.#admins.length === 0 && roles.size === 0) return this.#anonymous;
     return this.#compare(key, needed, open);

@@ -143,7 +143,7 @@ function moveLastDay(
   rules: Rules,
 ): void {
   const series = state.series(prefix, period, scopeKey);
-  invariant(series !== undefined, "a number that was found has a series");
+  invariant(series !== undefined, "an existing number must belong to a series");
   if (series.recentDays.length > 0) {
     recountDay(series, to, 1);
     recountDay(series, from, -1);

@@ -125,7 +125,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
     const replayed = replayOf !== "";
     const time = replayed ? replayTime : place.time;
     const date = dateOf(definition, record.date || draw.documentDate, time);
-    invariant(date !== undefined, "a draw that succeeded had a date");
+    invariant(date !== undefined, "a successful draw must have a date");
     const messageId = replayed ? replayOf : messageIdOf(place);
     const { prefix, count } = draw;
     const drawn: Drawn = {
@@ -197,7 +197,7 @@ function fullNumbersAtEnds(
   const date = dateOf(definition, draw.documentDate, place.time);
   const first = ranges.at(0);
   const last = ranges.at(-1);
-  invariant(date !== undefined && first !== undefined && last !== undefined, "a draw has a date and numbers");
+  invariant(date !== undefined && first !== undefined && last !== undefined, "a draw must have a date and numbers");
   const render = history.renderers.renderer(definition, date, scope);
   const remaining = drawn.reused.length === 0 ? fewLeft(definition, last.last) : undefined;
   const step = recordedStep(definition);

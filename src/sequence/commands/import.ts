@@ -112,7 +112,7 @@ export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = 
     const { period, epoch, range, definitionVersion, repeated, skipped, scope = EMPTY_SCOPE } = record;
     const definition = history.definitionVersion(prefix, definitionVersion);
     const date = dateOf(definition, documentDate, place.time);
-    invariant(date !== undefined && range !== undefined, "numbers that were taken over have a date");
+    invariant(date !== undefined && range !== undefined, "imported numbers must have a date");
     const { time } = place;
     const taken = {
       definition,
@@ -133,7 +133,7 @@ export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = 
       if (repeated) return undefined;
       const definition = history.definitionVersion(prefix, definitionVersion);
       const date = dateOf(definition, documentDate, place.time);
-      invariant(date !== undefined && range !== undefined, "numbers that were taken over have a date");
+      invariant(date !== undefined && range !== undefined, "imported numbers must have a date");
       const render = history.renderers.renderer(definition, date, scope);
       const { ranges, count, filled } = newNumbers(range, record, definition);
       const firstFullNumber = render((ranges[0] ?? range).first);
@@ -231,7 +231,7 @@ function importNumbers(
     takeNumbers(state, allocation, { prefix, count: sizeOf(fresh), contiguous: true, scope, documentDate }, context);
   }
   const series = state.series(prefix, place.period, place.scopeKey);
-  invariant(series !== undefined, "a series exists from its first number on");
+  invariant(series !== undefined, "a series with numbers must exist");
   noteForm(sequence, series, context.rules);
   for (const fill of fresh === undefined ? added : parts.skipped) {
     addFill(state, series, fill, index);

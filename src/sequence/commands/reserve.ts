@@ -121,7 +121,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
     const replayed = replayOf !== "";
     const time = replayed ? record.replayTime : place.time;
     const date = dateOf(definition, documentDate, time);
-    invariant(date !== undefined, "numbers that were reserved have a date");
+    invariant(date !== undefined, "reserved numbers must have a date");
     const reserved: Reserved = {
       kind: "reserved",
       prefix,

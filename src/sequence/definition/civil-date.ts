@@ -71,7 +71,7 @@ export function formatCivilDate(date: CivilDate): string {
 /** 1 to 366. */
 export function dayOfYear(date: CivilDate): number {
   const before = DAYS_BEFORE_MONTH[date.month - 1];
-  invariant(before !== undefined, "a civil date has a month from 1 to 12");
+  invariant(before !== undefined, "the month must be from 1 to 12");
   return before + date.day + (date.month > 2 && isLeapYear(date.year) ? 1 : 0);
 }
 

@@ -35,7 +35,7 @@ export function numberHead({ prefix, template, separator }: NumberFormat): strin
 /** The template of a definition that has been validated. */
 export function templateOf(definition: NumberFormat): Template {
   const template = readTemplate(definition);
-  invariant(!("problem" in template), () => `the template of ${definition.prefix} was accepted and stays readable`);
+  invariant(!("problem" in template), () => `the stored template of ${definition.prefix} must be valid`);
   return template;
 }
 

@@ -16,8 +16,8 @@ export function expiryWarning({ prefix, validUntil, isActive, zoneTransitions }:
   if (last === undefined) return "";
   const days = daysFromCivil(last) - daysFromCivil(localDate(time, zoneTransitions));
   if (days >= DAYS_BEFORE) return "";
-  const took = days < 0 ? "took documents" : "takes documents";
-  return `${prefix} ${took} until ${validUntil} only: have its next range ready, or change valid_until`;
+  const verb = days < 0 ? "was" : "is";
+  return `${prefix} ${verb} only valid until ${validUntil}: set up its next number range, or change valid_until`;
 }
 
 /**
@@ -33,7 +33,7 @@ export function zoneWarning(definition: Definition, time: number): string {
   const yearly = { ...definition, resetRule: "yearly" } as const;
   if (periodEndDays(today, yearly) - daysFromCivil(today) >= DAYS_BEFORE) return "";
   const year = fiscalYear(today, definition);
-  return `${prefix} ends its year ${year} at midnight in UTC, which is only the default: set time_zone to the one that your books use, or to UTC if you mean it`;
+  return `${prefix} has no time zone set, so its year ${year} ends at midnight UTC: set time_zone to your accounting time zone, or to UTC to silence this warning`;
 }
 
 /** A warning about the definition for administrators, or "". */

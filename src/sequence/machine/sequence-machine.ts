@@ -105,7 +105,7 @@ export class SequenceMachine implements Machine {
   }
 
   apply(payload: Uint8Array, context: CommandContext): AppliedCommand {
-    invariant(context.steadyTime >= this.#steadyTime, "steady time never goes back");
+    invariant(context.steadyTime >= this.#steadyTime, "steady time must not go backwards");
     this.#steadyTime = context.steadyTime;
     const command = decodeCommand(payload);
     const ruled = withRules(context);
@@ -144,7 +144,7 @@ export class SequenceMachine implements Machine {
     if (result.kind !== "drawn") return { verdict: "acts", output: "" };
     const { definition, date, scope, ranges, replayed } = result;
     const first = ranges[0]?.first;
-    invariant(first !== undefined, "a draw has numbers");
+    invariant(first !== undefined, "a draw must return at least one number");
     const output = this.history.renderers.renderer(definition, date, scope)(first);
     return { verdict: replayed ? "repeats" : "acts", output };
   }

@@ -71,7 +71,7 @@ export class RecordDays {
     const found = this.#settings.findLast(
       ({ from }, place) => place === 0 || compareMessageIds(from, String(record["message_id"])) <= 0,
     );
-    invariant(found !== undefined, "a sequence has a calendar");
+    invariant(found !== undefined, "a sequence must have a calendar");
     return found;
   }
 }

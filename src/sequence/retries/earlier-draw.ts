@@ -111,7 +111,7 @@ export function rangeText(
 function locateDraw(state: SequenceState, prefix: string, { record, request }: EarlierDraw) {
   const definition = state.definitionVersion(prefix, record.definitionVersion);
   const date = dateOf(definition, request.documentDate, record.place.time);
-  invariant(date !== undefined, "a draw that succeeded had a date");
+  invariant(date !== undefined, "a successful draw must have a date");
   return { definition, date, period: periodOf(date, definition) };
 }
 

@@ -104,7 +104,7 @@ function reservedSeries(state: SequenceState, prefix: string, { period, scopeKey
 function reservationFormat(state: SequenceState, { prefix, documentDate }: Reservation, drawn: ReservedNumbers) {
   const definition = state.definitionVersion(prefix, drawn.definitionVersion);
   const date = dateOf(definition, documentDate, drawn.time);
-  invariant(date !== undefined, "numbers that were reserved have a date");
+  invariant(date !== undefined, "reserved numbers must have a date");
   return { definition, date, day: daysFromCivil(date) };
 }
 
@@ -127,7 +127,7 @@ function replaySettlement(
   rules: Rules,
 ): Settlement | Refused {
   const { settled, drawn, prefix } = reservation;
-  invariant(settled !== undefined, "the reservation was settled");
+  invariant(settled !== undefined, "the reservation must already be confirmed or released");
   if (settled.outcome !== to) {
     return refused("CONFLICT", "reservation", to === "released" ? "reservationConfirmed" : "reservationReleased", {
       id,

@@ -51,7 +51,7 @@ export function settlementOf(record: SettledRecord, history: History): Settlemen
   const settlement = { ...rest, ...(isClosed && { isClosed }), ...(skipped && { skipped }) };
   if (definitionVersion === 0) return { ...settlement, written: undefined };
   const date = parseCivilDate(day);
-  invariant(date !== undefined, "numbers that are written have a date");
+  invariant(date !== undefined, "numbers must have a date to be formatted");
   return {
     ...settlement,
     written: { definition: history.definitionVersion(record.prefix, definitionVersion), date, scope },

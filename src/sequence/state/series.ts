@@ -157,7 +157,7 @@ export function appendRange(
 ): void {
   const { range, step } = draw;
   const { segment } = series;
-  invariant(range.first > series.guard, "a draw is above everything that the epoch drew before");
+  invariant(range.first > series.guard, "a draw must be above every number already drawn in its epoch");
   if (segment !== undefined && segment.step === step && range.first === segment.last + step) {
     segment.last = range.last;
   } else {

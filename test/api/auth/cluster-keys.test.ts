@@ -72,7 +72,7 @@ t.test("a change is not executed if its key was revoked earlier in the log, on a
   const late = () => world.apply(draw("SG", { provenance: { ...draw("SG").provenance, principal: "erp", keyId } }));
   t.match(late(), { kind: "drawn" });
   t.match(await request("DELETE", "/keys/erp"), { status: 200 });
-  t.match(late(), { kind: "refused", code: "UNAUTHENTICATED", detail: /has ended/ });
+  t.match(late(), { kind: "refused", code: "UNAUTHENTICATED", detail: /has expired or was revoked/ });
   const { status } = await call(app, { url: "/api/v1/next/SG" });
   t.equal(status, 401, "the last key that ends opens nothing");
   const again = await make("erp", "reader");
@@ -121,7 +121,7 @@ t.test("callers with no keys left are evicted, oldest first, to make room for ne
   await make("caller-8", "drawer");
   t.match(await request("POST", "/keys", { name: "shop", role: "drawer" }), {
     status: 409,
-    body: { detail: /revoke some/ },
+    body: { detail: /revoke unused keys/ },
   });
 });
 
@@ -297,7 +297,7 @@ t.test("invalid key requests name the field", async (t) => {
   }
   t.match(await request("POST", "/keys/nobody/rotate", {}), {
     status: 404,
-    body: { detail: /no caller named nobody/ },
+    body: { detail: /no API key named nobody/ },
   });
   await make("erp", "reader");
   t.match(await request("POST", "/keys", { name: "erp", role: "reader" }), {

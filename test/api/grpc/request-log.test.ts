@@ -28,5 +28,5 @@ t.test("a denied change is logged with the call and the reason", async (t) => {
   const { client, log } = await startTestServer(t);
   await errorOf((done) => client.resetCounter(ResetCounterRequest.fromPartial({ prefix: "INV" }), done));
   const line = { level: 40, msg: "change refused", role: "operator", caller: "127.0.0.1", method: "ResetCounter" };
-  t.match(log, [{ ...line, code: "UNAUTHENTICATED", detail: /needs a key/ }]);
+  t.match(log, [{ ...line, code: "UNAUTHENTICATED", detail: /requires an API key/ }]);
 });

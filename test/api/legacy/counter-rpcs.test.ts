@@ -56,7 +56,7 @@ t.test("a counter reset is attributed to admin_user", async (t) => {
   t.match(reset, { success: true, oldValue: 1n, newValue: 50n });
   t.match(commands[1]?.provenance, { generatedBy: "ada", requestId: reset.resetId });
   const back = await errorOf((done) => client.resetCounter({ ...request, setTo: 0n }, admin, done));
-  t.match(back, { code: status.FAILED_PRECONDITION, details: /needs force/ });
+  t.match(back, { code: status.FAILED_PRECONDITION, details: /requires force/ });
   const forced = { ...request, setTo: 0n, force: true };
   t.match(await responseOf((done) => client.resetCounter(forced, admin, done)), { newValue: 0n });
 });

@@ -119,7 +119,7 @@ t.test(
     t.match((await post("/next", at)).body, { sequenceNumbers: [1] });
     t.match((await post("/release", release, under("b"))).body, { success: true, replayed: true });
     t.match((await post("/next", at)).body, { sequenceNumbers: [2] }, "1 is still the site's");
-    const other = { status: 400, body: { success: false, error: /take a new key/ } };
+    const other = { status: 400, body: { success: false, error: /use a new key/ } };
     t.match(await post("/release", { ...release, sequenceNumber: 2 }, under("b")), other);
     t.match(await post("/next", at, under("b")), other);
     const suppressed = { ...at, invoiceType: "suppressed" };

@@ -86,7 +86,7 @@ t.test("a new format starts at 1 without force, and old documents keep their num
   t.equal(await next({ document_ref: "a" }), "OLD-0002");
   t.match((await post(`/reservations/${reservation}/confirm`, {})).body, { full_number: "OLD-0005" });
 
-  t.match(await settle("void", { full_number: "OLD-0001" }), { status: 409, body: { detail: /closed for good/ } });
+  t.match(await settle("void", { full_number: "OLD-0001" }), { status: 409, body: { detail: /permanently closed/ } });
   t.match(await settle("void", { counter: 3 }), { status: 409, body: { detail: /OLD-0003 or NEW-0003/ } });
   t.equal((await settle("void", { full_number: "OLD-0003", counter: 2 })).status, 400);
   t.equal((await settle("void", { full_number: "OLD-0003", counter: 3 })).status, 200);

@@ -19,7 +19,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
-const frozen = { code: "CONFLICT", detail: /for good.*credit note/ };
+const frozen = { code: "CONFLICT", detail: /permanently closed.*credit note/ };
 const said = (changes: PeriodReport["changes"]) => changes.map(({ description }) => description);
 
 async function books(t: Test) {

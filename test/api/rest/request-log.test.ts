@@ -128,7 +128,7 @@ t.test("a denied change is logged with who, what and why; a denied read isn't", 
       principal: undefined,
       detail: /not known here/,
     },
-    { ...line, role: "drawer", url: "/api/v1/next", principal: "anonymous", detail: /needs a key/ },
+    { ...line, role: "drawer", url: "/api/v1/next", principal: "anonymous", detail: /requires an API key/ },
   ]);
   t.equal(lines.length, 3);
   t.notMatch(JSON.stringify(lines), /client-key|a-wrong-key|secret/);

@@ -77,7 +77,7 @@ t.test("a tenant never gets the default format for a name that is defined differ
   const { next, world } = await withTenants(t);
   world.configured("CRN", { template: "C-{SEQ:4}" });
   t.match(await next("acme:CRN"), { code: "NOT_FOUND", detail: /set per_tenant on CRN/ });
-  t.match(await next("acme:inv"), { code: "NOT_FOUND", detail: /letter case/ });
+  t.match(await next("acme:inv"), { code: "NOT_FOUND", detail: /case-sensitive/ });
   t.match(await next("acme:OWN"), { full_number: "OWN000001" });
   t.match(await next("acme:own"), { code: "NOT_FOUND", detail: /acme:OWN/ });
   t.match(await next("globex:own"), { full_number: "own000001" });

@@ -85,7 +85,7 @@ t.test("if the cluster rejects one definition, nothing changes and the error nam
     t.equal(code, 4);
     t.equal(
       stderr,
-      `folio: nothing was changed: ${file}, line 3: SG: a maximum of 4 is below 5, which was issued already\n`,
+      `folio: nothing was changed: ${file}, line 3: SG: the maximum 4 is below 5, which was already issued\n`,
     );
     t.match(JSON.parse(stdout), { applied: false, sequences: [{ outcome: "created" }, { outcome: "refused" }] });
   }

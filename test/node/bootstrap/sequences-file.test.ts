@@ -72,7 +72,7 @@ const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> 
   "a list": ["- INV\n", /^expected sequences:/],
   "no sequence": ["sequences:\n", /^line 1: expected sequences:/],
   "a name beside them": ["INV:\n  start: 1\n", /^line 1: "INV" stands here; expected sequences:/],
-  "a broken prefix": ["sequences:\n  A B:\n", /^line 2: "A B" is no prefix: a prefix is 1 to 50 of/],
+  "a broken prefix": ["sequences:\n  A B:\n", /^line 2: "A B" is no prefix: a prefix must be 1 to 50 characters/],
   "a list for a prefix": ["sequences:\n  [A]: {}\n", /^line 1: .* is no prefix/],
   "text for settings": ["sequences:\n  INV: yearly\n", /^line 2: INV: expected settings below it/],
   "an unknown setting": [

@@ -34,7 +34,7 @@ t.test("a year end in a default time zone triggers a warning the month before", 
   world.time = Date.UTC(2026, 11, 31);
   t.match(
     zoneWarning(world.configured("YEARLY", { step: 2 }).definition, world.time),
-    /ends its year 2026 at midnight in UTC/,
+    /its year 2026 ends at midnight UTC/,
   );
   const chosen = world.configured("YEARLY", { timeZone: "UTC" }).definition;
   t.match(chosen, { hasChosenZone: true, version: 3 });
@@ -54,5 +54,5 @@ t.test("the last day of a range triggers a warning the month before", async (t) 
   const { app } = await startTestServer(t, { backend });
   world.configured("PAST", { validUntil: "2020-12-31" });
   const { body } = await call(app, { url: "/api/v1/config/PAST" });
-  t.match(body, { warning: /^PAST took documents until 2020-12-31 only/ });
+  t.match(body, { warning: /^PAST was only valid until 2020-12-31/ });
 });

@@ -20,7 +20,11 @@ t.test("a soft-closed period is open to administrators; a hard-closed one is clo
     lastDay: "2026-10-31",
     changed: true,
   });
-  const closed = { code: "CONFLICT", field: "documentDate", detail: /2026-10-31 is closed.*only administrators/ };
+  const closed = {
+    code: "CONFLICT",
+    field: "documentDate",
+    detail: /2026-10-31 is in a closed period.*only administrators/,
+  };
   t.match(world.refused(draw("INV", october)), closed);
   t.equal(world.number("INV", { ...october, provenance: ADMINISTRATOR }), "INV000002");
   t.equal(world.number("INV", { documentDate: "2026-11-01" }), "INV000003");
@@ -31,10 +35,10 @@ t.test("a soft-closed period is open to administrators; a hard-closed one is clo
   t.equal(world.number("INV", october), "INV000004");
   world.apply(closePeriod("INV", "2026-Q3", "hard"));
   const september = draw("INV", { documentDate: "2026-09-30", provenance: ADMINISTRATOR });
-  t.match(world.refused(september), { detail: /closed from 2026-07-01 to 2026-09-30, for good/ });
+  t.match(world.refused(september), { detail: /permanently closed from 2026-07-01 to 2026-09-30/ });
   t.match(world.refused(closePeriod("INV", "2026-09-01", "open")), { code: "CONFLICT", field: "period" });
   t.match(world.apply(closePeriod("INV", "2026-09", "soft")), { changed: false }, "for good is more than softly");
-  t.match(world.refused(september), { detail: /for good/ });
+  t.match(world.refused(september), { detail: /permanently closed/ });
 });
 
 t.test("a closed period replays earlier draws, but rejects late draws and reservations", (t) => {

@@ -198,7 +198,7 @@ t.test("a zone table is invalid if it is out of order or has an offset of more t
     /ascending/,
   );
   t.match(problem([{ from: 1.5, offsetSeconds: 0 }]), /whole milliseconds/);
-  t.match(problem([{ from: 1, offsetSeconds: 86_400 }]), /within a day/);
+  t.match(problem([{ from: 1, offsetSeconds: 86_400 }]), /less than a day/);
   t.match(problem(Array.from({ length: 2001 }, (_, from) => ({ from, offsetSeconds: 0 }))), /at most/);
   t.end();
 });

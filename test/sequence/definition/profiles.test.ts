@@ -115,7 +115,7 @@ t.test("numbers that outgrow a profile's limits are never drawn", (t) => {
   t.match(world.refused(draw("INV")), { code: "CONFLICT" });
   world.configured("PE", { template: "{SITE}-{SEQ}", scope: "site", profile: "peru" });
   const at = (site: string) => draw("PE", { scope: { site, partition: "", documentType: "" } });
-  t.match(world.refused(at("X001")), { code: "CONFLICT", detail: /begins with F or B/ });
+  t.match(world.refused(at("X001")), { code: "CONFLICT", detail: /starting with F or B/ });
   t.same(fullNumbers(world.drawn(at("F001"))), ["F001-1"]);
   t.end();
 });
@@ -145,14 +145,14 @@ t.test(
     t.match(world.refused(draw("CL", { documentDate: "2027-01-01" })), {
       code: "CONFLICT",
       field: "documentDate",
-      detail: /valid from 2026-07-01 until 2026-12-31, and not on 2027-01-01/,
+      detail: /not valid on 2027-01-01: it is only valid from 2026-07-01 until 2026-12-31/,
     });
     t.match(world.refused(draw("CL", { documentDate: "2026-06-30" })), { code: "CONFLICT" });
     t.equal(world.number("CL"), "501");
     t.equal(world.number("CL"), "502");
     t.match(world.refused(draw("CL")), { code: "EXHAUSTED" });
     world.configured("CL", { start: 2001, maximum: 3000, validUntil: "2027-06-30" });
-    t.match(world.refused(draw("CL")), { code: "CONFLICT", detail: /503 is before the granted range.*2000/ });
+    t.match(world.refused(draw("CL")), { code: "CONFLICT", detail: /503 is below the granted range.*2000/ });
     world.reset("CL", 2000);
     t.equal(world.number("CL"), "2001");
     for (const [change, field] of [

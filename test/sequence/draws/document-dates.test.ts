@@ -33,7 +33,7 @@ t.test("a definition says how far from today documents may be dated", (t) => {
   world.configured("INV", { daysAhead: 0, daysBack: 30 });
   const dated = (documentDate: string) => draw("INV", { documentDate });
   t.match(world.refused(dated("2026-11-21")), { field: "documentDate", detail: /2026-11-21 is later than today/ });
-  t.match(world.refused(dated("2026-10-20")), { field: "documentDate", detail: /more than 30 days back/ });
+  t.match(world.refused(dated("2026-10-20")), { field: "documentDate", detail: /more than 30 days in the past/ });
   t.equal(world.number("INV", { documentDate: "2026-10-21" }), "INV000001");
   t.equal(world.number("INV", { documentDate: "2026-11-20" }), "INV000002");
   world.configured("INV", { daysAhead: 1 });

@@ -22,9 +22,9 @@ t.test("a different request for a numbered document is rejected with its existin
   world.configured("BX", { template: "{PREFIX}-{SITE}-{SEQ:4}", scope: "site" });
   world.number("BX", { documentRef: "7", scope: { ...NOWHERE, site: "HQ" } });
   const elsewhere = world.refused(draw("BX", { documentRef: "7", scope: { ...NOWHERE, site: "LAB" } }));
-  t.match(elsewhere, { code: "IDEMPOTENCY_MISMATCH", field: "documentRef", detail: /has BX-HQ-0001 already/ });
+  t.match(elsewhere, { code: "IDEMPOTENCY_MISMATCH", field: "documentRef", detail: /already has BX-HQ-0001/ });
   const more = world.refused(draw("BX", { documentRef: "7", count: 2, scope: { ...NOWHERE, site: "HQ" } }));
-  t.match(more, { detail: /has BX-HQ-0001 already/ });
+  t.match(more, { detail: /already has BX-HQ-0001/ });
 });
 
 t.test("a forced reset clears the document and key records of the numbers it repeats", async (t) => {

@@ -10,11 +10,11 @@ t.test("a draw doesn't create a sequence that differs from another only in lette
   t.match(world.refused(draw("inv")), {
     code: "NOT_FOUND",
     field: "prefix",
-    detail: /no sequence inv, but there is INV/,
+    detail: /no sequence inv\. Did you mean INV/,
   });
-  t.match(world.refused(draw("MIXED-case.1")), { detail: /there is Mixed-Case\.1/ });
+  t.match(world.refused(draw("MIXED-case.1")), { detail: /Did you mean Mixed-Case\.1/ });
   await world.restart();
-  t.match(world.refused(draw("Inv")), { detail: /there is INV/ });
+  t.match(world.refused(draw("Inv")), { detail: /Did you mean INV/ });
   t.match(world.apply(configure("inv", {})), { created: true }, "whoever defines it means it");
   t.equal(world.number("inv"), "inv000001", "and then both go on");
   t.equal(world.number("INV"), "INV000001");
@@ -39,10 +39,10 @@ t.test("a document dated years from today is refused, unless its sequence takes 
   t.match(world.refused(dated("2062-12-18")), {
     code: "VALIDATION_ERROR",
     field: "documentDate",
-    detail: /a year ahead/,
+    detail: /a year in the future/,
   });
   t.match(world.refused(dated("1926-11-20")), {
-    detail: /more than ten years back.*let the sequence TYC take any date/,
+    detail: /more than ten years in the past.*set any_date on the sequence TYC/,
   });
   for (const near of ["2027-11-20", "2016-11-21", "2026-11-20"])
     t.match(world.apply(dated(near)), { kind: "drawn" }, near);

@@ -237,7 +237,7 @@ t.test("negative and unsafe integers never get into the log", (t) => {
 });
 
 t.test("undecodable command bytes are a broken invariant", (t) => {
-  t.throws(() => decodeCommand(new Uint8Array(0)), /a kind that this node knows/);
+  t.throws(() => decodeCommand(new Uint8Array(0)), /unknown command type/);
   t.equal(prefixOfCommand(new Uint8Array(0)), undefined);
   t.end();
 });

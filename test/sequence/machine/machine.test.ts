@@ -108,7 +108,7 @@ t.test("entry time that goes back is a broken invariant", (t) => {
   const world = new World();
   world.number("P");
   world.time -= 1;
-  t.throws(() => world.number("P"), /never goes back/);
+  t.throws(() => world.number("P"), /must not go backwards/);
   t.end();
 });
 

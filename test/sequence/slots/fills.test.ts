@@ -51,7 +51,7 @@ t.test("after a restore, the full list returns the lost numbers to their documen
   t.same(await gapsOf(world), ["6-13 skipped"]);
   t.match(world.refused(takeOver("A", 4, { documentRef: "b6" })), { field: "documentRef" });
   t.match(world.refused(takeOver("A", 14, { documentRef: "b6" })), { ...CONFLICT, field: "first" });
-  t.match(world.refused(takeOver("A", 6, { documentRef: "b4" })), { detail: /b4 has A-4 already/ });
+  t.match(world.refused(takeOver("A", 6, { documentRef: "b4" })), { detail: /b4 already has the number A-4/ });
 });
 
 t.test("a restore doesn't let a list claim a number that Folio has drawn since", async (t) => {
@@ -60,7 +60,7 @@ t.test("a restore doesn't let a list claim a number that Folio has drawn since",
   t.equal(world.number("A", { documentRef: "new" }), "A-15");
   await world.restart();
   for (const list of [takeOver("A", 14), takeOver("A", 1, { count: 15 })]) {
-    t.match(world.refused(list), { ...CONFLICT, detail: /^A-14 was drawn here, so two systems/ });
+    t.match(world.refused(list), { ...CONFLICT, detail: /^A-14 was already drawn from Folio, so two systems/ });
   }
   t.match(world.apply(takeOver("A", 15, { documentRef: "new" })), { repeated: true });
   t.match(world.apply(takeOver("A", 1, { count: 13 })), { count: 10 }, "older numbers need no document");
@@ -70,7 +70,7 @@ t.test("a restore doesn't let a list claim a number that Folio has drawn since",
   t.match(world.apply(takeOver("A", 14, { count: 2 })), { repeated: true }, "they are older than the second restore");
   t.match(
     world.refused(takeOver("A", 14, { count: 3 })),
-    { detail: /^A-16 was drawn here/ },
+    { detail: /^A-16 was already drawn from Folio/ },
     "though nothing was skipped",
   );
 });
@@ -86,7 +86,7 @@ t.test("a list that goes beyond the safety distance moves the counter", async (t
 t.test("a released number does not count as imported, since it may be drawn again", async (t) => {
   const world = restored();
   world.apply(release({ prefix: "A", counter: 2 }));
-  t.match(world.refused(takeOver("A", 1, { count: 5 })).detail, /^A-2 is released/);
+  t.match(world.refused(takeOver("A", 1, { count: 5 })).detail, /^A-2 is in the import list, but was released/);
 });
 
 t.test("numbers that another series or epoch may have issued are not filled", async (t) => {
@@ -122,7 +122,7 @@ t.test("a number between two steps of a run is refused", async (t) => {
   const world = new World();
   world.configured("A", { ...PLAIN, start: 10, step: 10 });
   world.apply(takeOver("A", 50, { count: 2 }));
-  t.match(world.refused(takeOver("A", 45, { count: 2 })).detail, /^A-55 lies between/);
+  t.match(world.refused(takeOver("A", 45, { count: 2 })).detail, /^A-55 is not aligned/);
   world.apply(takeOver("A", 20, { count: 2 }));
   t.same(await gapsOf(world), ["10-10 skipped", "40-40 skipped"]);
 });
@@ -192,7 +192,7 @@ t.test("a list that has numbers which Folio drew after a reset is refused, unles
   world.reset("A", 100);
   for (const documentRef of ["d1", "d2"]) world.number("A", { documentRef });
   const list = takeOver("A", 99, { count: 4, documentDate: "2026-10-01" });
-  t.match(world.refused(list), { code: "CONFLICT", detail: /^A-101 was drawn here/ });
+  t.match(world.refused(list), { code: "CONFLICT", detail: /^A-101 was already drawn from Folio/ });
   t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });
   world.apply(voided("A", 101));
   t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });

@@ -60,7 +60,7 @@ t.test("an import rejects numbers that would leave a gap, be duplicates or be da
   t.match(world.refused(takeOver("INV", Number.MAX_SAFE_INTEGER, { ...LAST_YEAR, count: 2 })), { field: "first" });
   t.match(world.apply(takeOver("INV", 1, { ...LAST_YEAR, documentRef: "A" })), { repeated: false });
   t.match(world.refused(takeOver("INV", 2, { ...LAST_YEAR, documentRef: "A" })), {
-    detail: /the document A has INV2025-0001 already/,
+    detail: /the document A already has the number INV2025-0001/,
   });
   world.reset("INV", 10, { period: "2025" });
   world.level = 5;

@@ -72,7 +72,11 @@ t.test("a partly released batch is no longer replayed, and the error names the r
   const request = batch("INV", 3, { documentRef: "SO-1", idempotencyKey: "k", contiguous: false });
   world.drawn(request);
   world.apply(release({ prefix: "INV", counter: 2 }));
-  t.match(world.refused(request), { code: "CONFLICT", field: "idempotencyKey", detail: /INV000002 ended/ });
+  t.match(world.refused(request), {
+    code: "CONFLICT",
+    field: "idempotencyKey",
+    detail: /no longer in use \(INV000002\)/,
+  });
   t.match(world.refused(batch("INV", 3, { documentRef: "SO-1" })), { code: "CONFLICT", field: "documentRef" });
   for (const counter of [1, 3]) world.apply(release({ prefix: "INV", counter }));
   t.match(world.drawn(request), { replayed: false, ranges: [{ first: 1, last: 3 }] });

@@ -117,7 +117,7 @@ export class AuditExport {
       if (length >= PAGE_LENGTH) break;
       reached = auditIndexOf(row.key);
       const entry = readJournal(this.#state, reached);
-      invariant(entry !== undefined, "an audit row stands for an entry that left a block");
+      invariant(entry !== undefined, "an audit row refers to an entry that is missing from the journal");
       if (entry.time >= to && entry.index > this.#machine.tables.clockSetBackAt())
         return { lines, isOver: true, reached };
       const link = linkOf(row);
@@ -154,7 +154,7 @@ export async function entryLines(
   }: { prefix: string; row: StateRow; entry?: JournalEntry | undefined },
   pause: Pause,
 ): Promise<string[]> {
-  invariant(entry !== undefined, "an audit row stands for an entry that left a block");
+  invariant(entry !== undefined, "an audit row refers to an entry that is missing from the journal");
   const { index, time } = entry;
   const audited: AuditEntry[] = [];
   for (const { machine: id, ordinal, payload, record } of entry.commands) {

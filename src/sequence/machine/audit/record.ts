@@ -40,7 +40,7 @@ export function auditEntryOf(
 ): AuditEntry | undefined {
   if ($case === "refused") return undefined;
   const { result, audit } = kindNamed(command.kind);
-  invariant(result === $case, () => `a ${command.kind} comes to what it can come to, not to ${$case}`);
+  invariant(result === $case, () => `unexpected result ${$case} for a ${command.kind} command`);
   const fields = audit?.detailsOf(value, command, place, history);
   if (fields === undefined) return undefined;
   const { provenance } = command;

@@ -30,7 +30,7 @@ export function encodeCommand(command: Command, writer?: BinaryWriter): Uint8Arr
 /** @throws InvariantViolation for bytes that are no command; these never get into a log. */
 export function decodeCommand(bytes: Uint8Array): Command {
   const { provenance, body } = CommandBytes.decode(bytes);
-  invariant(body !== undefined, "a command has a kind that this node knows");
+  invariant(body !== undefined, "unknown command type");
   const command = kindNamed(body.$case).fromMessage(
     body.value,
     provenance === undefined ? NO_PROVENANCE : present(provenance),
@@ -73,7 +73,7 @@ function requireCounts<Message extends object>(message: Message): void {
   for (const name in message) {
     const value: unknown = message[name];
     if (typeof value !== "number") continue;
-    invariant(Number.isSafeInteger(value) && value >= 0, "a number of a command is a safe integer from 0 on");
+    invariant(Number.isSafeInteger(value) && value >= 0, "numbers in a command must be non-negative safe integers");
   }
 }
 

@@ -31,7 +31,7 @@ export function encodeResult(record: ResultMessage, writer?: BinaryWriter): Uint
 
 export function decodeResult(bytes: Uint8Array): ResultMessage {
   const { body } = Result.decode(bytes);
-  invariant(body !== undefined, "a record tells an outcome of a kind that this node knows");
+  invariant(body !== undefined, "unknown result type in a journal record");
   return body;
 }
 
@@ -44,11 +44,11 @@ export function outcomeOf(
 ): CommandResult {
   if ($case === "refused") {
     const { code, field, detail } = value;
-    invariant(isRefusalCode(code), () => `a refusal has a code that this node knows, not ${code}`);
+    invariant(isRefusalCode(code), () => `unknown rejection code ${code}`);
     return { kind: "refused", code, field, detail: renderStored(MESSAGES, detail) };
   }
   const kind = kindNamed(command.kind);
-  invariant(kind.result === $case, () => `a ${command.kind} comes to what it can come to, not to ${$case}`);
+  invariant(kind.result === $case, () => `unexpected result ${$case} for a ${command.kind} command`);
   return kind.fromRecord(value, command, place, history);
 }
 

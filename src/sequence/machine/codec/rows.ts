@@ -48,7 +48,7 @@ export function decodeDefinition(bytes: Uint8Array): Definition {
   const stored = StoredDefinition.decode(bytes);
   for (const name of ABSENT_IF_INITIAL) stored[name] ??= DEFINITION_SETTINGS[name].initial;
   const whole = stored as StoredDefinition & Record<(typeof ABSENT_IF_INITIAL)[number], number>;
-  invariant(hasKnownWords(whole), "a stored definition has words that this node knows");
+  invariant(hasKnownWords(whole), "a stored definition has an unknown enum value");
   return whole;
 }
 
@@ -76,7 +76,7 @@ export function encodeLedger(ledger: Ledger, writer?: BinaryWriter): Uint8Array 
 export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
   const stored = StoredLedger.decode(bytes);
   const { form, floor } = stored;
-  invariant(form !== undefined && floor !== undefined, "a stored ledger has a form and a floor");
+  invariant(form !== undefined && floor !== undefined, "a stored ledger is missing its form or floor field");
   return {
     prefix,
     issued: stored.issued,
@@ -145,7 +145,7 @@ export function seriesOfRow({ key, value }: StateRow): Series {
   const [, , prefix = "", period = ""] = key.split("/");
   const { scopeKey } = StoredSeries.decode(value);
   const series = decodeSeries({ prefix, period, scopeKey }, value);
-  invariant(seriesKey(series) === key, () => `the row ${key} is a series that stands under its own key`);
+  invariant(seriesKey(series) === key, () => `the series stored in row ${key} doesn't match the row's key`);
   return series;
 }
 
@@ -204,7 +204,7 @@ export function decodeKeyUsage(bytes: Uint8Array): KeyUsage {
   let total = 0;
   for (const [place, bucket] of hours.entries()) {
     const count = counts[place];
-    invariant(count !== undefined, "a stored key usage has a count for every hour");
+    invariant(count !== undefined, "stored key usage must have a count for every hour");
     buckets.set(bucket, count);
     total += count;
   }
@@ -230,7 +230,7 @@ export function decodeMarks(bytes: Uint8Array): SlotMark[] {
   const { marks, step } = StoredMarks.decode(bytes);
   return marks.map(({ first, last, state: place, lifeIndex, lifeOrdinal, index, ordinal, freeAt }) => {
     const state = MARKED_STATES[place];
-    invariant(state !== undefined, () => `a slot has a state that this node knows, not number ${place}`);
+    invariant(state !== undefined, () => `unknown slot state ${place}`);
     const life = { index: lifeIndex, ordinal: lifeOrdinal };
     return { first, last, step, state, life, change: { index, ordinal }, freeAt };
   });

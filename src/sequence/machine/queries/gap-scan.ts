@@ -183,7 +183,7 @@ export class GapScan {
     let first: number | undefined;
     let last = -1;
     for await (const stretch of this.stretchesOf(series, 0, steadyTime)) {
-      if (stretch.first <= last) problems.push(`${stretch.first} was handed out twice`);
+      if (stretch.first <= last) problems.push(`${stretch.first} was issued twice`);
       if (stretch.state !== "unreached") states[stretch.state] += sizeOf(stretch);
       first ??= stretch.first;
       last = Math.max(last, stretch.last);

@@ -28,7 +28,7 @@ export class KeySweep {
 
   /** @param time the steady time of an applied entry, ms */
   run(rowsMax: number, time: number): Promise<Swept> {
-    invariant(!this.#running, "one sweep at a time");
+    invariant(!this.#running, "an idempotency key sweep is already running");
     this.#running = true;
     const range = { ...keyedDrawRange(this.#cursor), limit: rowsMax };
     return new Promise((resolve, reject) => {

@@ -266,7 +266,7 @@ export class SequenceTables implements SequenceState {
     if (length < 0 || length > FORMATS_KEPT) return undefined;
     return Array.from({ length }, (_, offset) => {
       const bytes = this.#state.get(recentFormatKey((count + offset) % FORMATS_KEPT));
-      invariant(bytes !== undefined, "a recent format stays readable");
+      invariant(bytes !== undefined, "a recently defined format is missing from the store");
       return StoredFormat.decode(bytes);
     });
   }
@@ -458,7 +458,10 @@ export class SequenceTables implements SequenceState {
   #loadSequence(prefix: string): Sequence | undefined {
     const definitionBytes = this.#state.get(definitionKey(prefix));
     const ledgerBytes = this.#state.get(ledgerKey(prefix));
-    invariant((definitionBytes === undefined) === (ledgerBytes === undefined), "a stored definition has a ledger");
+    invariant(
+      (definitionBytes === undefined) === (ledgerBytes === undefined),
+      "a definition and its ledger must be stored together",
+    );
     if (definitionBytes === undefined || ledgerBytes === undefined) return undefined;
     const definition = this.#zones.decode(definitionBytes);
     const closings = decodeClosings(this.#state.get(closingsKey(prefix)));
@@ -549,7 +552,7 @@ function rowKey(id: string): string {
 
 function decodeLane(id: string, bytes: Uint8Array): Lane {
   const { newest } = StoredMemo.decode(bytes);
-  invariant(newest !== undefined, "a stored lane has a turn");
+  invariant(newest !== undefined, "a stored idempotency lane must have at least one entry");
   return { id, newest, record: decodeIdempotencyRecord(bytes) };
 }
 

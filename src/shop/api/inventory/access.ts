@@ -46,7 +46,8 @@ export class StockAccess {
 
   /** @returns the administrator's name @throws Problem */
   administrator(key: string | undefined): string {
-    if (key === undefined || key === "") throw new Problem("UNAUTHENTICATED", "this call needs a key in X-API-Key");
+    if (key === undefined || key === "")
+      throw new Problem("UNAUTHENTICATED", "this request requires an API key in X-API-Key");
     const authorisation = this.#administrators?.authorise(key, "drawer");
     if (authorisation?.ok === true) return authorisation.principal;
     throw new Problem("FORBIDDEN", "this call needs an administrator's key");

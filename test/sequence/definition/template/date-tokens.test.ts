@@ -43,7 +43,7 @@ t.test("a fiscal year is written by the year it ends in, the year it starts in, 
   t.equal(written("{FY}|{FY:START}|{SEQ}", "2026-04-06", { ...APRIL_6, fiscalYearStart: 5 }), "2026|2025|7");
   t.match(changeDefinition("INV", undefined, { template: "{FY:YY-YY}/{SEQ}" }, 0), {
     field: "template",
-    detail: /begins on 1 January: say when it begins/,
+    detail: /starts on 1 January: set fiscal_year_start/,
   });
   t.end();
 });
@@ -161,10 +161,10 @@ t.test("two-digit years cover a single 100-year window", (t) => {
   };
   for (const token of ["YY", "BB", "IY", "FYYY"] as const) {
     t.equal(problem(token, 1970), undefined, token);
-    t.match(problem(token, 2070), /two digits/, token);
-    t.match(problem(token, 1969), /two digits/, token);
+    t.match(problem(token, 2070), /two-digit year/, token);
+    t.match(problem(token, 1969), /two-digit year/, token);
   }
-  t.match(problem("FYSTARTYY", 1970), /two digits/, "the fiscal year that began in 1969");
+  t.match(problem("FYSTARTYY", 1970), /two-digit year/, "the fiscal year that began in 1969");
   t.match(problem("E", 1926), /Japanese era/);
   t.match(problem("BBBB", 9500), /four digits/);
   t.end();

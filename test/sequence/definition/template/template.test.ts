@@ -89,13 +89,13 @@ t.test("a template that cannot be used is refused with the reason", (t) => {
     ["%d-%d-%d", /more than two %d/],
     ["%s{SEQ:4}", /mixes two notations/],
     ["%s%d{yyyy}", /mixes two notations/],
-    ["{NUMBER}", /is not a token/],
-    ["{seq}", /is not a token/],
+    ["{NUMBER}", /unknown token/],
+    ["{seq}", /unknown token/],
     ["{SEQ:0}", /width from 1 to 16/],
     ["{SEQ:17}", /width from 1 to 16/],
     ["{SEQ:04}", /width from 1 to 16/],
     ["{SEQ:}", /width from 1 to 16/],
-    ["{YYYY:4}{SEQ}", /is not a token/],
+    ["{YYYY:4}{SEQ}", /unknown token/],
     ["{CHECK}{SEQ}", /CHECK:luhn/],
     ["{CHECK:crc}{SEQ}", /CHECK:luhn/],
     ["{SEQ", /unmatched brace/],
@@ -104,7 +104,7 @@ t.test("a template that cannot be used is refused with the reason", (t) => {
     ["%s%x%d", /%x is not supported/],
     ["%s%017d", /wider than 16/],
     ["%d100%", /% is not supported/],
-    ["%06d-%d", /a year has four digits/],
+    ["%06d-%d", /the year must have four digits/],
     ["%d\u0000", /unprintable/],
     ["%d\u2028", /unprintable/],
     ["%d\u202e", /unprintable/],
@@ -119,7 +119,7 @@ t.test("a template that cannot be used is refused with the reason", (t) => {
 
 t.test("a template whose numbers cannot be read back is refused", (t) => {
   for (const template of ["{SITE}{SEQ:4}", "{SITE}{TYPE}-{SEQ}", "{SEQ}{SITE}", "{SITE}{YYYY}{SEQ:4}"]) {
-    t.match(problemOf(template), /could not be read back/, template);
+    t.match(problemOf(template), /would be ambiguous/, template);
   }
   for (const template of [
     "{SITE}-{SEQ:4}",

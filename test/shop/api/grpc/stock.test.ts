@@ -75,7 +75,11 @@ t.test("a key restricted to sequences can change stock only together with a numb
   }
   const numbered = { ...one, numberSequence: "DN" };
   const judged = await errorOf((done) => client.changeStock(numbered, key, done));
-  t.match(judged, { details: /has ended/ }, "with a number the log decides, which knows no such key here");
+  t.match(
+    judged,
+    { details: /has expired or was revoked/ },
+    "with a number the log decides, which knows no such key here",
+  );
 });
 
 t.test("after the first key, stock changes need a key, even on a node that doesn't know of it yet", async (t) => {
@@ -95,7 +99,7 @@ t.test("after the first key, stock changes need a key, even on a node that doesn
     await errorOf((done) => client.changeStock(next, done)),
     await errorOf((done) => client.changeStockBatch(batch, done)),
   ]) {
-    t.match(refused, { code: status.UNAUTHENTICATED, details: "this call needs a key in X-API-Key" });
+    t.match(refused, { code: status.UNAUTHENTICATED, details: "this request requires an API key in X-API-Key" });
   }
   t.match(
     await responseOf((done) => client.changeStock(next, ADMIN, done)),

@@ -216,8 +216,11 @@ t.test(
       );
     t.match(await add("ada", {}), { refusal: "" });
     replica.sequence.tables.putKeyRing(new KeyRing([], true));
-    t.match(await add("bob", {}), { refusal: "unauthorized", detail: "this call needs a key in X-API-Key" });
-    t.match(await add("bob", { principal: "erp", keyId: "ended" }), { refusal: "unauthorized", detail: /has ended/ });
+    t.match(await add("bob", {}), { refusal: "unauthorized", detail: "this request requires an API key in X-API-Key" });
+    t.match(await add("bob", { principal: "erp", keyId: "ended" }), {
+      refusal: "unauthorized",
+      detail: /has expired or was revoked/,
+    });
     t.match(await add("bob", { principal: "erp" }), { refusal: "", user: { id: 2 } });
   },
 );
