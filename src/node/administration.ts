@@ -4,7 +4,7 @@ import type { Administration, Consistency, MembershipChange, MembershipOutcome }
 import { OperatingFailure } from "../lib/errors.js";
 import type { Configuration } from "../raft/core/types.js";
 import { isDisplaced } from "../raft/replica/membership/identities.js";
-import type { BegunMemberChange } from "../raft/replica/ports.js";
+import type { StartedMemberChange } from "../raft/replica/ports.js";
 import { snapshotFile } from "../raft/storage/snapshot/file.js";
 import { markedStale } from "../raft/storage/snapshot/stream.js";
 import {
@@ -15,7 +15,7 @@ import {
   type Description,
   PeerCallFailure,
   type PeerCalls,
-  type SnapshotAnswer,
+  type SnapshotResponse,
 } from "../raft/transport/transport.js";
 import type { NodeBackend } from "./backend.js";
 import { type AskNode, askLeader, type LeaderAnswer } from "./join/leader-client.js";
@@ -32,7 +32,7 @@ export interface AdministeredNode {
   /** Resolves when it has applied everything that was committed before the call. */
   readonly caughtUp: (deadlineMs: number) => Promise<void>;
   /** Opens a copy of the state, which the caller must close. `done` is called once. */
-  readonly openSnapshot: (done: (answer: SnapshotAnswer) => void) => void;
+  readonly openSnapshot: (done: (answer: SnapshotResponse) => void) => void;
 }
 
 const DESCRIBE_MS = 3000;
@@ -204,7 +204,7 @@ export class NodeAdministration implements Administration {
       if (consistency === "linearizable") throw error;
       mayBeStale = true;
     }
-    const answer = await new Promise<SnapshotAnswer>((resolve) => this.#options.node.openSnapshot(resolve));
+    const answer = await new Promise<SnapshotResponse>((resolve) => this.#options.node.openSnapshot(resolve));
     if ("refusal" in answer) throw new OperatingFailure("NOT_EXECUTED", `No backup now: ${answer.refusal}.`, 1000);
     try {
       const chunks = chunksOf(answer.source);
@@ -232,7 +232,7 @@ const NODE = "node";
 
 /** Records who changed the membership in the audit trail. It runs at the leader, which handles every change. */
 export function noteMemberChange(
-  { action, nodeId, address, by }: BegunMemberChange,
+  { action, nodeId, address, by }: StartedMemberChange,
   backend: Pick<NodeBackend, "proposeInternal">,
   logger: Logger,
 ): void {

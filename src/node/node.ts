@@ -128,8 +128,8 @@ async function startOn(
     metrics,
     contacts,
     sequencesHash: beginning.hash,
-    memberChangeBegun: (change) => noteMemberChange(change, inner, logger),
-    foundingObjection: () => replacedDataObjection(config.dataDir) || (archiver?.foundingObjection() ?? ""),
+    memberChangeStarted: (change) => noteMemberChange(change, inner, logger),
+    bootstrapVeto: () => replacedDataObjection(config.dataDir) || (archiver?.bootstrapVeto() ?? ""),
   });
   const tracing = await startTracing(options, { metrics, machine: sequence, replica });
   const inner = new NodeBackend({

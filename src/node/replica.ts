@@ -1,6 +1,6 @@
 import type { Logger } from "pino";
 import { FIRST_JOINER_ID } from "../lib/tls/node-names.js";
-import type { BegunMemberChange } from "../raft/replica/ports.js";
+import type { StartedMemberChange } from "../raft/replica/ports.js";
 import { Replica } from "../raft/replica/replica.js";
 import type { Machine } from "../raft/state-machine/state-machine.js";
 import { systemClock, systemRandomness, systemTimers } from "../raft/system-clock.js";
@@ -77,11 +77,11 @@ export function buildReplica(
     readonly contacts: readonly PeerAddress[];
     /** The hash of the sequences that this node would create a cluster with. */
     readonly sequencesHash: string;
-    readonly memberChangeBegun: (change: BegunMemberChange) => void;
-    readonly foundingObjection: () => string;
+    readonly memberChangeStarted: (change: StartedMemberChange) => void;
+    readonly bootstrapVeto: () => string;
   },
 ): Replica {
-  const { stores, machines, transport, metrics, contacts, sequencesHash, memberChangeBegun, foundingObjection } = parts;
+  const { stores, machines, transport, metrics, contacts, sequencesHash, memberChangeStarted, bootstrapVeto } = parts;
   const reach = (port: number) => addressAt(config.advertiseAddress, port);
   const silenceMs = config.learnerExpiryMs;
   return new Replica(
@@ -117,8 +117,8 @@ export function buildReplica(
       timers: systemTimers,
       randomness: systemRandomness,
       observer: new ReplicaTelemetry(metrics.replica, logger),
-      memberChangeBegun,
-      foundingObjection,
+      memberChangeStarted,
+      bootstrapVeto,
       fatal,
     },
   );

@@ -38,6 +38,6 @@ function fromMemberRecord({ nodeId, kind, storeId, address }: MemberRecord): Mem
     case Member_Kind.KIND_LEARNER:
       return { id: nodeId, kind: "learner", storeId, address };
     default:
-      throw new Error(`member ${nodeId} is of a kind (${kind}) that this version does not know`);
+      throw new Error(`member ${nodeId} has an unknown kind (${kind})`);
   }
 }

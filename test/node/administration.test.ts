@@ -7,7 +7,7 @@ import {
   type Description,
   PeerCallFailure,
   type PeerCalls,
-  type SnapshotAnswer,
+  type SnapshotResponse,
 } from "../../src/raft/transport/transport.js";
 
 const OWN = "10.0.0.1:7070";
@@ -32,7 +32,7 @@ function administration(
     /** How many attempts at the address get no response first. */
     readonly silences?: number;
     readonly answers?: readonly ChangeMembersReply[];
-    readonly snapshot?: SnapshotAnswer;
+    readonly snapshot?: SnapshotResponse;
     readonly caughtUp?: () => Promise<void>;
     readonly deadlineMs?: number;
     readonly members?: () => readonly { readonly id: number; readonly address: string }[];
@@ -62,7 +62,7 @@ function administration(
       members: options.members ?? (() => members),
       changeMembers: (_request, done) => setImmediate(() => done(reply("notLeader"))),
       caughtUp: options.caughtUp ?? (async () => {}),
-      openSnapshot: (done) => done(options.snapshot ?? { refusal: "this node has no state of a cluster" }),
+      openSnapshot: (done) => done(options.snapshot ?? { refusal: "this node is not a member of a cluster yet" }),
     },
     calls,
     deadlineMs: options.deadlineMs ?? 5000,
@@ -194,7 +194,7 @@ t.test("a caller's shorter deadline is honoured, and a longer one is capped", as
 function source(chunks: readonly string[], failure?: Error) {
   const left = chunks.map((text) => Buffer.from(text));
   const seen = { closed: 0 };
-  const answer: SnapshotAnswer = {
+  const answer: SnapshotResponse = {
     source: {
       next: (done) => {
         const chunk = left.shift();
@@ -229,7 +229,7 @@ t.test("a backup streams the node's own copy, and is closed exactly once however
   const refused = async () => {
     for await (const _ of administration().subject.backup());
   };
-  await t.rejects(refused(), { code: "NOT_EXECUTED", message: /No backup now: this node has no state/ });
+  await t.rejects(refused(), { code: "NOT_EXECUTED", message: /No backup now: this node is not a member/ });
 });
 
 t.test("a backup waits until the node has caught up, and goes ahead if there is no leader", async (t) => {

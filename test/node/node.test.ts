@@ -131,7 +131,8 @@ t.test("a state that cannot be opened leaves the log unlocked", async (t) => {
     notice: (message) => t.fail(message),
   });
   await stranger.close();
-  const message = /belongs to the log store .* beside it: put that log back, or .*folio repair --rejoin/;
+  const message =
+    /belongs to log store .*, but the log store in this data directory is .*: restore the matching log, or .*folio repair --rejoin/;
   await t.rejects(start(await configOf(directory)), { code: "FOREIGN", message });
   await (await openLevelLogStore(own)).close();
 });
@@ -191,7 +192,10 @@ for (const variable of ["peers", "join"] as const) {
     const refused = await draw(node).then(String, (error: { code: string; message: string }) => error);
     const { reason, clusterId, ready } = node.backend.cluster();
     t.match(refused, { code: "NOT_EXECUTED", message: reason });
-    t.match(reason, `${address} belongs to cluster ${theirs.backend.cluster().clusterId}, but this node's data to`);
+    t.match(
+      reason,
+      `${address} belongs to cluster ${theirs.backend.cluster().clusterId}, but this node's data belongs to`,
+    );
     t.match({ ready, reason }, { ready: false, reason: clusterId });
     await Promise.all([node.stop(1000), theirs.stop(1000)]);
     const alone = await start({ ...swapped, ...named }, 100);

@@ -7,7 +7,7 @@ import type { Closure } from "../../raft/replica/requests/gate.js";
 import { snapshotFile } from "../../raft/storage/snapshot/file.js";
 import { SnapshotDecoder } from "../../raft/storage/snapshot/stream.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
-import { chunksOf, type SnapshotAnswer } from "../../raft/transport/transport.js";
+import { chunksOf, type SnapshotResponse } from "../../raft/transport/transport.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,
@@ -26,7 +26,7 @@ import {
   readCatalog,
   readSegment,
 } from "./layout.js";
-import { foundingObjection, judge, type Verdict } from "./witness.js";
+import { bootstrapVeto, judge, type Verdict } from "./witness.js";
 
 export const ARCHIVE_LIMITS = {
   /** The leader writes new entries this often. */
@@ -150,9 +150,9 @@ export class Archiver {
   }
 
   /** Why this node must not help create a cluster, as a clause; "" if it may. */
-  foundingObjection(): string {
+  bootstrapVeto(): string {
     const { name } = this.#options.target;
-    if (this.#seen !== undefined && this.#failure === "") return foundingObjection(this.#seen.catalog, name);
+    if (this.#seen !== undefined && this.#failure === "") return bootstrapVeto(this.#seen.catalog, name);
     const why = this.#failure === "" ? "has not answered yet" : `can't be read (${this.#failure})`;
     return `the archive ${name} ${why}, and it may hold numbers that a new cluster would issue again`;
   }
@@ -486,7 +486,7 @@ class Writer {
   async #writeFull(): Promise<void> {
     const { replica, state, target, nodeId, mayWrite, notice } = this.#options;
     if (markUpTo(state, replica.appliedIndex) === undefined) return;
-    const answer = await new Promise<SnapshotAnswer>((resolve) => replica.openSnapshot(resolve));
+    const answer = await new Promise<SnapshotResponse>((resolve) => replica.openSnapshot(resolve));
     if ("refusal" in answer) throw new Error(`no full backup: ${answer.refusal}`);
     try {
       const chunks = chunksOf(answer.source);

@@ -2,7 +2,7 @@ import { createHash, hash } from "node:crypto";
 import { JournalBlock } from "../../generated/folio/log/v1/log.js";
 import type { Entry, LogIndex } from "../../raft/core/types.js";
 import { indexKey, journalKey } from "../../raft/state-machine/journal.js";
-import { checkRecord, encodeRecord, entryOf } from "../../raft/storage/log/record.js";
+import { checkRecord, decodeEntry, encodeRecord } from "../../raft/storage/log/record.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 
 // The names and formats of the archive's objects: README.md in this folder.
@@ -313,7 +313,7 @@ export async function readSegment(target: ArchiveTarget, { key, first, mark }: S
   const entries: Entry[] = [];
   for (let at = TITLE.length; at < body.length; ) {
     const end = at + LENGTH_BYTES + body.readUInt32BE(at);
-    entries.push(entryOf(checkRecord(body.subarray(at + LENGTH_BYTES, end), first + entries.length, place), place));
+    entries.push(decodeEntry(checkRecord(body.subarray(at + LENGTH_BYTES, end), first + entries.length, place), place));
     at = end;
   }
   if (entries.at(-1)?.index !== mark.index) throw new ArchiveDamaged(`${place} doesn't end at entry ${mark.index}`);

@@ -88,7 +88,7 @@ export function judge(history: History, catalog: Catalog, archive: string): Verd
 }
 
 /** Why empty nodes must not create a cluster, as a clause; "" if they may. */
-export function foundingObjection(catalog: Catalog, archive: string): string {
+export function bootstrapVeto(catalog: Catalog, archive: string): string {
   const [current] = currentClusters(catalog);
   const file = catalog.clusters.length === 0 ? catalog.backupFile : undefined;
   const found = current === undefined ? file : `the numbers of ${describe(current)}`;

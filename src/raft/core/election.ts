@@ -35,7 +35,7 @@ export function electionTimedOut(state: CoreState): void {
 /** Asks first whether an election could be won (PreVote, §9.6). */
 export function startPreVote(state: CoreState): void {
   const { role } = state;
-  if (!mayStand(state)) {
+  if (!mayCampaign(state)) {
     // Non-voters check again later, because the configuration may change.
     restartElectionTimer(state);
     return;
@@ -49,11 +49,11 @@ export function startPreVote(state: CoreState): void {
 }
 
 /**
- * Voters stand; learners and strangers never do (§4.2.1). A voter whose removal is in its log stands
- * until it knows that the removal has committed, without counting itself: until then it may be the
- * only one that the others can elect (§4.2.2, a removed leader of two).
+ * Only voters campaign (§4.2.1). A voter whose removal is in its log keeps campaigning until it knows that the removal
+ * has committed, without counting its own vote. Until then it may be the only node that the others can elect (§4.2.2: a
+ * removed leader in a cluster of two).
  */
-function mayStand({ log, commitIndex, options, abstains }: CoreState): boolean {
+function mayCampaign({ log, commitIndex, options, abstains }: CoreState): boolean {
   if (abstains) return false;
   const { configuration, configurationIndex } = log;
   if (isMember(configuration, options.id)) return isVoter(configuration, options.id);
@@ -71,7 +71,7 @@ export function preVotesOf(role: Role): PreVotes | undefined {
 }
 
 function startElection(state: CoreState, options: { leadershipTransfer: boolean }): void {
-  becomeCandidate(state, options.leadershipTransfer ? "leadership was handed over" : "the PreVote was won");
+  becomeCandidate(state, options.leadershipTransfer ? "leadership transfer" : "won the PreVote");
   const { leadershipTransfer } = options;
   for (const peer of otherVoters(state)) {
     sendWhenDurable(state, voteRequest(state, { to: peer, preVote: false, leadershipTransfer }));
@@ -101,10 +101,10 @@ function voteRequest(
 export function hardStatePersisted(state: CoreState): void {
   if (!isHardStateDurable(state)) return;
   const { role, votedFor, options } = state;
-  if (votedFor !== undefined && role.name !== "leader") letVotesArrive(state);
+  if (votedFor !== undefined && role.name !== "leader") extendDeadlineForVotes(state);
   if (role.name === "candidate") {
-    // Its own vote counts once it is on disk, like any other. A voter that is alone would otherwise lead a term that a
-    // crash lets it forget, and use for other entries (Log Matching).
+    // The candidate's own vote only counts once it is durable. Otherwise a single voter could lead a term, forget it in
+    // a crash, and reuse it for different entries (Log Matching).
     role.votes.set(options.id, true);
     countVotes(state, role);
   }
@@ -119,16 +119,16 @@ export function hardStatePersisted(state: CoreState): void {
  * candidate waits that long before another election. A node that voted for another doesn't extend its wait: the others
  * were asked at the same time, its own slow write may be an exception, and it may be the only node that can still win.
  */
-function letVotesArrive(state: CoreState): void {
+function extendDeadlineForVotes(state: CoreState): void {
   const othersWriteMs = state.votedFor === state.options.id ? voteWriteMs(state) : 0;
-  const patienceMs = othersWriteMs + drawElectionTimeout(state);
-  state.electionDeadline = Math.max(state.electionDeadline, state.now + patienceMs);
+  const waitMs = othersWriteMs + drawElectionTimeout(state);
+  state.electionDeadline = Math.max(state.electionDeadline, state.now + waitMs);
 }
 
 function countVotes(state: CoreState, { votes }: Candidate): void {
   const result = tally(state.log.voters, votes);
   if (result === "won") becomeLeader(state);
-  if (result === "lost") becomeFollower(state, undefined, "a majority refused");
+  if (result === "lost") becomeFollower(state, undefined, "rejected by a majority");
 }
 
 /** Returns whether the count was decisive. */
@@ -138,9 +138,9 @@ function countPreVotes(state: CoreState): boolean {
   const result = preVotes === undefined ? "open" : tally(state.log.voters, preVotes);
   if (result === "open") return false;
   if (result === "won") startElection(state, { leadershipTransfer: false });
-  // A refused PreVote for the next term doesn't end the candidacy in this one.
+  // A lost PreVote for the next term doesn't end the candidacy in this one.
   else if (role.name === "candidate") role.preVotes = undefined;
-  else becomeFollower(state, undefined, "a majority refused");
+  else becomeFollower(state, undefined, "rejected by a majority");
   return true;
 }
 
@@ -148,23 +148,26 @@ function countPreVotes(state: CoreState): boolean {
  * A leader heard within the minimum election timeout counts as alive, so that a server that missed heartbeats, or was
  * removed, can't depose it (§4.2.3).
  */
-export function trustsItsLeader(state: CoreState): boolean {
+export function hasLiveLeader(state: CoreState): boolean {
   if (state.role.name === "leader") return true;
   return leaderOf(state) !== undefined && state.now - state.leaderHeardAt < state.options.electionTimeoutMs;
 }
 
-/** The leader's connection broke: it is not trusted any more, and a PreVote comes after one or two heartbeats. */
+/**
+ * The connection to the leader broke. The leader no longer counts as alive, and a PreVote starts in one or two
+ * heartbeats.
+ */
 export function suspectLeader(state: CoreState): void {
   const { electionTimeoutMs, heartbeatMs } = state.options;
-  const patienceMs = (drawElectionTimeout(state) / electionTimeoutMs) * heartbeatMs;
+  const waitMs = (drawElectionTimeout(state) / electionTimeoutMs) * heartbeatMs;
   state.leaderHeardAt = Number.NEGATIVE_INFINITY;
-  state.electionDeadline = Math.min(state.electionDeadline, state.now + patienceMs);
+  state.electionDeadline = Math.min(state.electionDeadline, state.now + waitMs);
 }
 
 /**
  * Restarts the election timer after a local stall. A stall explains the leader's silence, but not a broken connection.
  */
-export function excuseSilence(state: CoreState): void {
+export function resumeAfterStall(state: CoreState): void {
   if (!suspectsLeader(state)) restartElectionTimer(state);
 }
 
@@ -175,16 +178,17 @@ function suspectsLeader(state: CoreState): boolean {
 }
 
 /**
- * Answers a PreVote; term and vote stay as they are. A node stays silent while its vote or a new term is being written:
- * a later term would overtake that write.
+ * Replies to a PreVote without changing the term or vote. A node doesn't reply while its vote or a new term is being
+ * written, because a later term would overtake that write.
  */
 export function receivePreVote(state: CoreState, request: VoteRequest): void {
   const { log, term, options } = state;
   if (!isHardStateDurable(state)) return;
   const candidateLast = { index: request.lastLogIndex, term: request.lastLogTerm };
-  const granted = request.term > term && log.isUpToDate(candidateLast) && !trustsItsLeader(state);
-  if (granted) giveWay(state, request);
-  // A spare peer's log is usually behind. It can't win, so this node stands now instead of waiting for its own timer.
+  const granted = request.term > term && log.isUpToDate(candidateLast) && !hasLiveLeader(state);
+  if (granted) deferToCandidate(state, request);
+  // A spare peer's log is usually behind. It can't win, so this node campaigns now instead of waiting for its own
+  // timer.
   else if (request.term > term && suspectsLeader(state)) state.electionDeadline = state.now;
   state.effects.send.push({
     type: "voteReply",
@@ -192,24 +196,24 @@ export function receivePreVote(state: CoreState, request: VoteRequest): void {
     to: request.from,
     preVote: true,
     granted,
-    // A refusal carries our own term, so that a candidate left behind catches up.
+    // A rejection carries this node's term, so that a stale candidate catches up.
     term: granted ? request.term : term,
   });
 }
 
 /**
- * A node that was granted a PreVote first writes its own vote, then asks for this node's. Standing meanwhile would split
- * the votes, in every term if a write takes longer than the spread of election timeouts. So this node waits for one write,
+ * A node that won a PreVote first writes its own vote, then asks for this node's. Campaigning meanwhile would split the
+ * vote, in every term if a write takes longer than the spread of election timeouts. So this node waits for one write,
  * but only once per term, so that a candidate that can't win doesn't block the election.
  */
-function giveWay(state: CoreState, { from, term }: VoteRequest): void {
-  if (term <= state.gaveWayInTerm) return;
-  state.gaveWayInTerm = term;
-  // Two PreVotes that cross would both be won, and the election split: the higher id withdraws.
+function deferToCandidate(state: CoreState, { from, term }: VoteRequest): void {
+  if (term <= state.deferredInTerm) return;
+  state.deferredInTerm = term;
+  // Two simultaneous PreVotes would both succeed and split the vote, so the node with the higher id withdraws.
   if (state.role.name === "preCandidate" && from < state.options.id)
-    becomeFollower(state, undefined, "gave way to another");
-  const patienceMs = 2 * state.options.heartbeatMs + 1.5 * voteWriteMs(state);
-  state.electionDeadline = Math.max(state.electionDeadline, state.now + patienceMs);
+    becomeFollower(state, undefined, "deferred to another candidate");
+  const waitMs = 2 * state.options.heartbeatMs + 1.5 * voteWriteMs(state);
+  state.electionDeadline = Math.max(state.electionDeadline, state.now + waitMs);
 }
 
 /** How long to allow for writing a vote. It is capped, because one very slow write says little about the next. */
@@ -218,7 +222,7 @@ function voteWriteMs({ options, writeMs }: CoreState): number {
 }
 
 /**
- * Answers a candidate of the current term. The candidate need not be in this node's configuration, which may be out of
+ * Handles RequestVote for the current term. The candidate need not be in this node's configuration, which may be out of
  * date (§4.1).
  */
 export function receiveVoteRequest(state: CoreState, request: VoteRequest): void {
@@ -228,7 +232,7 @@ export function receiveVoteRequest(state: CoreState, request: VoteRequest): void
   const granted = voteIsFree && leaderOf(state) === undefined && log.isUpToDate(candidateLast);
   if (granted) {
     if (state.votedFor === undefined) setHardState(state, state.term, request.from);
-    becomeFollower(state, undefined, "voted for another");
+    becomeFollower(state, undefined, "voted for another candidate");
     restartElectionTimer(state);
   }
   sendWhenDurable(state, {
@@ -259,8 +263,8 @@ function receivePreVoteReply(state: CoreState, reply: VoteReply): void {
   countPreVotes(state);
 }
 
-/** The leader hands over: stand at once, without a PreVote (§3.10). */
+/** Handles a leadership transfer: campaigns at once, without a PreVote (§3.10). */
 export function receiveTimeoutNow(state: CoreState, message: TimeoutNow): void {
-  if (leaderOf(state) !== message.from || !mayStand(state)) return;
+  if (leaderOf(state) !== message.from || !mayCampaign(state)) return;
   startElection(state, { leadershipTransfer: true });
 }

@@ -13,7 +13,7 @@ import {
 
 /** Any message from the current term's leader keeps this node its follower. */
 export function hearLeader(state: CoreState, leader: NodeId): void {
-  invariant(state.role.name !== "leader", () => `term ${state.term} has one leader (Election Safety)`);
+  invariant(state.role.name !== "leader", () => `term ${state.term} must have at most one leader (Election Safety)`);
   becomeFollower(state, leader, "heard from the leader");
   state.leaderHeardAt = state.now;
   restartElectionTimer(state);
@@ -57,7 +57,7 @@ function appendNew(state: CoreState, entries: readonly Entry[]): void {
 /** Removes a divergent tail, from memory now and from disk with the next write. */
 function truncate(state: CoreState, from: LogIndex): void {
   const { log, pending } = state;
-  invariant(from > state.commitIndex, () => `entry ${from} is committed and stays (State Machine Safety)`);
+  invariant(from > state.commitIndex, () => `committed entry ${from} must not be truncated (State Machine Safety)`);
   report(state, { kind: "truncated", from, to: log.lastIndex });
   log.truncate(from);
   pending.entries = pending.entries.filter((entry) => entry.index < from);
@@ -70,13 +70,13 @@ function truncate(state: CoreState, from: LogIndex): void {
 }
 
 export function advanceCommit(state: CoreState, commitIndex: LogIndex): void {
-  invariant(commitIndex <= state.log.lastIndex, "what commits is in the log");
+  invariant(commitIndex <= state.log.lastIndex, "commitIndex must not exceed the last log index");
   if (commitIndex > state.commitIndex) state.commitIndex = commitIndex;
 }
 
 /**
- * Acknowledges the prefix that is both verified and durable. A request with new entries is answered after their write.
- * A heartbeat is answered at once, so that a slow disk never looks like a dead node.
+ * Acknowledges the prefix that is both verified and durable. A request with new entries is acknowledged after their
+ * write. A heartbeat is acknowledged at once, so that a slow disk never looks like a dead node.
  */
 export function replyMatch(
   state: CoreState,
@@ -119,7 +119,7 @@ function replyConflict(state: CoreState, request: AppendRequest): void {
       hintTerm: log.term(hintIndex) ?? 0,
     },
   };
-  // A conflict promises nothing but the term.
+  // A conflict reply only depends on the term being durable.
   if (isHardStateDurable(state)) state.effects.send.push(reply);
   else sendWhenDurable(state, reply);
 }

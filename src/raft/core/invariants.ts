@@ -61,42 +61,45 @@ export function assertInvariants(state: CoreState, before: CoreCheckpoint): Core
 function checkBasic(state: CoreState): void {
   const { log, commitIndex, durableIndex, writtenIndex, pending, inFlight, role } = state;
   const baseIndex = log.base.index;
-  invariant(baseIndex <= commitIndex && commitIndex <= log.lastIndex, "base <= commitIndex <= lastIndex");
-  invariant(durableIndex <= writtenIndex && writtenIndex <= log.lastIndex, "durable <= written <= lastIndex");
+  invariant(baseIndex <= commitIndex && commitIndex <= log.lastIndex, "expected base <= commitIndex <= lastIndex");
+  invariant(
+    durableIndex <= writtenIndex && writtenIndex <= log.lastIndex,
+    "expected durableIndex <= writtenIndex <= lastIndex",
+  );
   invariant(
     baseIndex <= durableIndex || pending.base !== undefined || inFlight?.movesBase === true,
-    "the base is durable, or the write that makes it so is pending or in flight",
+    "the log's base must be durable or part of an unfinished write",
   );
-  invariant(log.lastTerm <= state.term, "no entry is of a later term than the node");
-  invariant(baseIndex <= log.configurationIndex, "the configuration in force is not older than the base");
-  invariant(
-    writtenIndex + pending.entries.length === log.lastIndex,
-    "what is neither on disk nor on its way is in the next write",
-  );
+  invariant(log.lastTerm <= state.term, "the last entry's term must not exceed the current term");
+  invariant(baseIndex <= log.configurationIndex, "the current configuration must not be older than the log's base");
+  invariant(writtenIndex + pending.entries.length === log.lastIndex, "every unwritten entry must be in the next write");
   if (role.name === "leader" || role.name === "candidate") {
-    invariant(state.votedFor === state.options.id, "a candidate and a leader voted for themselves");
+    invariant(state.votedFor === state.options.id, "a candidate or leader must have voted for itself");
   }
   if (role.name === "leader") {
     invariant(
       (role.changeIndex === undefined) === log.configurationIndex <= commitIndex,
-      "a leader knows whether its configuration has committed",
+      "changeIndex must be set exactly while the configuration is uncommitted",
     );
   }
 }
 
 function checkDelta(state: CoreState, before: CoreCheckpoint): void {
-  invariant(state.term >= before.term, "a term never goes back");
+  invariant(state.term >= before.term, "the term must not decrease");
   invariant(
     state.term > before.term || before.votedFor === undefined || state.votedFor === before.votedFor,
-    "a vote is never changed within its term",
+    "a vote must not change within a term",
   );
-  invariant(state.commitIndex >= before.commitIndex, "commitIndex never goes back");
+  invariant(state.commitIndex >= before.commitIndex, "commitIndex must not decrease");
   if (state.commitIndex > before.commitIndex && state.role.name === "leader") {
-    invariant(state.log.term(state.commitIndex) === state.term, "only entries of the own term commit by counting");
+    invariant(
+      state.log.term(state.commitIndex) === state.term,
+      "only entries of the current term may be committed by counting replicas",
+    );
   }
-  invariant(state.log.base.index >= before.baseIndex, "the base never goes back");
+  invariant(state.log.base.index >= before.baseIndex, "the log's base must not decrease");
   if (before.role === "leader" && state.role.name === "leader" && state.term === before.term) {
-    invariant(state.log.lastIndex >= before.lastIndex, "a leader only appends");
+    invariant(state.log.lastIndex >= before.lastIndex, "a leader must not truncate its log (Leader Append-Only)");
   }
 }
 
@@ -104,18 +107,21 @@ function checkPeers({ log, options }: CoreState, { progress }: Leader): void {
   for (const { id } of log.configuration.members) {
     invariant(
       id === options.id ? !progress.has(id) : progress.get(id)?.departure === undefined && progress.has(id),
-      () => `a leader tracks every other member and never itself (node ${id})`,
+      () => `a leader must track the progress of every member except itself (node ${id})`,
     );
   }
   for (const [peer, { departure, mode, inFlightCount, matchIndex, nextIndex }] of progress) {
     invariant(
       isMember(log.configuration, peer) || departure !== undefined,
-      () => `peer ${peer} is a member or departs`,
+      () => `peer ${peer} must be a member or be leaving the cluster`,
     );
-    invariant(mode !== "snapshot" || inFlightCount === 0, () => `peer ${peer} waits for a snapshot and nothing else`);
+    invariant(
+      mode !== "snapshot" || inFlightCount === 0,
+      () => `peer ${peer} must have no appends in flight while it needs a snapshot`,
+    );
     invariant(
       0 <= matchIndex && matchIndex < nextIndex && nextIndex <= log.lastIndex + 1,
-      () => `0 <= matchIndex < nextIndex <= lastIndex + 1 of peer ${peer}`,
+      () => `expected 0 <= matchIndex < nextIndex <= lastIndex + 1 for peer ${peer}`,
     );
   }
 }

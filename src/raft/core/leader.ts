@@ -38,7 +38,7 @@ export function heartbeatDeadline({ options, log, commitIndex }: CoreState, lead
   return leader.heartbeatAt + (isQuiet ? quietHeartbeatMs(options) : options.heartbeatMs);
 }
 
-/** Whether a majority answered within the last election timeout. */
+/** Whether a majority replied within the last election timeout. */
 export function hasQuorumContact(state: CoreState, leader: Leader): boolean {
   const { now, options, log } = state;
   const oldest = now - options.electionTimeoutMs;
@@ -55,29 +55,32 @@ export function hasQuorumContact(state: CoreState, leader: Leader): boolean {
 export function receiveAppendReply(state: CoreState, leader: Leader, reply: AppendReply): boolean {
   const progress = leader.progress.get(reply.from);
   if (progress === undefined) return false;
-  const { hasAnswered, mode } = progress;
+  const { hasReplied, mode } = progress;
   const { commitIndex, log } = state;
   const isAwaited = leader.reads.length > 0 || leader.transfer !== undefined || progress.departure !== undefined;
-  progress.answered(state.now);
+  progress.replied(state.now);
   if (reply.round > progress.roundAcked) progress.roundAcked = reply.round;
   if (reply.outcome.kind === "match") {
-    invariant(reply.outcome.matchIndex <= state.log.lastIndex, "a follower matches nothing that the leader lacks");
+    invariant(
+      reply.outcome.matchIndex <= state.log.lastIndex,
+      "a follower's matchIndex must not exceed the leader's last index",
+    );
     progress.matched(reply.outcome.matchIndex, state.log.base.index);
     commitByMajority(state, leader);
   } else if (reply.outcome.kind === "conflict") {
     const { rejectedIndex, hintIndex, hintTerm } = reply.outcome;
-    if (progress.isNewsOfConflict(rejectedIndex)) progress.probeFrom(placeToProbe(state, hintIndex, hintTerm));
+    if (progress.isCurrentRejection(rejectedIndex)) progress.probeFrom(nextIndexToProbe(state, hintIndex, hintTerm));
   }
   if (progress.departure !== undefined && hasDeparted(progress, state.now)) leader.progress.delete(reply.from);
-  answerReads(state, leader);
-  const isSettled = hasAnswered && mode === "replicate" && progress.mode === mode && log.voters.includes(reply.from);
+  completeReads(state, leader);
+  const isSettled = hasReplied && mode === "replicate" && progress.mode === mode && log.voters.includes(reply.from);
   return isAwaited || !isSettled || state.commitIndex > commitIndex || progress.nextIndex <= log.lastIndex;
 }
 
 /** The next index to probe for a peer whose term `hintTerm` ends at `hintIndex`. */
-function placeToProbe({ log }: CoreState, hintIndex: LogIndex, hintTerm: Term): LogIndex {
+function nextIndexToProbe({ log }: CoreState, hintIndex: LogIndex, hintTerm: Term): LogIndex {
   const candidate = log.lastIndexAtMostTerm(hintIndex, hintTerm);
-  // The search ends at the base. If that is of a later term, the logs agree only below it: a snapshot is needed.
+  // The search stops at the base. If the base has a later term, the logs only agree below it, so a snapshot is needed.
   return (log.term(candidate) ?? 0) > hintTerm ? candidate : candidate + 1;
 }
 
@@ -97,17 +100,17 @@ export function commitByMajority(state: CoreState, leader: Leader): void {
   if (opensTerm) {
     report(state, { kind: "termOpened", term: state.term, index: leader.openingIndex });
     assignReads(state, leader);
-    answerReads(state, leader);
+    completeReads(state, leader);
   }
   if (leader.changeIndex !== undefined && reached >= leader.changeIndex) changeCommitted(state, leader);
 }
 
-/** Queues a read; it is answered when a round that begins after it was answered by a majority (§6.4). */
+/** Queues a read. It completes once a majority has acknowledged a round that started after it (§6.4). */
 export function enqueueRead(state: CoreState, leader: Leader, read: { from: NodeId; readId: number }): boolean {
   if (leader.reads.length >= state.options.readsMax) return false;
   leader.reads.push({ ...read, assigned: undefined });
   assignReads(state, leader);
-  answerReads(state, leader);
+  completeReads(state, leader);
   return true;
 }
 
@@ -116,28 +119,28 @@ export function receiveReadRequest(state: CoreState, leader: Leader, request: Re
   enqueueRead(state, leader, { from: request.from, readId: request.readId });
 }
 
-/** No read before an entry of this term has committed: the commit index may be behind. */
+/** Reads wait until an entry of this term has committed, because the commit index may be stale until then. */
 function assignReads(state: CoreState, leader: Leader): void {
   if (state.commitIndex < leader.openingIndex) return;
-  for (const [place, read] of leader.reads.entries()) {
+  for (const [index, read] of leader.reads.entries()) {
     if (read.assigned !== undefined) continue;
-    leader.reads[place] = { ...read, assigned: { readIndex: state.commitIndex, round: leader.round + 1 } };
+    leader.reads[index] = { ...read, assigned: { readIndex: state.commitIndex, round: leader.round + 1 } };
     leader.roundWanted = true;
   }
 }
 
-function answerReads(state: CoreState, leader: Leader): void {
+function completeReads(state: CoreState, leader: Leader): void {
   if (leader.reads.length === 0) return;
   const { options, log } = state;
   const { voters } = log;
-  // Alone, a leader is its own majority: every round is answered as it begins.
+  // A single voter is its own majority, so every round is acknowledged at once.
   const alone = voters.length === 1 && voters[0] === options.id;
-  const answered = alone
+  const ackedRound = alone
     ? Number.POSITIVE_INFINITY
     : majorityReached(
         voters.map((id) => (id === options.id ? leader.round : (leader.progress.get(id)?.roundAcked ?? 0))),
       );
-  const waiting = leader.reads.findIndex((read) => read.assigned === undefined || read.assigned.round > answered);
+  const waiting = leader.reads.findIndex((read) => read.assigned === undefined || read.assigned.round > ackedRound);
   const readyCount = waiting === -1 ? leader.reads.length : waiting;
   for (const read of leader.reads.splice(0, readyCount)) {
     const readIndex = read.assigned?.readIndex ?? 0;
@@ -150,7 +153,7 @@ function answerReads(state: CoreState, leader: Leader): void {
   }
 }
 
-/** Hands leadership to a voter as soon as it holds the whole log (§3.10). */
+/** Transfers leadership to a voter as soon as it has the whole log (§3.10). */
 export function beginTransfer(state: CoreState, leader: Leader, target: NodeId): boolean {
   const { options, log, now } = state;
   if (target === options.id || leader.transfer !== undefined || !isVoter(log.configuration, target)) return false;
@@ -199,14 +202,14 @@ function replicateTo(state: CoreState, leader: Leader, peer: NodeId, progress: P
   if (leader.heartbeatDue || progress.roundSent < leader.round) {
     sendAppend(state, peer, progress, { lastIndex, round: leader.round });
   } else if (progress.mode === "replicate" && isCommitAwaited(state, leader, progress)) {
-    // This needs no answer; under load such answers were a third of all answers.
+    // This needs no reply. Under load, such replies would be a third of all replies.
     sendAppend(state, peer, progress, { lastIndex, round: NO_ROUND });
   }
 }
 
-/** Whether the peer should hear now that something has committed, and not with the next request only. */
+/** Whether the peer should get the new commit index now, instead of with the next request. */
 function isCommitAwaited({ commitIndex, log }: CoreState, leader: Leader, progress: Progress): boolean {
-  // The opening of a term and a change of members concern all members.
+  // A term's first entry and a membership change concern all members.
   const awaited = Math.max(progress.awaitedIndex, leader.openingIndex, log.configurationIndex);
   return progress.commitSent < Math.min(commitIndex, awaited);
 }
@@ -239,7 +242,7 @@ function sendInstallSnapshot(state: CoreState, leader: Leader, peer: NodeId, pro
   // Snapshots only hold committed entries, so a new member waits until its addition has committed.
   if (least > state.commitIndex || (progress.probeOutstanding && progress.roundSent >= leader.round)) return;
   const lastIncludedTerm = log.term(least);
-  invariant(lastIncludedTerm !== undefined, () => `entry ${least} is the base or in the log`);
+  invariant(lastIncludedTerm !== undefined, () => `entry ${least} must be in the log or be its base`);
   state.effects.send.push({
     type: "installSnapshot",
     from: options.id,
@@ -261,7 +264,7 @@ function sendAppend(
 ): void {
   const prevLogIndex = progress.nextIndex - 1;
   const prevLogTerm = state.log.term(prevLogIndex);
-  invariant(prevLogTerm !== undefined, () => `the entry before ${progress.nextIndex} is in the leader's log`);
+  invariant(prevLogTerm !== undefined, () => `the entry before ${progress.nextIndex} must be in the leader's log`);
   state.effects.send.push({
     type: "appendRequest",
     from: state.options.id,
@@ -292,16 +295,16 @@ function leave(state: CoreState, leader: Leader): void {
     const successor = furthestVoter(state, leader);
     state.effects.send.push({ type: "timeoutNow", from: state.options.id, to: successor, term: state.term });
   }
-  becomeFollower(state, undefined, "its removal has committed (§4.2.2)");
+  becomeFollower(state, undefined, "removed from the cluster (§4.2.2)");
 }
 
 function furthestVoter(state: CoreState, leader: Leader): NodeId {
   const [first, ...others] = state.log.voters;
-  invariant(first !== undefined, "there is a voter");
+  invariant(first !== undefined, "the configuration must have a voter");
   return others.reduce((best, id) => {
-    const [one, other] = [leader.progress.get(best), leader.progress.get(id)];
-    if (one === undefined || other === undefined) return best;
-    const lead = other.matchIndex - one.matchIndex || other.contactAt - one.contactAt;
+    const [bestProgress, progress] = [leader.progress.get(best), leader.progress.get(id)];
+    if (bestProgress === undefined || progress === undefined) return best;
+    const lead = progress.matchIndex - bestProgress.matchIndex || progress.contactAt - bestProgress.contactAt;
     return lead > 0 ? id : best;
   }, first);
 }

@@ -21,34 +21,33 @@ export interface LogShape {
   readonly configurations: readonly { readonly index: LogIndex; readonly configuration: Configuration }[];
 }
 
-interface PlacedConfiguration {
+interface IndexedConfiguration {
   readonly index: LogIndex;
   readonly configuration: Configuration;
   /** Cached, because every reply from a peer needs it. */
   readonly voters: readonly NodeId[];
 }
 
-function placed(index: LogIndex, configuration: Configuration): PlacedConfiguration {
+function indexed(index: LogIndex, configuration: Configuration): IndexedConfiguration {
   return { index, configuration, voters: voterIds(configuration) };
 }
 
 /**
- * The log as the core sees it: the term and the size of every entry, and the configurations.
- * Payloads live with the host; the core decides by terms alone (Log Matching, §3.5). What lies at
- * or below the base has been compacted into the state (§5.1).
+ * The log as the core sees it: each entry's term and size, and the configurations. The host keeps the payloads, because
+ * the core only compares terms (Log Matching, §3.5). Entries up to the base have been compacted into the state (§5.1).
  */
 export class RaftLog {
   #base: Position;
   readonly #terms: Term[];
-  /** Bytes of this entry and of all before it, counted from some place at or below the base on. */
+  /** The cumulative size of the entries, from an arbitrary origin at or below the base. */
   readonly #bytesThrough: number[];
   #bytesAtBase = 0;
-  /** Ascending; the first one is in force at the base. Never empty. */
-  readonly #configurations: PlacedConfiguration[];
-  #newest: PlacedConfiguration;
+  /** In ascending order, starting with the configuration at the base. Never empty. */
+  readonly #configurations: IndexedConfiguration[];
+  #newest: IndexedConfiguration;
 
   constructor(shape: LogShape) {
-    invariant(shape.terms.length === shape.sizes.length, "every entry of the log has a term and a size");
+    invariant(shape.terms.length === shape.sizes.length, "every log entry must have a term and a size");
     this.#base = shape.base;
     this.#terms = [...shape.terms];
     let bytes = 0;
@@ -56,10 +55,10 @@ export class RaftLog {
       bytes += size;
       return bytes;
     });
-    const atBase = placed(shape.base.index, shape.baseConfiguration);
+    const atBase = indexed(shape.base.index, shape.baseConfiguration);
     this.#configurations = [
       atBase,
-      ...shape.configurations.map(({ index, configuration }) => placed(index, configuration)),
+      ...shape.configurations.map(({ index, configuration }) => indexed(index, configuration)),
     ];
     this.#newest = this.#configurations.at(-1) ?? atBase;
   }
@@ -87,7 +86,7 @@ export class RaftLog {
     return (this.#bytesThrough.at(-1) ?? this.#bytesAtBase) - this.#bytesAtBase;
   }
 
-  /** The newest configuration in the log, committed or not: in force on append (§4.1). */
+  /** The newest configuration in the log, committed or not. It takes effect when it is appended (§4.1). */
   get configuration(): Configuration {
     return this.#newest.configuration;
   }
@@ -101,12 +100,12 @@ export class RaftLog {
     return this.#newest.voters;
   }
 
-  /** The configuration that was in force at an index of base … lastIndex. */
+  /** The configuration at an index between the base and lastIndex. */
   configurationAt(index: LogIndex): Configuration {
-    let place = this.#configurations.length - 1;
-    while (place > 0 && (this.#configurations[place]?.index ?? 0) > index) place--;
-    const found = this.#configurations[place];
-    invariant(found !== undefined && found.index <= index, () => `a configuration is in force at ${index}`);
+    let offset = this.#configurations.length - 1;
+    while (offset > 0 && (this.#configurations[offset]?.index ?? 0) > index) offset--;
+    const found = this.#configurations[offset];
+    invariant(found !== undefined && found.index <= index, () => `the log must have a configuration at index ${index}`);
     return found.configuration;
   }
 
@@ -140,39 +139,45 @@ export class RaftLog {
 
   #bytesTo(index: LogIndex): number {
     const bytes = index === this.#base.index ? this.#bytesAtBase : this.#bytesThrough[index - this.#base.index - 1];
-    invariant(bytes !== undefined, () => `entry ${index} is in the log`);
+    invariant(bytes !== undefined, () => `entry ${index} must be in the log`);
     return bytes;
   }
 
   append(entry: Entry): void {
-    invariant(entry.index === this.lastIndex + 1, () => `entry ${entry.index} follows ${this.lastIndex}`);
-    invariant(entry.term >= this.lastTerm, () => `terms never go back in a log (entry ${entry.index})`);
+    invariant(
+      entry.index === this.lastIndex + 1,
+      () => `entry ${entry.index} must directly follow entry ${this.lastIndex}`,
+    );
+    invariant(entry.term >= this.lastTerm, () => `terms must not decrease within the log (entry ${entry.index})`);
     this.#bytesThrough.push((this.#bytesThrough.at(-1) ?? this.#bytesAtBase) + entrySize(entry));
     this.#terms.push(entry.term);
     if (entry.body.kind === "configuration") {
-      this.#newest = placed(entry.index, entry.body.configuration);
+      this.#newest = indexed(entry.index, entry.body.configuration);
       this.#configurations.push(this.#newest);
     }
   }
 
   /** Removes every entry from `index` on; a configuration among them is rolled back (§4.1). */
   truncate(index: LogIndex): void {
-    invariant(index > this.#base.index && index <= this.lastIndex, () => `entry ${index} can be truncated`);
+    invariant(
+      index > this.#base.index && index <= this.lastIndex,
+      () => `the truncation index ${index} must be in the log`,
+    );
     const kept = index - this.#base.index - 1;
     this.#terms.length = kept;
     this.#bytesThrough.length = kept;
     while (this.#newest.index >= index) {
       this.#configurations.pop();
       const newest = this.#configurations.at(-1);
-      invariant(newest !== undefined, "a configuration is always in force");
+      invariant(newest !== undefined, "the log must always have a configuration");
       this.#newest = newest;
     }
   }
 
-  /** The log begins after `index` from now on; what follows stays (§5.1). */
+  /** Removes the entries up to `index`, and keeps later ones (§5.1). */
   compact(index: LogIndex): void {
     const term = this.term(index);
-    invariant(term !== undefined && index > this.#base.index, () => `the log can be cut at ${index}`);
+    invariant(term !== undefined && index > this.#base.index, () => `the compaction index ${index} must be in the log`);
     const configuration = this.configurationAt(index);
     const cut = index - this.#base.index;
     this.#bytesAtBase = this.#bytesTo(index);
@@ -190,9 +195,9 @@ export class RaftLog {
     this.#rebase(base, configuration, []);
   }
 
-  #rebase(base: Position, configuration: Configuration, above: readonly PlacedConfiguration[]): void {
+  #rebase(base: Position, configuration: Configuration, above: readonly IndexedConfiguration[]): void {
     this.#base = base;
-    const atBase = placed(base.index, configuration);
+    const atBase = indexed(base.index, configuration);
     this.#configurations.splice(0, this.#configurations.length, atBase, ...above);
     this.#newest = above.at(-1) ?? atBase;
   }
@@ -203,9 +208,9 @@ export class RaftLog {
   }
 
   /**
-   * The last index at or before `index` whose term is at most `term`: where two logs may still
-   * agree when they do not at `index`. One step passes over a whole term (§3.5, last paragraph).
-   * Never goes below the base, whatever its term.
+   * The last index at or before `index` whose term is at most `term`. Two logs that differ at `index` may still match
+   * there. This skips a whole term per round trip (§3.5, last paragraph). It never goes below the base, whatever the
+   * base's term.
    */
   lastIndexAtMostTerm(index: LogIndex, term: Term): LogIndex {
     let candidate = Math.min(index, this.lastIndex);

@@ -3,98 +3,107 @@ import type { Progress } from "./progress.js";
 import { majority, voterIds } from "./quorum.js";
 import { appendToLog } from "./roles.js";
 import { type CoreState, type Leader, quietHeartbeatMs } from "./state.js";
-import type { Configuration, Member, MemberChange, MemberChangeAnswer, MemberChangeRefusal, NodeId } from "./types.js";
+import type {
+  Configuration,
+  Member,
+  MemberChange,
+  MemberChangeRejection,
+  MemberChangeResult,
+  NodeId,
+} from "./types.js";
 
-/** The result of a change: a new configuration, no change, or a refusal. */
-type Outcome = Configuration | "unchanged" | MemberChangeRefusal;
+/** The result of a change: a new configuration, no change, or a rejection. */
+type Outcome = Configuration | "unchanged" | MemberChangeRejection;
 
 /** A voter that missed this many heartbeats in a row isn't counted on for a change. */
 const HEARTBEATS_MISSED_MAX = 3;
 
 /**
- * Changes the membership by one member (§4.1). Two configurations that differ by one voter have no
- * two majorities that are disjoint; that holds only from one *committed* configuration to the next,
- * and only once the term's own entry has committed: else two leaders may each know of another first
- * change.
+ * Adds, changes or removes one member (§4.1). If two configurations differ by one voter, their majorities overlap. So a
+ * change needs the previous configuration to be *committed*, and also an entry of the current term: otherwise two
+ * leaders could each start a different change from the same configuration.
  */
-export function changeMembers(state: CoreState, change: MemberChange): MemberChangeAnswer {
+export function changeMembers(state: CoreState, change: MemberChange): MemberChangeResult {
   const { role } = state;
-  if (role.name !== "leader" || role.leaves) return refused("notLeader");
-  if (role.transfer !== undefined) return refused("transferring");
-  if (state.commitIndex < role.openingIndex) return refused("termNotOpen");
-  if (role.changeIndex !== undefined) return refused("changeUnderway");
-  const outcome = outcomeOf(state, role, change);
+  if (role.name !== "leader" || role.leaves) return reject("notLeader");
+  if (role.transfer !== undefined) return reject("transferring");
+  if (state.commitIndex < role.openingIndex) return reject("termNotOpen");
+  if (role.changeIndex !== undefined) return reject("changeUnderway");
+  const outcome = nextConfiguration(state, role, change);
   if (outcome === "unchanged") return { kind: "unchanged" };
-  if (typeof outcome === "string") return refused(outcome);
-  invariant(votersChanged(state.log.configuration, outcome) <= 1, "a change is of one voter at most");
+  if (typeof outcome === "string") return reject(outcome);
+  invariant(
+    votersChanged(state.log.configuration, outcome) <= 1,
+    "a membership change must add or remove at most one voter",
+  );
   const configuration = change.history === undefined ? outcome : { ...outcome, history: change.history };
   const { index, term } = appendToLog(state, { kind: "configuration", configuration });
   return { kind: "appended", position: { index, term } };
 }
 
-function refused(reason: MemberChangeRefusal): MemberChangeAnswer {
+function reject(reason: MemberChangeRejection): MemberChangeResult {
   return { kind: "refused", reason };
 }
 
-function outcomeOf(state: CoreState, leader: Leader, change: MemberChange): Outcome {
+function nextConfiguration(state: CoreState, leader: Leader, change: MemberChange): Outcome {
   const { configuration } = state.log;
   if (change.kind === "record") return configuration;
-  if (change.kind === "addLearner") return added(configuration, change.member);
+  if (change.kind === "addLearner") return withLearner(configuration, change.member);
   const member = configuration.members.find(({ id }) => id === change.id);
   if (member === undefined) return "unknownMember";
   switch (change.kind) {
     case "promote": {
       if (member.kind === "voter") return "unchanged";
       if (!hasCaughtUp(state, leader, leader.progress.get(member.id))) return "notCaughtUp";
-      return ifQuorumAnswers(state, leader, replaced(configuration, { ...member, kind: "voter" }));
+      return requireHealthyQuorum(state, leader, withMember(configuration, { ...member, kind: "voter" }));
     }
     case "remove": {
       const members = configuration.members.filter((other) => other !== member);
       if (!members.some(({ kind }) => kind === "voter")) return "lastVoter";
       const without = { ...configuration, members };
-      return member.kind === "voter" ? ifQuorumAnswers(state, leader, without) : without;
+      return member.kind === "voter" ? requireHealthyQuorum(state, leader, without) : without;
     }
     case "readdress":
       if (member.address === change.address) return "unchanged";
-      return replaced(configuration, { ...member, address: change.address });
+      return withMember(configuration, { ...member, address: change.address });
   }
 }
 
 /** Adds a learner. An id belongs to one store for as long as that store is a member. */
-function added(configuration: Configuration, newcomer: Omit<Member, "kind">): Outcome {
+function withLearner(configuration: Configuration, newcomer: Omit<Member, "kind">): Outcome {
   const { id, storeId, address } = newcomer;
   const holder = configuration.members.find((member) => member.id === id || member.storeId === storeId);
   if (holder === undefined) {
     const learner = { id, kind: "learner", storeId, address } as const;
-    return { ...configuration, members: [...configuration.members, learner].sort((one, other) => one.id - other.id) };
+    return { ...configuration, members: [...configuration.members, learner].sort((a, b) => a.id - b.id) };
   }
   if (holder.id !== id || holder.storeId !== storeId) return "identityTaken";
-  return holder.address === address ? "unchanged" : replaced(configuration, { ...holder, address });
+  return holder.address === address ? "unchanged" : withMember(configuration, { ...holder, address });
 }
 
-function replaced(configuration: Configuration, member: Member): Configuration {
+function withMember(configuration: Configuration, member: Member): Configuration {
   return { ...configuration, members: configuration.members.map((other) => (other.id === member.id ? member : other)) };
 }
 
 /**
- * A learner has caught up if it answers, is replicating, and holds everything that was committed an election timeout
+ * A learner has caught up if it responds, is replicating, and has every entry that was committed an election timeout
  * ago (§4.2.1). Then commits don't have to wait for it once it votes.
  */
 function hasCaughtUp(state: CoreState, leader: Leader, progress: Progress | undefined): boolean {
   if (progress === undefined || progress.mode !== "replicate") return false;
   const least = Math.max(progress.floor(state.log.base.index), leader.caughtUpIndex);
-  return progress.matchIndex >= least && isAnswering(state, progress, state.options.electionTimeoutMs);
+  return progress.matchIndex >= least && isResponsive(state, progress, state.options.electionTimeoutMs);
 }
 
-function isAnswering({ now }: CoreState, progress: Progress | undefined, withinMs: number): boolean {
-  return progress?.hasAnswered === true && now - progress.contactAt < withinMs;
+function isResponsive({ now }: CoreState, progress: Progress | undefined, withinMs: number): boolean {
+  return progress?.hasReplied === true && now - progress.contactAt < withinMs;
 }
 
 /**
- * A configuration whose voters do not answer would never commit, and no other change could undo it; one whose voters
- * have to fetch a snapshot first would commit nothing until they have.
+ * Rejects a configuration without a healthy majority. If its voters don't respond, it would never commit, and no later
+ * change could undo it. If they need a snapshot, nothing would commit until they have installed it.
  */
-function ifQuorumAnswers(state: CoreState, leader: Leader, next: Configuration): Outcome {
+function requireHealthyQuorum(state: CoreState, leader: Leader, next: Configuration): Outcome {
   const voters = voterIds(next).length;
   return voters - votersBehind(state, leader, next).length >= majority(voters) ? next : "quorumAtRisk";
 }
@@ -102,12 +111,12 @@ function ifQuorumAnswers(state: CoreState, leader: Leader, next: Configuration):
 /** The voters that the leader can't count on now, because they are silent or need a snapshot. */
 export function votersBehind(state: CoreState, leader: Leader, configuration: Configuration): NodeId[] {
   const { id: self, heartbeatMs, electionTimeoutMs } = state.options;
-  // In an idle cluster a voter has nothing to answer between two of the rarer heartbeats.
-  const patienceMs = Math.max(HEARTBEATS_MISSED_MAX * heartbeatMs, quietHeartbeatMs(state.options) + heartbeatMs);
-  const withinMs = Math.min(patienceMs, electionTimeoutMs);
+  // An idle cluster sends fewer heartbeats, so replies are further apart.
+  const timeoutMs = Math.max(HEARTBEATS_MISSED_MAX * heartbeatMs, quietHeartbeatMs(state.options) + heartbeatMs);
+  const withinMs = Math.min(timeoutMs, electionTimeoutMs);
   return voterIds(configuration).filter((id) => {
     const progress = leader.progress.get(id);
-    return id !== self && !(progress?.mode === "replicate" && isAnswering(state, progress, withinMs));
+    return id !== self && !(progress?.mode === "replicate" && isResponsive(state, progress, withinMs));
   });
 }
 

@@ -26,7 +26,7 @@ export function newProgress(state: CoreState): Map<NodeId, Progress> {
 
 function joinedIndex(state: CoreState, member: Member): number {
   const index = state.log.joinedIndex(member);
-  invariant(index !== undefined, () => `member ${member.id} is in the configuration in force`);
+  invariant(index !== undefined, () => `member ${member.id} must be in the current configuration`);
   return index;
 }
 
@@ -49,7 +49,7 @@ export function followConfiguration(state: CoreState, leader: Leader): void {
   }
 }
 
-/** The newest configuration has committed: the next change may come, and removed peers are notified. */
+/** The newest configuration has committed. This allows the next change, and notifies removed peers. */
 export function changeCommitted(state: CoreState, leader: Leader): void {
   leader.changeIndex = undefined;
   leader.leaves = !isMember(state.log.configuration, state.options.id);
@@ -62,7 +62,9 @@ export function changeCommitted(state: CoreState, leader: Leader): void {
   }
 }
 
-/** A removed peer that holds its removal and has answered the round that said it committed, or cannot be reached. */
+/**
+ * Whether a removed peer has its removal and has acknowledged the round that announced the commit, or has timed out.
+ */
 export function hasDeparted(progress: Progress, now: number): boolean {
   const { departure, matchIndex, roundAcked } = progress;
   if (departure?.notice === undefined) return false;

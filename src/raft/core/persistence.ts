@@ -2,9 +2,9 @@ import { invariant } from "../../lib/assert.js";
 import { type CoreState, emptyPendingWrite, isPendingWriteEmpty } from "./state.js";
 import type { NodeId, OutgoingMessage, Write } from "./types.js";
 
-/** Everything that is not on disk and not on its way there, as one write. */
+/** Returns all changes that haven't been handed to the disk yet, as one write. */
 export function takeWrite(state: CoreState): Write | undefined {
-  invariant(state.inFlight === undefined, "at most one write is in flight");
+  invariant(state.inFlight === undefined, "at most one write may be in flight");
   const { pending } = state;
   if (isPendingWriteEmpty(pending)) return undefined;
   const { hardStateChanged, truncateFrom, base, entries, after } = pending;
@@ -32,21 +32,21 @@ export function takeWrite(state: CoreState): Write | undefined {
 }
 
 /**
- * Drops promises from an earlier term, and vote requests of a node that is no longer a candidate: their log may be
- * gone.
+ * False for messages of an earlier term, and for vote requests of a node that is no longer a candidate: their log may
+ * be gone.
  */
-export function isStillTrue({ term, role }: CoreState, message: OutgoingMessage): boolean {
+export function isStillValid({ term, role }: CoreState, message: OutgoingMessage): boolean {
   return message.term === term && (message.type !== "voteRequest" || role.name === "candidate");
 }
 
-const ANSWERS: ReadonlySet<OutgoingMessage["type"]> = new Set(["voteReply", "appendReply", "readReply"]);
+const REPLY_TYPES: ReadonlySet<OutgoingMessage["type"]> = new Set(["voteReply", "appendReply", "readReply"]);
 
-/** Drops unsent answers to the peer, which will ask again. */
-export function forgetAnswers({ effects, pending, inFlight }: CoreState, peer: NodeId): void {
+/** Drops unsent replies to the peer, which will retry. */
+export function dropUnsentReplies({ effects, pending, inFlight }: CoreState, peer: NodeId): void {
   for (const queue of [effects.send, pending.after, inFlight?.after ?? []]) {
-    for (let place = queue.length - 1; place >= 0; place--) {
-      const { to, type } = queue[place] as OutgoingMessage;
-      if (to === peer && ANSWERS.has(type)) queue.splice(place, 1);
+    for (let index = queue.length - 1; index >= 0; index--) {
+      const { to, type } = queue[index] as OutgoingMessage;
+      if (to === peer && REPLY_TYPES.has(type)) queue.splice(index, 1);
     }
   }
 }

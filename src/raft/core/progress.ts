@@ -10,16 +10,16 @@ export interface Departure {
 }
 
 /**
- * What the leader knows of one peer's log, built afresh for each leadership and each joining.
+ * What the leader knows about one peer's log. It is created anew in each term, and whenever the peer joins.
  *
- * Invariant: 0 <= matchIndex < nextIndex <= leader's lastIndex + 1. matchIndex never goes back; nextIndex is a guess,
- * optimistic while replicating. Its floor is the leader's base or the entry that made the peer a member, whichever is
- * later.
+ * Invariant: 0 <= matchIndex < nextIndex <= the leader's lastIndex + 1. matchIndex never decreases. nextIndex is a
+ * guess, and optimistic while replicating. The floor is the leader's base or the entry that added the peer, whichever
+ * is later.
  *
- * - probe: where the logs agree is not known; one empty request at a time finds it.
- * - replicate: they agree; entries are sent without waiting, up to a window of messages in flight.
- * - snapshot: what it needs next lies at or below the floor, so it was asked to fetch a snapshot. Nothing is in flight.
- *   A match at or above the floor ends it.
+ * - probe: the last matching entry is unknown. The leader searches for it with one empty request at a time.
+ * - replicate: the logs match, and entries are pipelined up to the in-flight limit.
+ * - snapshot: the peer's next entry is at or below the floor, so it was told to fetch a snapshot. No appends are in
+ * flight. A match at or above the floor ends this mode.
  */
 export class Progress {
   mode: "probe" | "replicate" | "snapshot" = "probe";
@@ -27,12 +27,12 @@ export class Progress {
   nextIndex: LogIndex;
   /** The entry that made the peer a member. It never replays earlier configurations. */
   readonly joinedIndex: LogIndex;
-  /** The newest of the leader's rounds that the peer answered. */
+  /** The newest round that the peer acknowledged. */
   roundAcked = 0;
-  /** Monotonic ms of the last answer of this term; the start of the term before the first. */
+  /** When the peer last replied in this term, in monotonic ms; initially the start of the term. */
   contactAt: number;
-  /** Whether the peer has answered in this term. Until then, it is only assumed to be alive. */
-  hasAnswered = false;
+  /** Whether the peer has replied in this term. Until then, it is only assumed to be alive. */
+  hasReplied = false;
   /** The newest entry that a caller at the peer waits for. Its commit is announced at once. */
   awaitedIndex: LogIndex = 0;
   /** When the entries that are held back for the peer must be sent, monotonic ms (spare-peers.ts). */
@@ -40,7 +40,7 @@ export class Progress {
   /** The commit index and the round of the newest request sent to it. */
   commitSent: LogIndex = 0;
   roundSent = 0;
-  /** Probe and snapshot: a request is on its way; the next one leaves with the next heartbeat. */
+  /** In probe and snapshot mode: a request is in flight, and the next one is sent with the next heartbeat. */
   probeOutstanding = false;
   /** Set once the peer is removed. */
   departure: Departure | undefined = undefined;
@@ -54,9 +54,9 @@ export class Progress {
   }
 
   /** Records a reply in this term. */
-  answered(now: number): void {
+  replied(now: number): void {
     this.contactAt = now;
-    this.hasAnswered = true;
+    this.hasReplied = true;
   }
 
   get inFlightCount(): number {
@@ -70,30 +70,27 @@ export class Progress {
 
   /** Records optimistically that the entries up to `lastIndex` were sent. */
   sent(lastIndex: LogIndex): void {
-    invariant(this.mode === "replicate", "entries are sent only where the logs are known to agree");
-    invariant(lastIndex >= this.nextIndex, "what was sent is new");
+    invariant(this.mode === "replicate", "entries may only be sent in replicate mode");
+    invariant(lastIndex >= this.nextIndex, "sent entries must not be below nextIndex");
     this.#inFlight.push(lastIndex);
     this.nextIndex = lastIndex + 1;
   }
 
-  /** The peer's durable log agrees up to `matchIndex`. Late answers change nothing. */
+  /** The peer's durable log matches up to `matchIndex`. Stale replies change nothing. */
   matched(matchIndex: LogIndex, baseIndex: LogIndex): void {
     while ((this.#inFlight[0] ?? Number.POSITIVE_INFINITY) <= matchIndex) this.#inFlight.shift();
     if (matchIndex > this.matchIndex) this.matchIndex = matchIndex;
     if (this.nextIndex <= this.matchIndex) this.nextIndex = this.matchIndex + 1;
     if (this.mode === "replicate") return;
     this.nextIndex = this.matchIndex + 1;
-    // Its snapshot is still under way: the next heartbeat asks again.
+    // The peer is still fetching its snapshot. The next heartbeat repeats the request.
     if (this.mode === "snapshot" && this.nextIndex <= this.floor(baseIndex)) return;
     this.mode = "replicate";
     this.probeOutstanding = false;
   }
 
-  /**
-   * The peer refused a request that followed `rejectedIndex`. Returns whether that is news: a late
-   * refusal must move nothing.
-   */
-  isNewsOfConflict(rejectedIndex: LogIndex): boolean {
+  /** Whether the rejection of a request with prevLogIndex `rejectedIndex` is current. A stale one must be ignored. */
+  isCurrentRejection(rejectedIndex: LogIndex): boolean {
     if (rejectedIndex <= this.matchIndex || this.mode === "snapshot") return false;
     return this.mode === "replicate" ? rejectedIndex < this.nextIndex : rejectedIndex === this.nextIndex - 1;
   }

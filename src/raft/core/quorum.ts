@@ -8,26 +8,26 @@ export function isVoter(configuration: Configuration, id: NodeId): boolean {
   return configuration.members.some((member) => member.id === id && member.kind === "voter");
 }
 
-export function isSameConfiguration(one: Configuration, other: Configuration): boolean {
+export function isSameConfiguration(a: Configuration, b: Configuration): boolean {
   return (
-    one.clusterId === other.clusterId &&
-    one.members.length === other.members.length &&
-    one.members.every((member, place) => {
+    a.clusterId === b.clusterId &&
+    a.members.length === b.members.length &&
+    a.members.every((member, index) => {
       const { id, kind, storeId, address } = member;
-      const same = other.members[place];
+      const same = b.members[index];
       return same?.id === id && same.kind === kind && same.storeId === storeId && same.address === address;
     })
   );
 }
 
-/** The least number of voters that every other majority must share a member with. */
+/** The smallest number of voters such that any two such sets overlap. */
 export function majority(voterCount: number): number {
   return Math.floor(voterCount / 2) + 1;
 }
 
 /**
- * The greatest value that a majority has reached, given one value per voter: the index that a
- * majority stores, or the round that a majority answered. 0 without voters: nothing is agreed.
+ * The greatest value that a majority has reached, given one value per voter: a match index or an acknowledged round.
+ * Returns 0 if there are no voters.
  */
 export function majorityReached(values: readonly number[]): number {
   if (values.length === 0) return 0;
@@ -37,16 +37,16 @@ export function majorityReached(values: readonly number[]): number {
 
 export type VoteTally = "won" | "lost" | "open";
 
-/** Counts the answers of voters only; the answers of others may be in the map and do not matter. */
-export function tally(voters: readonly NodeId[], answers: ReadonlyMap<NodeId, boolean>): VoteTally {
+/** Counts the votes of voters only. Other entries in the map are ignored. */
+export function tally(voters: readonly NodeId[], votes: ReadonlyMap<NodeId, boolean>): VoteTally {
   let granted = 0;
-  let refused = 0;
+  let rejected = 0;
   for (const voter of voters) {
-    const answer = answers.get(voter);
-    if (answer === true) granted++;
-    else if (answer === false) refused++;
+    const vote = votes.get(voter);
+    if (vote === true) granted++;
+    else if (vote === false) rejected++;
   }
   const needed = majority(voters.length);
   if (voters.length > 0 && granted >= needed) return "won";
-  return refused > voters.length - needed ? "lost" : "open";
+  return rejected > voters.length - needed ? "lost" : "open";
 }

@@ -1,15 +1,15 @@
 import { invariant, unreachable } from "../../lib/assert.js";
 import {
   electionTimedOut,
-  excuseSilence,
   hardStatePersisted,
+  hasLiveLeader,
   preVotesOf,
   receivePreVote,
   receiveTimeoutNow,
   receiveVoteReply,
   receiveVoteRequest,
+  resumeAfterStall,
   suspectLeader,
-  trustsItsLeader,
 } from "./election.js";
 import { receiveAppendRequest, receiveReadReply } from "./follower.js";
 import { assertInvariants, type CoreCheckpoint, checkpointOf } from "./invariants.js";
@@ -27,7 +27,7 @@ import {
 } from "./leader.js";
 import type { LogShape } from "./log.js";
 import { changeMembers, votersBehind } from "./membership.js";
-import { forgetAnswers, isStillTrue, takeWrite } from "./persistence.js";
+import { dropUnsentReplies, isStillValid, takeWrite } from "./persistence.js";
 import { adoptTerm, appendToLog } from "./roles.js";
 import { compactLog, installSnapshot, receiveInstallSnapshot } from "./snapshots.js";
 import { heldDeadline } from "./spare-peers.js";
@@ -47,7 +47,7 @@ import type {
   InstallOutcome,
   LogIndex,
   MemberChange,
-  MemberChangeAnswer,
+  MemberChangeResult,
   NodeId,
   Position,
   RaftMessage,
@@ -57,11 +57,11 @@ import type {
 } from "./types.js";
 
 /**
- * One Raft peer: a synchronous function of its inputs. No I/O, no clock (`now` is an input:
- * monotonic ms), no randomness but its seed, no logger, no await.
+ * One Raft server, as a synchronous function of its inputs. It has no I/O, no clock (`now` is an input, in monotonic
+ * ms), no randomness other than its seed, and no logger.
  *
- * The host's turn: feed inputs, then `takeEffects`, then `takeWrite` if no write is in flight.
- * Committed entries up to `applicableIndex` may be applied.
+ * In each turn the host feeds it inputs, calls `takeEffects`, and calls `takeWrite` if no write is in flight. Committed
+ * entries up to `applicableIndex` may be applied.
  */
 export class RaftCore {
   readonly #state: CoreState;
@@ -98,8 +98,9 @@ export class RaftCore {
     return this.#state.log.lastIndex;
   }
   /**
-   * Apply never passes the node's own durable log, on the leader too. 0 while the term is not durable: a state that
-   * outlives the term in which its last entry was known to be committed would meet an older leader that lacks it.
+   * The highest index that may be applied. It never exceeds the node's own durable log, even on the leader. It is 0
+   * while the term isn't durable: otherwise a crash could leave a state whose last entry committed in a forgotten term,
+   * and the node could follow an older leader that lacks that entry.
    */
   get applicableIndex(): LogIndex {
     if (!isHardStateDurable(this.#state)) return 0;
@@ -149,11 +150,11 @@ export class RaftCore {
     return role.name === "leader" && role.transfer === undefined && !role.leaves;
   }
 
-  /** As far as this node can tell: a leader is known, and if it is this one, a majority answers it. */
+  /** Whether a leader is known and, if this node leads, a majority responds to it. */
   get hasQuorum(): boolean {
     const { role } = this.#state;
     if (role.name === "leader") return hasQuorumContact(this.#state, role);
-    return trustsItsLeader(this.#state);
+    return hasLiveLeader(this.#state);
   }
 
   /** A peer's match index; undefined unless this node leads. */
@@ -163,7 +164,7 @@ export class RaftCore {
     return peer === options.id ? durableIndex : role.progress.get(peer)?.matchIndex;
   }
 
-  /** Voters that the leader does not count on for a change of membership now; empty on other nodes. */
+  /** The voters that are unresponsive or aren't replicating; empty unless this node leads. */
   get votersBehind(): readonly NodeId[] {
     const { role } = this.#state;
     return role.name === "leader" ? votersBehind(this.#state, role, this.configuration) : [];
@@ -185,7 +186,7 @@ export class RaftCore {
     const { role } = this.#state;
     // A leader couldn't hear its peers either, so it gets more time before CheckQuorum.
     if (role.name === "leader") role.quorumDeadline = now + this.#state.options.electionTimeoutMs;
-    else excuseSilence(this.#state);
+    else resumeAfterStall(this.#state);
     this.#end();
   }
 
@@ -206,41 +207,41 @@ export class RaftCore {
    */
   streamReplaced(peer: NodeId, now: number): void {
     this.#begin(now);
-    forgetAnswers(this.#state, peer);
+    dropUnsentReplies(this.#state, peer);
     this.#end();
   }
 
   /** @returns whether the host's turn may have something to do */
   receive(message: RaftMessage, now: number): boolean {
     this.#begin(now);
-    const isHeard = message.to === this.id && message.from !== this.id && this.#passesTermRule(message);
-    const isNews = !isHeard || this.#handle(message);
+    const isAccepted = message.to === this.id && message.from !== this.id && this.#passesTermRule(message);
+    const needsTurn = !isAccepted || this.#handle(message);
     this.#end();
-    return isNews;
+    return needsTurn;
   }
 
-  /** The term rule, once, before all handlers (§3.3). Returns whether the message is of this term. */
+  /** Compares terms before any handler runs (§3.3). Returns whether the message should be handled. */
   #passesTermRule(message: RaftMessage): boolean {
     const state = this.#state;
     const isPreVoteRequest = message.type === "voteRequest" && message.preVote;
     const isPreVoteReply = message.type === "voteReply" && message.preVote;
     if (isPreVoteRequest || (isPreVoteReply && (message.granted || message.term <= state.term))) return true;
     if (message.term > state.term) {
-      if (message.type === "voteRequest" && !message.leadershipTransfer && trustsItsLeader(state)) return false;
+      if (message.type === "voteRequest" && !message.leadershipTransfer && hasLiveLeader(state)) return false;
       const wasPreVoting = preVotesOf(state.role) !== undefined;
-      adoptTerm(state, message.term, `a ${message.type} of a higher term`);
+      adoptTerm(state, message.term, `received ${message.type} with a higher term`);
       // Only the term was wrong, so retry as soon as the new one is durable. Otherwise a peer that keeps starting terms
       // it can't win would delay every PreVote by an election timeout.
       state.preVotesOnceDurable = isPreVoteReply && wasPreVoting;
       return !state.preVotesOnceDurable;
     }
     if (message.term === state.term) return true;
-    this.#answerStale(message);
+    this.#replyToStale(message);
     return false;
   }
 
   /** A deposed leader or late candidate is sent the term, so that it steps down. */
-  #answerStale(message: RaftMessage): void {
+  #replyToStale(message: RaftMessage): void {
     const state = this.#state;
     const reply = { from: this.id, to: message.from, term: state.term };
     if (message.type === "appendRequest") {
@@ -292,9 +293,10 @@ export class RaftCore {
   }
 
   /**
-   * Appends one command entry per payload. Returns the position of the last one, or undefined if
-   * this node does not lead or is handing over: then nothing was appended.
-   * @param awaitedBy the nodes whose callers wait for it; the others learn with the next request that it has committed. Absent: all
+   * Appends one command entry per payload. Returns the position of the last one, or undefined if nothing was appended
+   * because this node isn't the leader or is transferring leadership.
+   * @param awaitedBy the nodes with callers waiting for it (default: all). The others learn of the commit with the next
+   * request.
    */
   propose(payloads: readonly Uint8Array[], now: number, awaitedBy?: ReadonlySet<NodeId>): Position | undefined {
     if (!this.acceptsProposals || payloads.length === 0) return undefined;
@@ -306,9 +308,8 @@ export class RaftCore {
   }
 
   /**
-   * Asks for an index that is safe to read at (§6.4), from any node; the answer arrives among the
-   * effects, under the same id. May never come when messages are lost: the host asks again. An id is
-   * used once, over all lives of the node.
+   * Requests a read index (§6.4), on any node. The result arrives among the effects, under the same id. If messages are
+   * lost it never arrives, and the host retries. An id must never be reused, even after a restart.
    */
   readIndex(readId: number, now: number): void {
     this.#begin(now);
@@ -326,8 +327,8 @@ export class RaftCore {
   }
 
   /**
-   * Cuts the log: it begins after `index` from the next write on (§5.1). The host promises that its state is
-   * durable up to there. Nothing happens where the log begins later already.
+   * Removes the entries up to `index` with the next write (§5.1). The host's state must be durable up to there. Does
+   * nothing if they are already removed.
    */
   compact(index: LogIndex, now: number): void {
     this.#begin(now);
@@ -336,8 +337,8 @@ export class RaftCore {
   }
 
   /**
-   * Puts a snapshot in force that the host has fetched and durably built aside: the next write carries it, and what
-   * promises it waits for that. Until then the host applies nothing.
+   * Installs a snapshot that the host has fetched and built durably. It takes effect with the next write. Until then,
+   * its acknowledgement is held back and the host applies nothing.
    */
   installSnapshot(snapshot: InstalledSnapshot, now: number): InstallOutcome {
     this.#begin(now);
@@ -346,12 +347,15 @@ export class RaftCore {
     return outcome;
   }
 
-  /** Changes the membership by one member (§4.1). In force when appended, done when that entry has committed. */
-  changeMembers(change: MemberChange, now: number): MemberChangeAnswer {
+  /**
+   * Adds, changes or removes one member (§4.1). The change takes effect when it is appended, and is complete once it
+   * commits.
+   */
+  changeMembers(change: MemberChange, now: number): MemberChangeResult {
     this.#begin(now);
-    const answer = changeMembers(this.#state, change);
+    const result = changeMembers(this.#state, change);
     this.#end();
-    return answer;
+    return result;
   }
 
   /** While this is set, the node starts no election, even if the leader asks it to. */
@@ -359,7 +363,10 @@ export class RaftCore {
     this.#state.abstains = abstains;
   }
 
-  /** Begins to hand leadership over (§3.10). False: not leader, already at it, or no such voter. */
+  /**
+   * Starts a leadership transfer (§3.10). Returns false if this node isn't the leader, a transfer is in progress, or
+   * the target isn't another voter.
+   */
   transferLeadership(target: NodeId, now: number): boolean {
     this.#begin(now);
     const { role } = this.#state;
@@ -384,17 +391,17 @@ export class RaftCore {
   }
 
   /**
-   * The write with this ticket is durable. It counts for what it wrote and is still in the log;
-   * messages that waited for it become effects.
+   * Reports that the write with this ticket is durable. Its entries count if they are still in the log, and the
+   * messages that waited for it are released.
    */
   persisted(ticket: number, now: number): void {
     this.#begin(now);
     const state = this.#state;
     const written = state.inFlight;
-    invariant(written?.ticket === ticket, "a completion belongs to the write in flight");
+    invariant(written?.ticket === ticket, "a completed write must be the one in flight");
     state.inFlight = undefined;
     if (written.lastIndex > state.durableIndex) state.durableIndex = written.lastIndex;
-    for (const message of written.after) if (isStillTrue(state, message)) state.effects.send.push(message);
+    for (const message of written.after) if (isStillValid(state, message)) state.effects.send.push(message);
     state.writeMs = now - written.takenAt;
     if (written.hardStateChanged) hardStatePersisted(state);
     if (state.role.name === "leader") commitByMajority(state, state.role);
@@ -402,7 +409,7 @@ export class RaftCore {
   }
 
   #begin(now: number): void {
-    invariant(now >= this.#state.now, "monotonic time never goes back");
+    invariant(now >= this.#state.now, "monotonic time must not decrease");
     this.#state.now = now;
   }
 

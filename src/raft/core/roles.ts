@@ -14,7 +14,7 @@ function enter(state: CoreState, role: Role, why: string): void {
   if (leader !== leaderBefore) report(state, { kind: "leaderChanged", leader, term: state.term });
 }
 
-/** Refuses waiting reads and ends a transfer, because leader state doesn't outlive the role. */
+/** Rejects waiting reads and ends a transfer, because leader state doesn't outlive the role. */
 function endLeadership(state: CoreState): void {
   if (state.role.name !== "leader") return;
   for (const read of state.role.reads) {
@@ -28,10 +28,10 @@ function endLeadership(state: CoreState): void {
 
 /** Term and vote change together, in one write. */
 export function setHardState(state: CoreState, term: Term, votedFor: NodeId | undefined): void {
-  invariant(term >= state.term, "a term never goes back");
+  invariant(term >= state.term, "the term must not decrease");
   invariant(
     term > state.term || state.votedFor === undefined || state.votedFor === votedFor,
-    "a vote is never changed within its term",
+    "a vote must not change within a term",
   );
   state.term = term;
   state.votedFor = votedFor;
@@ -40,15 +40,15 @@ export function setHardState(state: CoreState, term: Term, votedFor: NodeId | un
 
 /** A higher term was seen: whatever its role, this node becomes a follower of that term (§3.3). */
 export function adoptTerm(state: CoreState, term: Term, why: string): void {
-  invariant(term > state.term, "only a higher term is adopted");
+  invariant(term > state.term, "only a higher term may be adopted");
   const wasLeader = state.role.name === "leader";
   setHardState(state, term, undefined);
   enter(state, { name: "follower", leader: undefined }, why);
-  // A follower's deadline stands: only a leader or a granted vote may put it off (§3.4).
+  // A follower keeps its deadline: only a leader's message or a granted vote resets it (§3.4).
   if (wasLeader) restartElectionTimer(state);
 }
 
-/** Back to follower within the term; the vote of the term stands. */
+/** Becomes a follower in the same term, and keeps that term's vote. */
 export function becomeFollower(state: CoreState, leader: NodeId | undefined, why: string): void {
   const { role } = state;
   if (role.name === "follower" && role.leader === leader) return;
@@ -91,7 +91,7 @@ export function becomeLeader(state: CoreState): void {
   appendToLog(state, openingBody(state));
 }
 
-/** The very first leader opens its term by naming the cluster. Later leaders open with a no-op. */
+/** The first leader's first entry sets the cluster id. Later leaders start their term with a no-op. */
 function openingBody(state: CoreState): EntryBody {
   const { configuration } = state.log;
   if (configuration.clusterId !== "") return { kind: "noop" };

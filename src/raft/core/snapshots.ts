@@ -20,14 +20,14 @@ import {
 export function receiveInstallSnapshot(state: CoreState, message: InstallSnapshot): void {
   hearLeader(state, message.from);
   const { lastIncludedIndex, lastIncludedTerm } = message;
-  // The leader has committed it, and where the term is the same, so is everything before (Log Matching).
+  // The leader has committed this entry. If the terms match, so do all earlier entries (Log Matching).
   if (state.log.term(lastIncludedIndex) === lastIncludedTerm) advanceCommit(state, lastIncludedIndex);
   if (lastIncludedIndex <= state.commitIndex) {
-    // Committed here, in this term or an earlier one: so it is the leader's too (Leader Completeness).
+    // The entry was committed in this term or an earlier one, so the leader has it too (Leader Completeness).
     replyMatch(state, message, state.commitIndex);
     return;
   }
-  invariant(lastIncludedTerm <= state.term, "no entry is of a later term than its leader");
+  invariant(lastIncludedTerm <= state.term, "a snapshot's last term must not exceed the leader's term");
   state.effects.snapshotWanted = { from: message.from, least: lastIncludedIndex };
   const reply: AppendReply = {
     type: "appendReply",
@@ -37,25 +37,22 @@ export function receiveInstallSnapshot(state: CoreState, message: InstallSnapsho
     round: message.round,
     outcome: { kind: "installing" },
   };
-  // The reply promises nothing but the term.
+  // The reply only depends on the term being durable.
   if (isHardStateDurable(state)) state.effects.send.push(reply);
   else sendWhenDurable(state, reply);
 }
 
-/**
- * The host has durably built a state that contains everything up to `snapshot.position`; the next
- * write puts it in force.
- */
+/** Installs a state that the host has durably built up to `snapshot.position`. It takes effect with the next write. */
 export function installSnapshot(state: CoreState, snapshot: InstalledSnapshot): InstallOutcome {
   const { position, term, configuration, stateGeneration } = snapshot;
-  invariant(position.term <= term, "no entry is of a later term than the node that sent it");
-  // A leader holds whatever committed before its term, and commits the rest itself.
+  invariant(position.term <= term, "a snapshot's last term must not exceed the sender's term");
+  // A leader has every entry committed before its term, and commits the rest itself.
   if (position.index <= state.commitIndex || state.role.name === "leader") return "overtaken";
-  if (term > state.term) adoptTerm(state, term, "a snapshot from a higher term");
+  if (term > state.term) adoptTerm(state, term, "received a snapshot from a higher term");
   // The log that it campaigned with may have been replaced.
-  else if (state.role.name !== "follower") becomeFollower(state, undefined, "a snapshot was installed");
+  else if (state.role.name !== "follower") becomeFollower(state, undefined, "installed a snapshot");
   const configurationBefore = state.log.configuration;
-  // Where the log holds that very entry, what follows it stays (§5.2); else all of it is shorter or divergent.
+  // If the log has the snapshot's last entry, later entries are kept (§5.2). Otherwise the log is shorter or divergent.
   const keepsTail = state.log.term(position.index) === position.term;
   if (keepsTail) keepAfter(state, snapshot);
   else replaceLog(state, snapshot);
@@ -72,7 +69,7 @@ function keepAfter(state: CoreState, { position: { index }, configuration }: Ins
   log.compact(index);
   invariant(
     isSameConfiguration(log.configurationAt(index), configuration),
-    () => `one configuration is in force at ${index}`,
+    () => `the snapshot and the log must have the same configuration at index ${index}`,
   );
   pending.entries = pending.entries.filter((entry) => entry.index > index);
   state.effects.appended = state.effects.appended.filter((entry) => entry.index > index);
@@ -95,7 +92,7 @@ function replaceLog(state: CoreState, { position, configuration }: InstalledSnap
   state.writtenIndex = position.index;
 }
 
-/** Tells the leader, once it is durable, so that it need not wait for its next heartbeat to be answered. */
+/** Tells the leader as soon as the snapshot is durable, instead of waiting for the next heartbeat. */
 function reportMatch(state: CoreState, matchIndex: LogIndex): void {
   const leader = leaderOf(state);
   if (leader === undefined) return;
@@ -109,11 +106,14 @@ function reportMatch(state: CoreState, matchIndex: LogIndex): void {
   });
 }
 
-/** The state is durable up to `index` without the log: what lies at or below it goes with the next write (§5.1). */
+/** Removes the entries up to `index` with the next write (§5.1). The state must be durable up to there. */
 export function compactLog(state: CoreState, index: LogIndex): void {
   const { log } = state;
   if (index <= log.base.index) return;
-  invariant(index <= state.commitIndex && index <= state.durableIndex, "only what may be applied is compacted");
+  invariant(
+    index <= state.commitIndex && index <= state.durableIndex,
+    "only committed and durable entries may be compacted",
+  );
   log.compact(index);
   const configuration = log.configurationAt(index);
   moveBase(state, { position: log.base, configuration, keepsTail: true, stateGeneration: undefined });

@@ -7,8 +7,8 @@ const HELD_ENTRIES_MAX = 64;
 
 /**
  * Whether new entries for this peer are held back for now. A majority is enough to commit, and one entry costs a peer
- * nearly as much as many. So only the voters that are furthest get each entry at once, and the others get a batch every
- * `spareDelayMs`. If a needed voter stalls, a spare one overtakes it with that batch and takes its place.
+ * nearly as much as many. So only the most up-to-date voters get each entry at once, and the others get a batch every
+ * `spareDelayMs`. If a needed voter stalls, a spare one overtakes it with that batch and replaces it.
  */
 export function holdsBack(state: CoreState, leader: Leader, peer: NodeId, progress: Progress): boolean {
   const { spareDelayMs = 0 } = state.options;

@@ -18,14 +18,14 @@ export interface CoreOptions {
   /** Election timeouts are drawn from [T, 2T). */
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
-  /** Requests with entries on their way to one peer. */
+  /** The maximum number of append requests with entries in flight to one peer. */
   readonly inFlightMax: number;
   /** The limits of one request. A single larger entry is sent alone. */
   readonly appendBytesMax: number;
   readonly appendEntriesMax: number;
   /** How long entries may be held back for a peer that no majority needs; default 0. */
   readonly spareDelayMs?: number;
-  /** Reads waiting for a round at the leader; further ones are refused. */
+  /** The maximum number of reads waiting at the leader. Further ones are rejected. */
   readonly readsMax: number;
   /** Seeds the election timeouts: the core's only randomness. Unsigned 32 bits. */
   readonly seed: number;
@@ -33,7 +33,7 @@ export interface CoreOptions {
   readonly foundingClusterId: string;
 }
 
-/** A read at the leader, waiting for its term to open or for a round to be answered (§6.4). */
+/** A read at the leader, waiting for the term's first commit or for a round to be acknowledged (§6.4). */
 export interface PendingRead {
   readonly from: NodeId;
   readonly readId: number;
@@ -78,7 +78,7 @@ export interface Leader {
    * check.
    */
   caughtUpIndex: LogIndex;
-  /** The entry that opened the term: nothing is committed by counting before it (§3.6.2). */
+  /** The term's first entry. Earlier entries are never committed by counting replicas (§3.6.2). */
   readonly openingIndex: LogIndex;
   /** Monotonic ms of the last heartbeat. */
   heartbeatAt: number;
@@ -120,7 +120,7 @@ export interface InFlightWrite {
 export interface Effects {
   /** Messages that may be sent at once. */
   send: OutgoingMessage[];
-  /** Entries that came to the log, in order; one that takes an index again replaces it and all after. */
+  /** Newly appended entries, in order. An entry at an existing index replaces that entry and all later ones. */
   appended: Entry[];
   reads: ReadOutcome[];
   transitions: Transition[];
@@ -145,12 +145,12 @@ export interface CoreState {
   role: Role;
   /** Monotonic ms of the newest input. */
   now: number;
-  /** When a follower or candidate stands (again). */
+  /** When a follower or candidate starts its next election. */
   electionDeadline: number;
   /** The node learned of this term during a PreVote, and retries as soon as the term is durable. */
   preVotesOnceDurable: boolean;
   /** The newest term in which this node delayed its own election for another candidate. */
-  gaveWayInTerm: Term;
+  deferredInTerm: Term;
   /** The host doesn't want this node to lead. It still votes. */
   abstains: boolean;
   /** How long the last write took; 0 before the first. */
@@ -173,7 +173,7 @@ export function initialState(
 ): CoreState {
   const log = new RaftLog(recovered.log);
   const { commitIndex, hardState } = recovered;
-  invariant(commitIndex >= log.base.index && commitIndex <= log.lastIndex, "what was applied is in the log");
+  invariant(commitIndex >= log.base.index && commitIndex <= log.lastIndex, "the applied index must be within the log");
   const state: CoreState = {
     options,
     term: hardState.term,
@@ -186,7 +186,7 @@ export function initialState(
     now,
     electionDeadline: now,
     preVotesOnceDurable: false,
-    gaveWayInTerm: 0,
+    deferredInTerm: 0,
     abstains: false,
     writeMs: 0,
     leaderHeardAt: Number.NEGATIVE_INFINITY,
@@ -208,7 +208,7 @@ export function emptyEffects(): Effects {
   return { send: [], appended: [], reads: [], transitions: [], snapshotWanted: undefined };
 }
 
-/** Whether term, vote and log in memory are all on disk or on their way to it. */
+/** Whether every change to the term, vote and log has been handed to the disk. */
 export function isPendingWriteEmpty(pending: PendingWrite): boolean {
   const { hardStateChanged, truncateFrom, base, entries } = pending;
   return !hardStateChanged && truncateFrom === undefined && base === undefined && entries.length === 0;
@@ -241,8 +241,8 @@ export function isHardStateDurable(state: CoreState): boolean {
 }
 
 /**
- * Sends a message that promises what is in memory: at once if all of it is on disk, else when the
- * write that makes it true has completed (§3.8).
+ * Sends a message that depends on the current term, vote and log: at once if they are durable, and otherwise after the
+ * write that makes them durable (§3.8).
  */
 export function sendWhenDurable(state: CoreState, message: OutgoingMessage): void {
   const queue = !isPendingWriteEmpty(state.pending) ? state.pending.after : state.inFlight?.after;
@@ -255,7 +255,7 @@ export function sendWhenDurable(state: CoreState, message: OutgoingMessage): voi
   queue.push(message);
 }
 
-/** A later match to the same leader says all that the earlier one did: one answer per write. */
+/** A later match for the same leader implies the earlier one, so one reply per write is enough. */
 function supersedes(later: OutgoingMessage, earlier: OutgoingMessage): boolean {
   return (
     later.type === "appendReply" &&

@@ -1,7 +1,4 @@
-/**
- * The plain data of the consensus core. Words are those of Ongaro's dissertation; sections are
- * cited as §n.
- */
+/** The data types of the consensus core. Terms follow Ongaro's dissertation, whose sections are cited as §n. */
 
 /** A server's id in the cluster: a small positive integer. */
 export type NodeId = number;
@@ -9,10 +6,10 @@ export type NodeId = number;
 /** One step of logical time; 0 before the first election. */
 export type Term = number;
 
-/** A place in the log; the first entry has index 1, and 0 stands before it. */
+/** A position in the log. The first entry has index 1. */
 export type LogIndex = number;
 
-/** The pair that identifies an entry for ever (Log Matching, §3.5). */
+/** The pair that uniquely identifies an entry (Log Matching, §3.5). */
 export interface Position {
   readonly index: LogIndex;
   readonly term: Term;
@@ -32,7 +29,7 @@ export interface Member {
 
 /** The cluster's members. A configuration takes effect as soon as it is in the log (§4.1). */
 export interface Configuration {
-  /** Empty only in the founding configuration, before the first entry names the cluster. */
+  /** Empty only in the initial configuration, until the first entry sets it. */
   readonly clusterId: string;
   readonly members: readonly Member[];
   /** Absent until every member's version can store it. The core only replicates it. */
@@ -80,7 +77,7 @@ export interface Entry extends Position {
   readonly body: EntryBody;
 }
 
-/** The round of a request that wants no answer unless it is refused: it carries a commit index only. */
+/** The round of a request that only carries the commit index, and needs no reply unless it is rejected. */
 export const NO_ROUND = 0;
 
 /** Term and vote, which are written together and must be durable before any message relies on them (§3.8). */
@@ -97,7 +94,7 @@ export interface LogCut {
   readonly configuration: Configuration;
   /** False: every stored entry goes, because a snapshot replaced a log that was shorter or diverged. */
   readonly keepsTail: boolean;
-  /** Given when a snapshot was installed: the generation of the state that is in force from this write on. */
+  /** Set when a snapshot was installed: the state generation that takes effect with this write. */
   readonly stateGeneration?: number;
 }
 
@@ -116,7 +113,10 @@ export interface LogWrite {
   readonly entries: readonly Entry[];
 }
 
-/** A write for the host to make: durable first, then `persisted(ticket)`, then what waited for it is sent. */
+/**
+ * A write for the host. Once it is durable, the host calls `persisted(ticket)`, which releases the messages that
+ * waited.
+ */
 export interface Write {
   readonly ticket: number;
   readonly log: LogWrite;
@@ -134,7 +134,7 @@ export interface VoteRequest extends Addressed {
   readonly preVote: boolean;
   readonly lastLogIndex: LogIndex;
   readonly lastLogTerm: Term;
-  /** The leader asked the candidate to stand (§3.10): leader stickiness does not apply. */
+  /** The leader told the candidate to campaign (§3.10), so leader stickiness does not apply. */
   readonly leadershipTransfer: boolean;
 }
 
@@ -149,7 +149,7 @@ export interface AppendRequest extends Addressed {
   readonly prevLogIndex: LogIndex;
   readonly prevLogTerm: Term;
   readonly leaderCommit: LogIndex;
-  /** Rounds of contact in this term, counted by the leader from 1 on and echoed in replies (ReadIndex, §6.4). */
+  /** The leader's heartbeat round in this term, starting at 1 and echoed in replies (ReadIndex, §6.4). */
   readonly round: number;
   readonly entries: readonly Entry[];
 }
@@ -157,24 +157,24 @@ export interface AppendRequest extends Addressed {
 export interface AppendReply extends Addressed {
   readonly type: "appendReply";
   readonly round: number;
-  readonly outcome: /** Up to here the sender's *durable* log equals the leader's; proven by this very request. */
+  readonly outcome: /** The sender's *durable* log matches the leader's up to this index, as verified by the request. */
     | { readonly kind: "match"; readonly matchIndex: LogIndex }
     | {
         readonly kind: "conflict";
-        /** prevLogIndex of the refused request: lets the leader drop stale refusals. */
+        /** The rejected request's prevLogIndex, which lets the leader ignore stale rejections. */
         readonly rejectedIndex: LogIndex;
         /** The last index at which the logs may still agree, as far as the follower can tell. */
         readonly hintIndex: LogIndex;
         /** The follower's term at hintIndex. */
         readonly hintTerm: Term;
       }
-    /** The sender fetches a snapshot: contact and round count, nothing else moves. */
+    /** The sender is fetching a snapshot. The reply only counts as contact and for its round. */
     | { readonly kind: "installing" };
 }
 
 /**
- * The leader can not send what the follower needs next: fetch a snapshot that reaches at least to
- * `lastIncludedIndex` (§5.2). It counts as a heartbeat; the snapshot travels on a channel of its own.
+ * The leader no longer has the follower's next entry, so the follower must fetch a snapshot that includes
+ * `lastIncludedIndex` (§5.2). The message counts as a heartbeat. The snapshot is sent on a separate channel.
  */
 export interface InstallSnapshot extends Addressed {
   readonly type: "installSnapshot";
@@ -191,7 +191,7 @@ export interface TimeoutNow extends Addressed {
 /** A follower asks for a read index on behalf of its clients (§6.4). */
 export interface ReadRequest extends Addressed {
   readonly type: "readRequest";
-  /** Used once over all lives of the node: an answer to a former life may still arrive. */
+  /** Never reused, even after a restart, because a reply to the previous process may still arrive. */
   readonly readId: number;
 }
 
@@ -237,7 +237,7 @@ export type Transition =
   | { readonly kind: "truncated"; readonly from: LogIndex; readonly to: LogIndex }
   | { readonly kind: "transferEnded"; readonly target: NodeId; readonly outcome: "handedOver" | "timedOut" };
 
-/** A snapshot that the host has built from another node's: durable, and not in force yet. */
+/** A snapshot that the host has fetched and stored durably, but that hasn't taken effect yet. */
 export interface InstalledSnapshot {
   /** The last entry that the snapshot contains. */
   readonly position: Position;
@@ -249,7 +249,7 @@ export interface InstalledSnapshot {
   readonly term: Term;
   /** The configuration at that position. */
   readonly configuration: Configuration;
-  /** Names the built state; the log's next write puts it in force. */
+  /** Identifies the new state, which takes effect with the log's next write. */
   readonly stateGeneration: number;
 }
 
@@ -260,11 +260,11 @@ export interface InstalledSnapshot {
  */
 export type InstallOutcome = "overtaken" | "tailKept" | "logReplaced";
 
-/** One change of membership: at most one voter comes or goes at a time (§4.1). */
+/** One membership change, which adds or removes at most one voter (§4.1). */
 export type MemberChange = {
   /** Replaces the configuration's history in the same entry. */
   readonly history?: ClusterHistory | undefined;
-} /** Receives the log, counts nowhere (§4.2.1). */ & (
+} /** A learner receives the log, but counts towards no majority (§4.2.1). */ & (
   | { readonly kind: "addLearner"; readonly member: Omit<Member, "kind"> }
   /** A learner that has caught up becomes a voter. */
   | { readonly kind: "promote"; readonly id: NodeId }
@@ -275,7 +275,7 @@ export type MemberChange = {
   | { readonly kind: "record"; readonly history: ClusterHistory }
 );
 
-export type MemberChangeRefusal =
+export type MemberChangeRejection =
   | "notLeader"
   /** Leadership is being handed over. */
   | "transferring"
@@ -288,20 +288,20 @@ export type MemberChangeRefusal =
   | "unknownMember"
   /** Another store has that id, or that store has another id. */
   | "identityTaken"
-  /** No majority of the new configuration's voters answers, so neither the change nor any later entry might commit. */
+  /** The new configuration has no responsive majority, so the change and all later entries might never commit. */
   | "quorumAtRisk"
   /** A cluster needs at least one voter. */
   | "lastVoter";
 
-export type MemberChangeAnswer =
-  /** In force from now on; done when the entry at `position` commits. */
+export type MemberChangeResult =
+  /** The change is in effect, and is complete once the entry at `position` commits. */
   | { readonly kind: "appended"; readonly position: Position }
   /** A committed configuration already has this change. */
   | { readonly kind: "unchanged" }
-  | { readonly kind: "refused"; readonly reason: MemberChangeRefusal };
+  | { readonly kind: "refused"; readonly reason: MemberChangeRejection };
 
-/** The answer to `readIndex`. */
+/** The result of `readIndex`. */
 export type ReadOutcome =
   | { readonly readId: number; readonly kind: "ready"; readonly readIndex: LogIndex }
-  /** Not leader, or no longer: ask again elsewhere. */
+  /** No leader took the read, so the host must retry it. */
   | { readonly readId: number; readonly kind: "refused" };

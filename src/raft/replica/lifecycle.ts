@@ -36,7 +36,7 @@ export class Lifecycle {
     this.#fatal = options.fatal;
   }
 
-  /** Takes new commands. */
+  /** Whether new commands are accepted. */
   get isServing(): boolean {
     return this.#phase === "serving";
   }
@@ -50,7 +50,7 @@ export class Lifecycle {
     return this.#isStopping || this.isStopped;
   }
 
-  /** Takes no new commands; those that wait are still answered. */
+  /** Stops accepting commands. Pending ones still complete. */
   drain(): void {
     if (this.#phase === "serving") this.#phase = "draining";
   }

@@ -3,7 +3,7 @@ import type { Machine } from "../state-machine/state-machine.js";
 import type { LogStore, StorageFailure } from "../storage/log-store.js";
 import type { StateStore } from "../storage/state-store.js";
 import type { PeerAddress, Transport } from "../transport/transport.js";
-import type { BegunMemberChange, Clock, Randomness, ReplicaObserver, Timers } from "./ports.js";
+import type { Clock, Randomness, ReplicaObserver, StartedMemberChange, Timers } from "./ports.js";
 
 export interface ReplicaOptions {
   readonly nodeId: NodeId;
@@ -12,7 +12,10 @@ export interface ReplicaOptions {
   readonly restAddress: string;
   readonly grpcAddress: string;
   readonly version: string;
-  /** The newest level that this node knows (raft/state-machine/feature-levels.ts); absent: all there are. Simulated nodes may be older. */
+  /**
+   * The newest level that this node supports (raft/state-machine/feature-levels.ts); default: NEWEST_LEVEL. Simulated
+   * nodes may be older.
+   */
   readonly newestLevel?: number;
   /**
    * Keeps the cluster at the level of this node's data, so that the previous version can still take over; default:
@@ -25,7 +28,7 @@ export interface ReplicaOptions {
   readonly sequencesHash?: string;
   /** The peers that a joining node connects to until it is a member. */
   readonly contacts?: readonly PeerAddress[];
-  /** host:port of the other nodes that PEERS or JOIN names, where the host asks them for their cluster (`Replica.noteCluster`). */
+  /** host:port of the other nodes in PEERS or JOIN. The host asks them for their cluster id (`Replica.noteCluster`). */
   readonly named?: readonly string[];
   /** How long a lone founder listens before it creates a cluster, and a lone voter before it serves. */
   readonly loneFounderMs?: number;
@@ -40,7 +43,7 @@ export interface ReplicaOptions {
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
   readonly maxClockSkewMs: number;
-  /** How long a command may wait at most. */
+  /** The maximum time that a command may wait. */
   readonly requestDeadlineMs: number;
   /** The log is compacted when it exceeds either limit below the durable checkpoint; absent: DEFAULTS. */
   readonly logEntriesMax?: number;
@@ -66,9 +69,9 @@ export interface ReplicaPorts {
   readonly randomness: Randomness;
   readonly observer: ReplicaObserver;
   /** Reports a membership change for the audit trail. */
-  readonly memberChangeBegun?: (change: BegunMemberChange) => void;
+  readonly memberChangeStarted?: (change: StartedMemberChange) => void;
   /** Why this node must not create a cluster, as a clause; "" if it may. It can still join one. Polled while it is empty. */
-  readonly foundingObjection?: () => string;
+  readonly bootstrapVeto?: () => string;
   /** The process must end: what is on disk can no longer be trusted or reached. */
   readonly fatal: (failure: StorageFailure | Error) => void;
 }
@@ -77,9 +80,9 @@ export interface ReplicaPorts {
 export const LIMITS = {
   /** Commands waiting at their origin. */
   waitersMax: 32_768,
-  /** How far request numbers may run ahead of the oldest that still waits. */
+  /** The maximum distance between the newest request number and the oldest pending one. */
   requestSpanMax: 1_048_576,
-  /** Commands and bytes that are packed into one entry, save for a command that is larger by itself. */
+  /** The maximum commands and bytes per entry. A single larger command gets its own entry. */
   entryCommandsMax: 1_024,
   entryBytesMax: 65_536,
   /**
@@ -94,11 +97,14 @@ export const LIMITS = {
   spareDelayMs: 10,
   /** Forwarded commands waiting at the leader to be packed. */
   forwardedMax: 65_536,
-  /** Entries of the leader that are not committed yet; beyond it, packing waits. */
+  /** The leader stops appending while it has this many uncommitted entries. */
   uncommittedEntriesMax: 256,
   /** Reads waiting at one node. */
   readsMax: 32_768,
-  /** How long one turn applies entries, and a last command, before input is looked at again: heartbeats go first. */
+  /**
+   * How long one turn applies entries before it yields to input, such as heartbeats. The current command still
+   * finishes.
+   */
   applyMsPerTurnMax: 10,
   /** Entries read from the log at once, when they aren't cached. */
   applyEntriesPerReadMax: 8,
@@ -116,12 +122,12 @@ export const LIMITS = {
   busyStatusIntervalMs: 200,
   /** A log write that takes this long makes the node unready. */
   diskStallMs: 5_000,
-  /** Entries that one write removes below a new base. */
+  /** The maximum number of entries that one write removes during compaction. */
   cutEntriesMax: 4_096,
   /** While a snapshot is in transit, the log may grow to this multiple of its limits. */
   pinnedEntriesFactor: 2,
   pinnedBytesFactor: 4,
-  /** Snapshots that are read from this node at once. */
+  /** The maximum number of snapshots that this node sends at once. */
   snapshotsServedMax: 2,
   /** A snapshot is sent in chunks of about this size; a single larger row goes alone. */
   snapshotChunkBytes: 262_144,
@@ -140,7 +146,7 @@ export const LIMITS = {
   loneFounderMs: 2_500,
   /** How long every founder listens with `autoRejoin`: longer than a survivor may dial a dead address, plus its backoff. */
   rejoinListenMs: 6_000,
-  /** How long a change of membership may wait, for its turn and for its commit. */
+  /** How long a membership change may wait, in the queue and for its commit. */
   memberChangeMs: 4_000,
   memberChangesMax: 64,
   /** A store must be silent this long before another takes its id: several times the transport's longest backoff. */
@@ -155,7 +161,7 @@ export const LIMITS = {
   /** The rate limit for hashing rows in the background. */
   rowsDigestBytesPerSecond: 16_777_216,
   /** After this long without a connection, a node tries the member's other address. */
-  addressPatienceMs: 3_000,
+  addressTimeoutMs: 3_000,
 } as const;
 
 /** Used for options that are omitted. */

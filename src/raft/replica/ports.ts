@@ -4,7 +4,7 @@ import type { Asker, ChangeMembersRequest } from "../transport/transport.js";
 /** Time, timers and randomness as the replica sees them: the simulator has its own. */
 
 export interface Clock {
-  /** Milliseconds that never go back; only differences mean anything. */
+  /** Monotonic milliseconds. Only differences are meaningful. */
   monotonic(): number;
   /** Milliseconds since the epoch; may jump. */
   wall(): number;
@@ -41,7 +41,7 @@ export interface StateDivergence {
 }
 
 /** A snapshot that was sent to a peer (undefined: as a backup), or fetched from one. */
-export interface SnapshotMoved {
+export interface SnapshotTransferred {
   readonly direction: "sent" | "fetched";
   readonly peer: NodeId | undefined;
   /** The snapshot's last entry. */
@@ -53,7 +53,7 @@ export interface SnapshotMoved {
 }
 
 /** A membership change or leadership transfer that this leader has started. */
-export interface BegunMemberChange {
+export interface StartedMemberChange {
   /** replace: a silent store is removed for a new one with its id. expire: a silent learner is removed. */
   readonly action: ChangeMembersRequest["kind"] | "replace" | "expire";
   readonly nodeId: NodeId;
@@ -66,7 +66,7 @@ export interface BegunMemberChange {
 /** Receives the replica's events. The replica itself neither counts nor logs. */
 export interface ReplicaObserver {
   transition(transition: Transition): void;
-  /** The leader packed one entry. */
+  /** The leader batched commands into an entry. */
   entryPacked(packed: { readonly index: number; readonly commands: number; readonly bytes: number }): void;
   /** One synced write of the log ended. */
   logWritten(write: { readonly entries: number; readonly bytes: number; readonly durationMs: number }): void;
@@ -74,7 +74,7 @@ export interface ReplicaObserver {
   checkpointWritten(checkpoint: { readonly bytes: number; readonly durationMs: number }): void;
   /** The log on disk now starts after this entry. */
   logCut(cut: { readonly baseIndex: LogIndex; readonly entries: number }): void;
-  snapshotMoved(moved: SnapshotMoved): void;
+  snapshotTransferred(moved: SnapshotTransferred): void;
   /** Called once per peer and kind, and again if it recurs. */
   stateDiverged(divergence: StateDivergence): void;
   /** A message for operators. */

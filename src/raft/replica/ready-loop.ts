@@ -40,7 +40,7 @@ export class ReadyLoop implements Progress {
     return this.#subsystems.snapshots.fetcher.isUnderway;
   }
 
-  /** Ticks if due, packs what arrived, sends, writes, applies and answers. */
+  /** One turn: ticks the core if due, batches commands, sends, writes, applies and responds. */
   turn(): void {
     const { membership, health, requests, storage, snapshots } = this.#subsystems;
     const { core } = membership;
@@ -53,7 +53,7 @@ export class ReadyLoop implements Progress {
     requests.dispatch(core, now, { isWriting: storage.isWriting, needsSnapshot: snapshots.fetcher.isNeeded(now) });
     const effects = storage.send(core, now);
     for (const transition of effects.transitions) this.#observe(transition);
-    for (const outcome of effects.reads) requests.readAnswered(outcome, now);
+    for (const outcome of effects.reads) requests.readCompleted(outcome, now);
     if (effects.snapshotWanted !== undefined) snapshots.fetcher.wanted(core, effects.snapshotWanted, now);
     storage.write(core, now, snapshots);
     storage.apply(core, requests.ownOutcomes);
@@ -126,18 +126,18 @@ export class ReadyLoop implements Progress {
     lifecycle.guarded(() => {
       const now = ports.clock.monotonic();
       health.heardClock(from, now, peerWall);
-      let isNews = false;
+      let needsTurn = false;
       for (const message of messages) {
         if (lifecycle.isStopped) return;
         const { core } = membership;
         if (message.type === "hello") {
           membership.received(from, message);
-          isNews = true;
+          needsTurn = true;
         } else if (core !== undefined && membership.admits(from, message.type)) {
-          isNews = this.#receive(core, from, message, now) || isNews;
+          needsTurn = this.#receive(core, from, message, now) || needsTurn;
         }
       }
-      if (isNews) scheduler.wake();
+      if (needsTurn) scheduler.wake();
     });
   }
 

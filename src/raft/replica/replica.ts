@@ -1,7 +1,12 @@
 import type { RaftCore } from "../core/raft.js";
 import type { Entry, LogIndex, NodeId } from "../core/types.js";
 import { ReplicatedState } from "../state-machine/replicated-state.js";
-import type { ChangeMembersReply, ChangeMembersRequest, Description, SnapshotAnswer } from "../transport/transport.js";
+import type {
+  ChangeMembersReply,
+  ChangeMembersRequest,
+  Description,
+  SnapshotResponse,
+} from "../transport/transport.js";
 import { Health } from "./health/health.js";
 import type { ReplicaView } from "./health/report.js";
 import { Lifecycle, type ReplicaContext, Scheduler, STOPPING } from "./lifecycle.js";
@@ -55,14 +60,14 @@ export class Replica {
       snapshotRequested: (from, least, done) => snapshots.server.open(from, least, done),
       membersChangeRequested: (request, done) => this.changeMembers(request, done),
       describeRequested: () => membership.describe(),
-      isTwin: (peer, storeId) => membership.isTwin(peer, storeId),
+      isDuplicate: (peer, storeId) => membership.isDuplicate(peer, storeId),
     });
     membership.start();
     scheduler.housekeeping.start();
     scheduler.wake();
   }
 
-  /** Takes a command for mounted machines; the waiter is called exactly once, later. */
+  /** Submits a command to a state machine. The waiter is called exactly once, never synchronously. */
   propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
     this.#subsystems.requests.propose(command, deadlineMs, waiter);
   }
@@ -73,20 +78,20 @@ export class Replica {
   }
 
   /**
-   * Runs a query that follows rows into the journal. A long entry is applied over several turns, but none is left half
-   * applied while `read` runs. Rejects with OperatingFailure if the gate keeps the answer in.
+   * Runs a query that reads both rows and the journal. A long entry is applied over several turns, but none is left
+   * half applied while `read` runs. Rejects with OperatingFailure if the gate withholds the result.
    */
-  async reading<Answer>(read: () => Promise<Answer>): Promise<Answer> {
+  async reading<Result>(read: () => Promise<Result>): Promise<Result> {
     const { gate } = this.#context;
     const { requests, storage } = this.#subsystems;
     if (gate.distrust !== "") await requests.passGate();
-    const answer = await storage.applier.reading(read);
+    const result = await storage.applier.reading(read);
     // The query may have seen entries that were applied while it ran.
     if (gate.distrust !== "") await requests.passGate();
-    return answer;
+    return result;
   }
 
-  /** Closes this node to callers for a cause, or withdraws that cause with `undefined`. It doesn't outlast the process. */
+  /** Closes the gate for a cause, or clears that cause with `undefined`. The setting is not persisted. */
   setGate(cause: string, closure: Closure | undefined): void {
     this.#context.gate.set(cause, closure);
   }
@@ -100,7 +105,7 @@ export class Replica {
     return this.#subsystems.storage.applier.clusterId;
   }
 
-  /** Whether the gate keeps this node's state from leaving it. */
+  /** Whether the gate withholds everything derived from this node's state. */
   get isDistrusted(): boolean {
     return this.#context.gate.distrust !== "";
   }
@@ -138,7 +143,7 @@ export class Replica {
     return !this.#subsystems.requests.hasSession;
   }
 
-  /** For checkers: everything the core knows; undefined before this node is a member. */
+  /** The Raft core, for the simulator's checks; undefined until this node is a member. */
   get core(): RaftCore | undefined {
     return this.#subsystems.membership.core;
   }
@@ -171,12 +176,12 @@ export class Replica {
     return this.isLeader && this.core?.acceptsProposals === false;
   }
 
-  /** How many calls still wait for an answer here. */
+  /** The number of pending requests on this node. */
   get waitingCount(): number {
     return this.#subsystems.requests.waitingCount;
   }
 
-  /** Hands leadership to the given voter, else to the one that holds most of the log. */
+  /** Transfers leadership to the given voter, or by default to the most up-to-date one. */
   transferLeadership(target?: NodeId): boolean {
     const { core } = this;
     const { lifecycle, scheduler, ports } = this.#context;
@@ -197,23 +202,23 @@ export class Replica {
    */
   changeMembers(request: ChangeMembersRequest, done: (reply: ChangeMembersReply) => void): void {
     const { membership } = this.#subsystems;
-    const nowhere = { leaderAddress: "", nodeId: 0 } as const;
-    if (this.#context.lifecycle.isStopping) done({ outcome: "refused", reason: STOPPING, ...nowhere });
+    const noLeader = { leaderAddress: "", nodeId: 0 } as const;
+    if (this.#context.lifecycle.isStopping) done({ outcome: "refused", reason: STOPPING, ...noLeader });
     // A node admitted now might end up in a different cluster than the one it meant to join.
     else if (membership.core !== undefined && membership.service !== "open" && request.kind !== "dismiss") {
-      done({ outcome: "notLeader", reason: membership.reason, ...nowhere });
+      done({ outcome: "notLeader", reason: membership.reason, ...noLeader });
     } else membership.changes.request(request, done);
   }
 
   /**
-   * A consistent copy of this node's state, for a backup: `done` is called once, perhaps at once. The caller closes the
+   * Opens a consistent snapshot for a backup. `done` is called once, possibly synchronously. The caller closes the
    * source.
    */
-  openSnapshot(done: (answer: SnapshotAnswer) => void): void {
+  openSnapshot(done: (response: SnapshotResponse) => void): void {
     this.#subsystems.snapshots.server.open(undefined, this.appliedIndex, done);
   }
 
-  /** Takes no new commands; those that wait are still answered. */
+  /** Stops accepting commands. Pending ones still complete. */
   drain(): void {
     this.#context.lifecycle.drain();
   }

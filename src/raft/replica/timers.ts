@@ -93,7 +93,7 @@ export class ElectionTimer {
     this.#options = options;
   }
 
-  /** Ticks the core if its time has come. */
+  /** Ticks the core if its deadline has passed. */
   tick(core: RaftCore, now: number): void {
     if (!this.#isDue) return;
     this.#isDue = false;
@@ -117,7 +117,7 @@ export class ElectionTimer {
     core.resume(now);
   }
 
-  /** An armed timer may fire early, and is armed again then; only a deadline that came nearer needs a new one at once. */
+  /** Only an earlier deadline restarts the timer. After a later one, the timer fires early and is then set again. */
   arm(dueAt: number): void {
     this.#deadline = dueAt;
     if (this.#timer !== undefined && this.#dueAt <= dueAt) return;
@@ -148,14 +148,14 @@ export class ElectionTimer {
    */
   #readThenTick(lateMs: number): void {
     this.#readSince = this.#options.clock.monotonic();
-    this.#options.timers.afterInput(() => this.#options.timers.afterInput(() => this.#believe(lateMs)));
+    this.#options.timers.afterInput(() => this.#options.timers.afterInput(() => this.#markDue(lateMs)));
   }
 
-  #believe(lateMs: number): void {
+  #markDue(lateMs: number): void {
     this.#isDue = true;
     if (lateMs > this.#options.latenessMaxMs) {
       this.#stalled = true;
-      this.#options.observer.notice("warn", "The event loop stood still.", { lateMs: Math.round(lateMs) });
+      this.#options.observer.notice("warn", "The event loop stalled.", { lateMs: Math.round(lateMs) });
     }
     this.#options.due();
   }

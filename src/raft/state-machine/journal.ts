@@ -10,7 +10,7 @@ import { WireWriter } from "./protobuf-writer.js";
  * carried commands: the entry's payload and a compact record of each outcome, linked by SHA-256 to the previous block.
  */
 export interface JournaledCommand {
-  /** 0-based place in the entry; `<index>-<ordinal>` is the command's message id. */
+  /** 0-based position in the entry; `<index>-<ordinal>` is the command's message id. */
   readonly ordinal: number;
   readonly session: number;
   readonly request: number;
@@ -58,7 +58,7 @@ export function readJournal(state: StateStore, index: LogIndex): JournalEntry | 
   const bytes = state.get(journalKey(index));
   if (bytes === undefined) return undefined;
   const entry = decodeJournalEntry(bytes);
-  invariant(entry.index === index, "a journal block is stored under its own index");
+  invariant(entry.index === index, "a journal block must be stored under its own index");
   return entry;
 }
 
@@ -70,7 +70,7 @@ export function decodeJournalEntry(bytes: Uint8Array): JournalEntry {
     for (const { request, machine, payload, joined = false } of group.commands) {
       const ordinal = commands.length;
       const record = block.results[ordinal];
-      invariant(record !== undefined, "a journal block has one record per command");
+      invariant(record !== undefined, "a journal block must have one record per command");
       const failure = block.failures.find((failed) => failed.ordinal === ordinal)?.description;
       commands.push({ ordinal, session: group.session, request, machine, payload, record, joined, failure });
     }

@@ -14,7 +14,7 @@ import { internalError, isLocalFault, RulesError, writeLastFailure } from "./com
 import { logSupports, NEWEST_LEVEL } from "./feature-levels.js";
 import { captureDigest, type Header, readHeader, type StateDigest, writeHeader } from "./header.js";
 import { type JournalEntry, readJournal } from "./journal.js";
-import { isMemberStore, type JournalPlace } from "./sessions.js";
+import { isMemberStore, type JournalPosition } from "./sessions.js";
 import { type Applied, type CommandContext, type Machine, runToEnd, type Steps } from "./state-machine.js";
 import { applyTransaction, type TransactionResults } from "./transaction.js";
 
@@ -87,8 +87,8 @@ export class ReplicatedState {
     this.#state = state;
     this.#newestLevel = newestLevel;
     this.#machines = new Map(machines.map((machine) => [machine.id, machine]));
-    invariant(this.#machines.size === machines.length, "every mounted machine has a number of its own");
-    invariant(!this.#machines.has(SESSION_MACHINE_ID), "number 0 is the session table's");
+    invariant(this.#machines.size === machines.length, "state machine ids must be unique");
+    invariant(!this.#machines.has(SESSION_MACHINE_ID), "state machine id 0 is reserved for the session table");
     this.#header = readHeader(state);
     this.#requireKnown(this.#header.level);
   }
@@ -153,19 +153,19 @@ export class ReplicatedState {
     const admission = this.#header.sessions.admit(session, request);
     if (admission.kind === "execute") return { kind: "open" };
     if (admission.kind !== "repeated") return admission;
-    return { kind: "acted", result: this.#resultAt(admission.place) };
+    return { kind: "acted", result: this.#resultAt(admission.position) };
   }
 
-  #resultAt({ index, ordinal }: JournalPlace): unknown {
+  #resultAt({ index, ordinal }: JournalPosition): unknown {
     if (this.#recalled?.index !== index) this.#recalled = readJournal(this.#state, index);
-    invariant(this.#recalled !== undefined, "a command that acted is in the journal");
+    invariant(this.#recalled !== undefined, "an applied command must be in the journal");
     const { commands, time } = this.#recalled;
     if (commands[ordinal]?.failure !== undefined) return internalError({ index, ordinal });
     const parts = partsAt(commands, ordinal);
     const results = parts
       .filter(({ record }) => record.length > 0)
-      .map(({ machine, payload, record, ordinal: place }) => {
-        return [machine, this.#machine(machine).outcomeOf(payload, record, { index, ordinal: place, time })] as const;
+      .map(({ machine, payload, record, ordinal: offset }) => {
+        return [machine, this.#machine(machine).outcomeOf(payload, record, { index, ordinal: offset, time })] as const;
       });
     return parts.length === 1 ? results[0]?.[1] : (new Map(results) satisfies TransactionResults);
   }
@@ -181,8 +181,11 @@ export class ReplicatedState {
    */
   *applying(entry: Entry, own: OwnOutcomes): Steps<number> {
     const { applied } = this.#header;
-    invariant(entry.index === applied.index + 1, () => `entry ${entry.index} is applied after ${applied.index}`);
-    invariant(entry.term >= applied.term, "terms never go back in what is applied");
+    invariant(
+      entry.index === applied.index + 1,
+      () => `entry ${entry.index} must directly follow the last applied entry, ${applied.index}`,
+    );
+    invariant(entry.term >= applied.term, "the terms of applied entries must not decrease");
     if (this.#redo.attempts.length === 0) this.#state.savepoint();
     const attempt: Attempt = { entry, failed: new Map() };
     const commands = yield* this.#applySkippingFailures(attempt, own);
@@ -257,13 +260,13 @@ export class ReplicatedState {
     for (const groupBytes of batch.groups) {
       const { session, lowWater, commands } = Group.decode(groupBytes);
       header.sessions.raiseLowWater(session, lowWater);
-      for (const [place, command] of commands.entries()) {
+      for (const [offset, command] of commands.entries()) {
         if (command.joined === true) continue;
         if (results.length > 0) yield;
         const context = { index, ordinal: results.length, ...clock, level: header.level };
         const hasFailed = failed.has(context.ordinal);
         results.push(
-          ...(yield* this.#applyCommand({ session, parts: partsAt(commands, place), hasFailed }, context, own)),
+          ...(yield* this.#applyCommand({ session, parts: partsAt(commands, offset), hasFailed }, context, own)),
         );
       }
     }
@@ -299,7 +302,7 @@ export class ReplicatedState {
     sessions.recordApplied(session, request, { index: context.index, ordinal: context.ordinal });
     if (session === own.session)
       this.#settled.push([request, hasFailed ? internalError(context) : resultOf(parts, applied)]);
-    return parts.map((_part, place) => applied[place]?.record ?? NOTHING);
+    return parts.map((_part, offset) => applied[offset]?.record ?? NOTHING);
   }
 
   /** Runs a command's parts on their machines. @throws RulesError if the rules may be at fault */
@@ -326,20 +329,20 @@ export class ReplicatedState {
 
   #machine(id: number): Machine {
     const machine = this.#machines.get(id);
-    invariant(machine !== undefined, () => `machine ${id} is mounted here as on the node that proposed`);
+    invariant(machine !== undefined, () => `state machine ${id} must be registered on every node`);
     return machine;
   }
 
   /** Sets the time back from the next entry on: all commands of an entry have the same time. */
   #setBack(time: number): void {
-    invariant(time <= this.#header.time, "a command sets the time back, never ahead");
+    invariant(time <= this.#header.time, "a command may only set the time back, not forward");
     this.#header.setBackMs += this.#header.time - time;
     this.#header.time = time;
   }
 
   #applyOwnCommand(index: LogIndex, payload: Uint8Array, own: OwnOutcomes): Uint8Array {
     const { body } = SessionCommand.decode(payload);
-    invariant(body !== undefined, "a command of the replicated state is of a kind that this version knows");
+    invariant(body !== undefined, "a session command must have a type that this version supports");
     return body.$case === "raiseLevel" ? this.#raiseLevel(body.value) : this.#register(index, body.value, own);
   }
 
@@ -356,8 +359,8 @@ export class ReplicatedState {
     invariant(
       level <= this.#newestLevel,
       () =>
-        `the cluster is at level ${level}, and this version of Folio knows levels up to ${this.#newestLevel}: ` +
-        "start the version that the other nodes run",
+        `the cluster is at level ${level}, but this version of Folio supports levels up to ` +
+        `${this.#newestLevel}: upgrade to the version that the other nodes run`,
     );
   }
 
@@ -372,18 +375,18 @@ export class ReplicatedState {
 }
 
 /** The command that starts at `place`, with the parts that are joined to it. */
-function partsAt<Part extends Pick<TaggedCommand, "joined">>(commands: readonly Part[], place: number) {
-  const first = commands[place];
-  invariant(first !== undefined, "a command starts there");
+function partsAt<Part extends Pick<TaggedCommand, "joined">>(commands: readonly Part[], offset: number) {
+  const first = commands[offset];
+  invariant(first !== undefined, "a command must start at the given ordinal");
   const parts: [Part, ...Part[]] = [first];
-  for (let next = place + 1; commands[next]?.joined === true; next++) parts.push(commands[next] as Part);
+  for (let next = offset + 1; commands[next]?.joined === true; next++) parts.push(commands[next] as Part);
   return parts;
 }
 
 function resultOf(parts: Parts, applied: readonly (Applied | undefined)[]): unknown {
   if (parts.length === 1) return applied[0]?.result;
-  const results = parts.flatMap(({ machine }, place) => {
-    const outcome = applied[place];
+  const results = parts.flatMap(({ machine }, offset) => {
+    const outcome = applied[offset];
     return outcome === undefined ? [] : [[machine, outcome.result] as const];
   });
   return new Map(results) satisfies TransactionResults;

@@ -3,15 +3,15 @@ import { invariant } from "../../lib/assert.js";
 import type { LogIndex, Member, NodeId } from "../core/types.js";
 
 /** A command's position in the journal (journal.ts), which is not the Raft log. */
-export interface JournalPlace {
+export interface JournalPosition {
   readonly index: LogIndex;
   readonly ordinal: number;
 }
 
 export type Admission =
   | { readonly kind: "execute" }
-  /** The request has already acted, at this place. */
-  | { readonly kind: "repeated"; readonly place: JournalPlace }
+  /** The request has already acted, at this position. */
+  | { readonly kind: "repeated"; readonly position: JournalPosition }
   /** The request is below the low-water mark: its origin has responded to it or given up. */
   | { readonly kind: "finished" }
   /** The session is closed or unknown. */
@@ -25,7 +25,7 @@ interface Session {
   /** Requests below this mark never act again. It never decreases. */
   lowWater: number;
   /** Requests at or above the mark that acted. */
-  acted: Map<number, JournalPlace>;
+  acted: Map<number, JournalPosition>;
 }
 
 const EXECUTE: Admission = { kind: "execute" };
@@ -41,11 +41,14 @@ export class SessionTable {
 
   constructor(stored: readonly StoredSession[]) {
     for (const { id, nodeId, storeId, nonce, lowWater, requests, indices, ordinals } of stored) {
-      const acted = new Map<number, JournalPlace>();
-      for (const [place, request] of requests.entries()) {
-        const index = indices[place];
-        const ordinal = ordinals[place];
-        invariant(index !== undefined && ordinal !== undefined, "a stored session has a place for every request");
+      const acted = new Map<number, JournalPosition>();
+      for (const [offset, request] of requests.entries()) {
+        const index = indices[offset];
+        const ordinal = ordinals[offset];
+        invariant(
+          index !== undefined && ordinal !== undefined,
+          "a stored session must have a journal position for every request",
+        );
         acted.set(request, { index, ordinal });
       }
       this.#sessions.set(id, { id, nodeId, storeId, nonce, lowWater, acted });
@@ -106,23 +109,26 @@ export class SessionTable {
     const session = this.#sessions.get(id);
     if (session === undefined) return CLOSED;
     if (request < session.lowWater) return FINISHED;
-    const place = session.acted.get(request);
-    return place === undefined ? EXECUTE : { kind: "repeated", place };
+    const position = session.acted.get(request);
+    return position === undefined ? EXECUTE : { kind: "repeated", position };
   }
 
-  /** Records that an admitted request acted at this place. */
-  recordApplied(id: number, request: number, place: JournalPlace): void {
+  /** Records that an admitted request acted at this position. */
+  recordApplied(id: number, request: number, position: JournalPosition): void {
     const session = this.#sessions.get(id);
-    invariant(session !== undefined && !session.acted.has(request), "only an admitted request acts, and once");
-    session.acted.set(request, place);
+    invariant(
+      session !== undefined && !session.acted.has(request),
+      "a request must be admitted before it is applied, and applied only once",
+    );
+    session.acted.set(request, position);
   }
 
   stored(): StoredSession[] {
     return [...this.#sessions.values()].map(({ acted, ...session }) => ({
       ...session,
       requests: [...acted.keys()],
-      indices: [...acted.values()].map((place) => place.index),
-      ordinals: [...acted.values()].map((place) => place.ordinal),
+      indices: [...acted.values()].map((position) => position.index),
+      ordinals: [...acted.values()].map((position) => position.ordinal),
     }));
   }
 }

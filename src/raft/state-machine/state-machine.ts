@@ -4,7 +4,7 @@ import type { CommandFailure } from "./command-failure.js";
 /** A command's position in the log, and its entry's time. */
 export interface CommandPlace {
   readonly index: LogIndex;
-  /** 0-based place among all commands of the entry. */
+  /** 0-based position among all commands of the entry. */
   readonly ordinal: number;
   /** The entry's time in ms since the epoch. It never decreases, unless a command set it back. */
   readonly time: number;
@@ -69,7 +69,7 @@ export interface RowRange {
  * A replicated state machine: that of sequences, or a plugin's (node/plugins/plugin.ts).
  *
  * `apply` is deterministic and synchronous: the same commands in the same order give the same state and records on
- * every node. It uses no clock, randomness, locale, time zone data or environment. A refusal is a result. An exception
+ * every node. It uses no clock, randomness, locale, time zone data or environment. A rejection is a result. An exception
  * is a bug, and fails the command (command-failure.ts).
  */
 export interface Machine {
@@ -103,7 +103,7 @@ export interface Machine {
   /** Drops all caches, because a snapshot or a rollback replaced the store's content. */
   reload(): void;
   /** Rebuilds exactly the result that `apply` returned from the journal's record, whatever was applied since. */
-  outcomeOf(payload: Uint8Array, record: Uint8Array, place: CommandPlace): unknown;
+  outcomeOf(payload: Uint8Array, record: Uint8Array, position: CommandPlace): unknown;
   /** Rows that may harmlessly differ between nodes at one index. Consistency checks skip them. */
   readonly localRanges: readonly RowRange[];
 }

@@ -23,18 +23,21 @@ interface PreparedPart extends Part, PrepareResult {
  * @returns one result per part; undefined for a part that did nothing
  */
 export function applyTransaction(parts: readonly Part[], context: CommandContext): readonly (Applied | undefined)[] {
-  invariant(new Set(parts.map(({ machine }) => machine)).size === parts.length, "a machine has one part of a command");
-  const judged: PreparedPart[] = [];
+  invariant(
+    new Set(parts.map(({ machine }) => machine)).size === parts.length,
+    "a transaction may have only one part per state machine",
+  );
+  const prepared: PreparedPart[] = [];
   for (const { machine, payload } of parts) {
-    const earlierOutputs = judged.flatMap(({ verdict, output }) => (verdict === "acts" ? output : []));
-    const own = { ...context, ordinal: context.ordinal + judged.length, earlierOutputs };
-    const judgement = machine.prepare?.(payload, own);
-    invariant(judgement !== undefined, () => `machine ${machine.name} takes part in commands of several parts`);
-    judged.push({ ...judgement, machine, payload, context: own });
+    const earlierOutputs = prepared.flatMap(({ verdict, output }) => (verdict === "acts" ? output : []));
+    const own = { ...context, ordinal: context.ordinal + prepared.length, earlierOutputs };
+    const plan = machine.prepare?.(payload, own);
+    invariant(plan !== undefined, () => `state machine ${machine.name} must support transactions`);
+    prepared.push({ ...plan, machine, payload, context: own });
   }
   const decisive =
-    judged.find(({ verdict }) => verdict === "repeats") ?? judged.find(({ verdict }) => verdict === "refuses");
-  return judged.map((part) => {
+    prepared.find(({ verdict }) => verdict === "repeats") ?? prepared.find(({ verdict }) => verdict === "refuses");
+  return prepared.map((part) => {
     const { machine, payload, context: own } = part;
     if (decisive === undefined || decisive === part) return machine.apply(payload, own);
     return decisive.verdict === "refuses" ? machine.abort?.(payload, own, decisive.output) : undefined;

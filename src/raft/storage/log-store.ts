@@ -12,9 +12,9 @@ export interface LogRecovery {
   readonly sizes: number[];
   /** Every configuration entry of the log, ascending. */
   readonly configurations: { readonly index: LogIndex; readonly configuration: Configuration }[];
-  /** Which generation of the state is in force (state-store.ts); 0 until a snapshot was installed. */
+  /** The current state generation (state-store.ts); 0 until a snapshot is installed. */
   readonly stateGeneration: number;
-  /** Whether anything was ever written: a store that is not empty may have voted. */
+  /** True if nothing was ever written. A store that isn't empty may have voted. */
   readonly empty: boolean;
 }
 
@@ -47,7 +47,7 @@ export interface LogStore {
    */
   write(write: LogWrite, done: (failure: StorageFailure | undefined) => void): void;
   /** Makes the cluster's first configuration the base of an empty log. The rules of `write` apply. */
-  found(configuration: Configuration, done: (failure: StorageFailure | undefined) => void): void;
+  bootstrap(configuration: Configuration, done: (failure: StorageFailure | undefined) => void): void;
   /**
    * Entries from `first` to `last` inclusive, all of them durable and above the base (asserted),
    * checked against their checksums.

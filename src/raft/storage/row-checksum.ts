@@ -7,9 +7,9 @@ export const CHECKSUM_BYTES = 4;
 const SHORT_BYTES = 100;
 const POLYNOMIAL = 0xedb88320;
 const STEPS = Int32Array.from({ length: 256 }, (_, byte) => {
-  let rest = byte;
-  for (let bit = 0; bit < 8; bit++) rest = rest & 1 ? (rest >>> 1) ^ POLYNOMIAL : rest >>> 1;
-  return rest;
+  let crc = byte;
+  for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ POLYNOMIAL : crc >>> 1;
+  return crc;
 });
 
 /** Copies the value into a row with room for its checksum. */
@@ -39,12 +39,12 @@ export function hasValidChecksum(key: string, row: Buffer): boolean {
 function checksum(key: string, row: Buffer): number {
   const end = row.length - CHECKSUM_BYTES;
   if (key.length + end > SHORT_BYTES) return crc32(rowValue(row), crc32(key));
-  let rest = -1;
-  for (let place = 0; place < key.length; place++) rest = step(rest, key.charCodeAt(place));
-  for (let place = 0; place < end; place++) rest = step(rest, row[place] as number);
-  return ~rest >>> 0;
+  let crc = -1;
+  for (let index = 0; index < key.length; index++) crc = step(crc, key.charCodeAt(index));
+  for (let index = 0; index < end; index++) crc = step(crc, row[index] as number);
+  return ~crc >>> 0;
 }
 
-function step(rest: number, byte: number): number {
-  return (STEPS[(rest ^ byte) & 0xff] as number) ^ (rest >>> 8);
+function step(crc: number, byte: number): number {
+  return (STEPS[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8);
 }

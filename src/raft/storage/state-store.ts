@@ -81,9 +81,9 @@ export interface StateStore {
    * synchronously. At most one in flight (asserted). After a failure every later one fails too.
    */
   checkpoint(done: (failure: StorageFailure | undefined) => void): void;
-  /** A page of rows as of this very moment, overlay included. For queries, never for apply. */
+  /** Reads a page of the current rows, including the overlay. For queries only, never for apply. */
   scan(range: StateRange, done: (failure: StorageFailure | undefined, rows: StateRow[]) => void): void;
-  /** Counts the states that this directory has had. The log names the generation in force. */
+  /** Increases with each installed snapshot. The log records the current generation. */
   readonly generation: number;
   /** The rows of the last durable checkpoint, all or those of a range; asserted: no checkpoint is in flight. */
   openView(range?: Pick<StateRange, "gte" | "lt">): StateView;

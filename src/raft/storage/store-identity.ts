@@ -17,7 +17,7 @@ type ReadableDisk = Pick<Disk, "location" | "get">;
 
 /** The format of a new store. */
 const FIRST_FORMAT = 1;
-/** A state whose header names its level. Versions without levels must refuse it. */
+/** A state whose header has a level. Versions without levels must not open it. */
 const LEVELLED_FORMAT = 2;
 
 const IDENTITY_KEY = "!identity";
@@ -26,8 +26,8 @@ const IDENTITY_TEXT = /^folio (log|state) format=(\d+) node=(\d+) store=([0-9a-f
 /** The owner that a disk must have. An undefined storeId matches any. */
 export type ExpectedIdentity = Omit<StoreIdentity, "storeId"> & { readonly storeId: string | undefined };
 
-export function creationOf(identity: StoreIdentity): DiskOperation {
-  invariant(/^[0-9a-f]{32}$/.test(identity.storeId), "a store id is 32 hexadecimal digits");
+export function newIdentityRow(identity: StoreIdentity): DiskOperation {
+  invariant(/^[0-9a-f]{32}$/.test(identity.storeId), "a store id must be 32 hexadecimal digits");
   return identityRow(identity, FIRST_FORMAT);
 }
 
@@ -41,7 +41,7 @@ export function levelsRequiredRow(disk: Pick<Disk, "get">): DiskOperation | unde
   const row = disk.get(IDENTITY_KEY);
   const match = row === undefined ? null : IDENTITY_TEXT.exec(rowValue(row).toString("latin1"));
   const [, kind, format, nodeId, storeId] = match ?? [];
-  invariant(kind === "state" && storeId !== undefined, "an open state has an identity");
+  invariant(kind === "state" && storeId !== undefined, "an open state store must have an identity record");
   if (Number(format) >= LEVELLED_FORMAT) return undefined;
   return identityRow({ kind, nodeId: Number(nodeId), storeId }, LEVELLED_FORMAT);
 }
@@ -56,19 +56,19 @@ export function readStoreId(disk: ReadableDisk, expected: ExpectedIdentity): str
   if (row === undefined) return undefined;
   const match = hasValidChecksum(IDENTITY_KEY, row) ? IDENTITY_TEXT.exec(rowValue(row).toString("latin1")) : null;
   const [, kind, format, nodeId, storeId] = match ?? [];
-  if (storeId === undefined) throw damaged(disk.location, "The identity record of the store is damaged");
+  if (storeId === undefined) throw damaged(disk.location, "The store's identity record is damaged");
   if (Number(format) > LEVELLED_FORMAT) {
     throw new StorageFailure(
       "OPEN_FAILED",
       `${disk.location} was written in format ${format} by a newer version; this one reads up to format ${LEVELLED_FORMAT}.`,
     );
   }
-  if (kind !== expected.kind) throw foreign(disk, `holds a ${kind} store where the ${expected.kind} store should be`);
+  if (kind !== expected.kind) throw foreign(disk, `holds a ${kind} store instead of a ${expected.kind} store`);
   if (Number(nodeId) !== expected.nodeId)
     throw foreign(disk, `belongs to node ${nodeId}, not to node ${expected.nodeId}`);
   if (expected.storeId !== undefined && storeId !== expected.storeId) {
-    const found = `belongs to the log store ${storeId}, not to ${expected.storeId} beside it`;
-    throw foreign(disk, `${found}: put that log back, or replace the node's data (\`folio repair --rejoin\`)`);
+    const found = `belongs to log store ${storeId}, but the log store in this data directory is ${expected.storeId}`;
+    throw foreign(disk, `${found}: restore the matching log, or replace the node's data (\`folio repair --rejoin\`)`);
   }
   return storeId;
 }
@@ -81,15 +81,14 @@ export function nodeOf(disk: ReadableDisk): NodeId | undefined {
   return nodeId === undefined ? undefined : Number(nodeId);
 }
 
-/** Refuses a disk that has rows but no identity. */
-export function refuseUnclaimed(disk: ReadableDisk, isEmpty: boolean): void {
-  if (!isEmpty)
-    throw damaged(disk.location, "The identity record of the store is missing, though there are other records");
+/** Rejects a disk that has rows but no identity. */
+export function rejectUnclaimed(disk: ReadableDisk, isEmpty: boolean): void {
+  if (!isEmpty) throw damaged(disk.location, "The store has data, but its identity record is missing");
 }
 
 function foreign(disk: ReadableDisk, finding: string): StorageFailure {
   return new StorageFailure(
     "FOREIGN",
-    `${disk.location} ${finding}. Check NODE_ID and DATA_DIR; a directory is never shared, copied or taken over.`,
+    `${disk.location} ${finding}. Check NODE_ID and DATA_DIR. A data directory must never be shared, copied or reused by another node.`,
   );
 }

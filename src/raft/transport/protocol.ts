@@ -66,7 +66,7 @@ export const DIALLER_OPTIONS: ChannelOptions = {
   ...KEEPALIVE,
   ...SIZES,
   "grpc.keepalive_permit_without_calls": 0,
-  // A connection of its own, so that closing the channel closes it.
+  // Don't share the connection, so that closing the channel closes it.
   "grpc.use_local_subchannel_pool": 1,
   // A channel serves one attempt; these only keep gRPC from retrying in its lifetime.
   "grpc.initial_reconnect_backoff_ms": 1_000,

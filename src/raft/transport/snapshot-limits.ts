@@ -10,9 +10,9 @@ export const SNAPSHOT_IDLE_MS = 10_000;
  */
 export const SNAPSHOT_STALL_MS = 30_000;
 
-export const TOO_MANY_SNAPSHOTS = `${SNAPSHOTS_SERVED_MAX} snapshots are being sent already`;
+export const TOO_MANY_SNAPSHOTS = `${SNAPSHOTS_SERVED_MAX} snapshots are already being sent`;
 
 /** The error that the receiver's sink gets for a failed transfer. */
 export function snapshotFailure(peer: number, reason: string): Error {
-  return new Error(`no snapshot from node ${peer}: ${reason}`);
+  return new Error(`could not fetch a snapshot from node ${peer}: ${reason}`);
 }

@@ -15,7 +15,7 @@ export interface Hello {
   /** host:port of the sender's peer listener. */
   readonly address: string;
   readonly version: string;
-  /** The newest level that the sender knows (src/raft/state-machine/feature-levels.ts). */
+  /** The newest level that the sender supports (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
   /** The hash of the sequences that a founder starts with, or "" for none. Older versions omit it. */
   readonly sequencesHash?: string | undefined;
@@ -25,7 +25,7 @@ export interface Hello {
   readonly olderCluster?: OlderCluster | undefined;
 }
 
-/** Tagged commands on their way to the leader. */
+/** Tagged commands forwarded to the leader. */
 export interface Forward {
   readonly type: "forward";
   readonly forwardId: number;
@@ -34,7 +34,7 @@ export interface Forward {
   readonly commandCount: number;
 }
 
-/** None of the forward's commands was proposed, for certain. */
+/** It is certain that none of the forwarded commands was proposed. */
 export interface ForwardRejected {
   readonly type: "forwardRejected";
   readonly forwardId: number;
@@ -130,7 +130,7 @@ export async function* chunksOf(source: SnapshotSource): AsyncGenerator<Uint8Arr
   for (let chunk = await next(); chunk !== undefined; chunk = await next()) yield chunk;
 }
 
-export type SnapshotAnswer =
+export type SnapshotResponse =
   | { readonly source: SnapshotSource }
   /** The refusal is a sentence for the operator. */
   | { readonly refusal: string };
@@ -158,7 +158,7 @@ type MembershipChange =
       readonly leastId?: NodeId;
       /** If the id belongs to another store that has gone silent, remove that store first. */
       readonly replaces?: boolean;
-      /** The newest level that the newcomer knows (src/raft/state-machine/feature-levels.ts); absent: the first. */
+      /** The newest level that the joining node supports (src/raft/state-machine/feature-levels.ts); absent: the first. */
       readonly level?: number;
     }
   /** Makes a learner that has caught up a voter. */
@@ -169,15 +169,15 @@ type MembershipChange =
   | { readonly kind: "retire"; readonly nodeId: NodeId }
   /** Resumes issuing although this older cluster has called. */
   | { readonly kind: "dismiss"; readonly clusterId: string; readonly nodeId?: undefined }
-  /** Declares the node's state right where no majority can decide. It goes to that node, and needs no leader. */
+  /** Marks the node's state as trusted when no majority can decide. It is sent to that node, and needs no leader. */
   | { readonly kind: "trust"; readonly nodeId: NodeId }
   /** Hands leadership over; undefined: to the voter with the most complete log. */
   | { readonly kind: "transfer"; readonly nodeId: NodeId | undefined };
 
 export interface ChangeMembersReply {
   /**
-   * done: it has committed, or was so already. notLeader: ask the node that is named. refused: not now, or not at all.
-   * unknown: it may still happen.
+   * done: the change has committed, or wasn't needed. notLeader: retry at the leader named here. refused: it was
+   * rejected, temporarily or permanently. unknown: it may still take effect.
    */
   readonly outcome: "done" | "notLeader" | "refused" | "unknown";
   /** The reason as a sentence; "" when done. */
@@ -185,7 +185,7 @@ export interface ChangeMembersReply {
   readonly leaderId?: NodeId;
   /** host:port of the leader's peer listener; "" when it is not known. */
   readonly leaderAddress: string;
-  /** The node the request was about; the chosen id where the leader chose; 0 where there is none. */
+  /** The affected node, including an id that the leader chose; 0 if there is none. */
   readonly nodeId: NodeId | 0;
   /** The responding node's current configuration. */
   readonly configuration?: Configuration;
@@ -200,7 +200,7 @@ export interface Description {
   /** The node has neither voted nor stored anything. */
   readonly empty: boolean;
   readonly version: string;
-  /** The newest level that the node knows (src/raft/state-machine/feature-levels.ts). */
+  /** The newest level that the node supports (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
   /** The node's current configuration. */
   readonly configuration?: Configuration;
@@ -208,8 +208,8 @@ export interface Description {
 
 export interface TransportEvents {
   /**
-   * A frame arrived: everything `from` had to say in one turn. `clock` is the sender's wall clock
-   * in ms when it sent. Raft messages carry `from` and `to` filled in.
+   * A frame arrived, with all messages of one turn at `from`. `clock` is the sender's wall clock when it was sent, in
+   * ms. Raft messages have `from` and `to` filled in.
    */
   readonly received: (from: NodeId, messages: readonly PeerMessage[], clock: number) => void;
   /** A stream to the peer is up; called again after every reconnect. */
@@ -219,25 +219,24 @@ export interface TransportEvents {
    * A node, not necessarily a peer, requests a snapshot that includes the entry at `least`. Call `done` once, possibly
    * synchronously. Its source is always closed, even if the requesting node has gone.
    */
-  readonly snapshotRequested: (from: NodeId, least: LogIndex, done: (answer: SnapshotAnswer) => void) => void;
-  /** Any machine on the peer network may ask. `done` once, at once or later. */
+  readonly snapshotRequested: (from: NodeId, least: LogIndex, done: (response: SnapshotResponse) => void) => void;
+  /** Any machine on the peer network may call this. Call `done` once, possibly synchronously. */
   readonly membersChangeRequested: (request: ChangeMembersRequest, done: (reply: ChangeMembersReply) => void) => void;
   /** Any machine on the peer network may ask. */
   readonly describeRequested: () => Description;
   /** Whether the peer's stream leads to the member with that id, and this other store only claims the id. */
-  readonly isTwin?: (peer: NodeId, storeId: string) => boolean;
+  readonly isDuplicate?: (peer: NodeId, storeId: string) => boolean;
 }
 
-/** A snapshot on its way to this node. */
+/** A snapshot that this node is fetching. */
 export interface SnapshotFetch {
   /** Cancels the fetch, after which the sink gets no calls. It does nothing if the fetch has ended. */
   cancel(): void;
 }
 
 /**
- * Carries messages between peers: best effort, in order while a stream lives, never twice. One
- * stream per pair, opened by the node with the higher id (by the other only when that does not
- * come about), reconnected with backoff.
+ * Carries messages between peers: best effort, in order within a stream, and at most once. Each pair has one stream,
+ * opened by the node with the higher id (or by the other after a delay), and reconnected with backoff.
  */
 export interface Transport {
   /** Begins to listen and to dial. Events never fire synchronously from within a call. */
@@ -245,14 +244,14 @@ export interface Transport {
   /** Replaces the set of peers to keep streams with (self excluded). Streams to others are closed. */
   setPeers(peers: readonly PeerAddress[]): void;
   /**
-   * Sends the messages as one frame (split where it would pass the size limit). Dropped when no
-   * stream is up or its buffer is full: the sender of a message that matters sends it again.
-   * An AppendRequest's entries are the very objects of the log: nothing is changed or kept.
+   * Sends the messages as one frame, split if it exceeds the size limit. They are dropped if there is no stream or its
+   * buffer is full, so the sender must retry. An AppendRequest shares its entries with the log: the transport must not
+   * modify or keep them.
    */
   send(to: NodeId, messages: readonly PeerMessage[]): void;
   /**
-   * Pulls a snapshot that reaches at least to `least` from a peer, on a channel of its own, as fast as the sink takes
-   * it. Not repeated when it fails. The sink never hears anything from within this call.
+   * Fetches a snapshot that includes the entry at `least`, on a separate channel and paced by the sink. It isn't
+   * retried. The sink is never called synchronously.
    */
   fetchSnapshot(from: NodeId, least: LogIndex, sink: SnapshotSink): SnapshotFetch;
   /** Stops all events and calls to sinks, and closes every source. */
@@ -261,7 +260,10 @@ export interface Transport {
 
 /** Calls the node at an address. The caller needs no membership and no id. */
 export interface PeerCalls {
-  /** @throws PeerCallFailure with a sentence that names the address; when it is "unanswered", what was asked for may have happened */
+  /**
+   * @throws PeerCallFailure with a sentence that names the address. If it is "unanswered", the change may have
+   * happened.
+   */
   changeMembers(address: string, request: ChangeMembersRequest, deadlineMs: number): Promise<ChangeMembersReply>;
   /** @throws PeerCallFailure with a sentence that names the address */
   describe(address: string, deadlineMs: number): Promise<Description>;
@@ -269,7 +271,7 @@ export interface PeerCalls {
 
 export class PeerCallFailure extends Error {
   override readonly name = "PeerCallFailure";
-  /** unreachable: it did not get there. unanswered: it may have. refused: the node would not hear it. */
+  /** unreachable: the request never arrived. unanswered: it may have arrived. refused: the node rejected it. */
   readonly kind: "unreachable" | "unanswered" | "refused";
 
   constructor(kind: PeerCallFailure["kind"], message: string) {

@@ -129,7 +129,7 @@ t.test("a rejected or unauthorized backup is reported like any other call", asyn
   const nobody = await folio(["backup", file], { FOLIO_SERVER: env.FOLIO_SERVER });
   t.equal(nobody.code, 5);
   administration.chunks = () => {
-    throw new OperatingFailure("NOT_EXECUTED", "2 backups are read from this node already", 1000);
+    throw new OperatingFailure("NOT_EXECUTED", "this node is already sending 2 backups", 1000);
   };
   const busy = await folio(["backup", file, "--deadline", "500"], env);
   t.equal(busy.code, 6);
@@ -146,7 +146,7 @@ t.test("backup reports a non-Folio server or a missing folder in one sentence", 
   if (address === null || typeof address === "string") throw new Error("no port");
   const odd = await folio(["backup", join(folder, "x")], { ...env, FOLIO_SERVER: `127.0.0.1:${address.port}` });
   t.equal(odd.code, 1);
-  t.match(odd.stderr, /The file is no snapshot of Folio/);
+  t.match(odd.stderr, /The file is not a Folio snapshot/);
   const nowhere = await folio(["backup", join(folder, "missing", "x")], env);
   t.equal(nowhere.code, 2);
   t.match(nowhere.stderr, /^folio: there is no folder .*missing: .*missing\/x cannot be written\n$/);

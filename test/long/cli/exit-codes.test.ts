@@ -84,7 +84,7 @@ t.test("without a leader a draw and a reset were certainly not executed, and the
   ]);
   for (const { code, stderr, stdout } of outcomes) {
     t.equal(code, 6, stderr);
-    t.match(stderr, /^folio: NOT_EXECUTED: No leader took the request before its deadline\./);
+    t.match(stderr, /^folio: NOT_EXECUTED: The request timed out before any leader accepted it\./);
     t.equal(stdout, "");
   }
 });

@@ -22,7 +22,7 @@ t.test("a cluster grows, shrinks and replaces a lost volume with one setting", a
   await nodes.until(1, (view) => view.nodes.length === 3);
   t.match(
     await nodes.view(4),
-    { ready: false, reason: /removed.*rejoins at its next start/ },
+    { ready: false, reason: /removed.*rejoins the next time it starts/ },
     "it stayed out meanwhile",
   );
   await nodes.start(6, { NODE_ID: "auto", VOTER: "false", AUTO_REJOIN: "false", PEERS: "" });
@@ -34,7 +34,7 @@ t.test("a cluster grows, shrinks and replaces a lost volume with one setting", a
   await nodes.stop(3);
   await nodes.wipe(3);
   await nodes.start(3);
-  await nodes.logged(3, /silent for 10 s/);
+  await nodes.logged(3, /unreachable for 10 s/);
   const { nodes: members } = await nodes.view(1);
   t.match(members[2], { id: 3, reachable: false }, "the empty node isn't mistaken for the member");
   t.equal(members.filter(({ role }) => role === "leader").length, 1);

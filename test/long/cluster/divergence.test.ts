@@ -59,7 +59,7 @@ t.test("a node whose rules throw on a lost row issues no number, doesn't lead, a
   t.match(await draw(cluster, wrong, "y"), { status: 503, text: /NOT_EXECUTED/ });
   for (const path of ["/api/v1/cluster", "/metrics"]) t.match(await call(cluster, wrong, path), { status: 200 }, path);
   await until(async () =>
-    /can't lead/.test((await call(cluster, wrong, "/api/v1/cluster/leader", { id: wrong })).text),
+    /can't become the leader/.test((await call(cluster, wrong, "/api/v1/cluster/leader", { id: wrong })).text),
   );
   t.match(await draw(cluster, leader, "y"), { text: /INV000003/ });
 });

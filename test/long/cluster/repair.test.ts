@@ -72,7 +72,7 @@ t.test("a node with a damaged file refuses to start, and repair --rejoin brings 
   // An initial member's folder is emptied while the cluster is down. The others start, and can remove it.
   await cluster.stop();
   rmSync(join(dataDir, `node-${leader}`), { recursive: true });
-  t.match(await cluster.startMajority(), [{ id: leader, why: /does not serve: .*it was wiped or replaced/s }]);
+  t.match(await cluster.startMajority(), [{ id: leader, why: /does not serve: .*It was wiped or replaced/s }]);
   await cluster.removeNode(leader);
   t.equal(await cluster.addNode(), leader);
   t.equal((await statusOf(cluster, leader, "SG")).total_generated, 230);

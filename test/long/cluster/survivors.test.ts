@@ -20,7 +20,7 @@ t.test("a cluster that counts from 1 stops when a survivor calls, until an admin
   t.match((await nodes.folio("doctor")).stdout, /started empty.*decide which data to keep/s);
 
   t.match(await nodes.folio("members dismiss 12"), { stderr: /cluster_id.*32 hexadecimal digits/ });
-  t.match(await nodes.folio(`members dismiss ${"0".repeat(32)}`), { stderr: `Clusters that have: ${older}` });
+  t.match(await nodes.folio(`members dismiss ${"0".repeat(32)}`), { stderr: `Blocking clusters: ${older}` });
   t.match(await nodes.folio(`members dismiss ${older}`), { code: 0, stdout: /no longer stops this one/ });
   await nodes.until(1, ({ ready }) => ready);
   t.equal(await nodes.draw(1), 2);
@@ -39,6 +39,6 @@ t.test("a duplicate node doesn't disturb the member, and a retired machine doesn
 
   t.match(await nodes.folio("members remove 2 --final"), { code: 0, stdout: /can't rejoin by itself/ });
   await nodes.start(2);
-  await nodes.logged(2, /Node 2 was removed for good/);
+  await nodes.logged(2, /Node 2 was removed permanently/);
   t.equal(await nodes.members(1), "1v 3v 4v");
 });

@@ -39,7 +39,7 @@ t.test("a program draws numbers, exits silently, and continues on its next run",
   }
   t.same(seen, [1, 2, 3], "streams come through the thread as well");
   t.match((await folio.health()).details, { version: /^\d+\.\d+\.\d+/ });
-  await t.rejects(startNode({ dataDir }), /open in this process already/);
+  await t.rejects(startNode({ dataDir }), /already open in this process/);
   await folio.close();
   await t.rejects(folio.next("INV"), { code: "NOT_EXECUTED" });
   const again = await startNode({ dataDir });

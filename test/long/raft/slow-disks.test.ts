@@ -129,6 +129,6 @@ for (const role of ["follower", "leader"]) {
     node.syncMs = syncMs;
     cluster.time.until(() => node.isReady, 30_000);
     const notices = node.notices.filter((notice) => notice.includes("node's disk"));
-    t.match([notices.length, ...notices], [2, /has not finished/, /writes again/]);
+    t.match([notices.length, ...notices], [2, /has not finished/, /is responding again/]);
   });
 }

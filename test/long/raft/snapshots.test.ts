@@ -167,11 +167,11 @@ t.test("an abandoned snapshot transfer ends by itself and frees its slot", async
   open();
   cluster.time.until(() => sources.length === 2);
   open();
-  t.match(refusals, ["2 backups are read from this node already"]);
+  t.match(refusals, ["this node is already sending 2 backups"]);
   cluster.time.advance(LIMITS.snapshotStallMs + 200);
   open();
   cluster.time.until(() => sources.length === 3);
-  t.match(leader.snapshots[0], { direction: "sent", peer: undefined, failure: /did not ask for the next part/ });
+  t.match(leader.snapshots[0], { direction: "sent", peer: undefined, failure: /did not request the next chunk/ });
   for (const source of sources) source.close();
   t.equal(leader.snapshots.length, 3);
 });

@@ -207,7 +207,7 @@ t.test("the node keeps its directory and retries until its removal is confirmed"
   mkdirSync(pathOf(dataDir, "log"));
   const decide = cluster.answer;
   const passing = [
-    reply("refused", { reason: "Another change of membership is under way." }),
+    reply("refused", { reason: "Another membership change is in progress." }),
     reply("refused", { reason: "The node is shutting down." }),
   ];
   cluster.answer = (request) => {
@@ -220,7 +220,7 @@ t.test("the node keeps its directory and retries until its removal is confirmed"
     cluster.asked,
     Array.from({ length: 3 }, () => ({ kind: "remove", nodeId: 4, storeId: STORE })),
   );
-  t.match(notices, [/still leaving.* is under way/i, /still leaving.*shutting down/i, /has left the cluster before/]);
+  t.match(notices, [/still leaving.* is in progress/i, /still leaving.*shutting down/i, /has left the cluster before/]);
   t.notOk(existsSync(pathOf(dataDir, "log")));
 });
 
@@ -228,8 +228,8 @@ t.test("a leaving node records its intent first, and is done only when the leade
   const store = { nodeId: 4, storeId: STORE };
   const { cluster, dataDir, joining } = joiner(t);
   const decide = cluster.answer;
-  cluster.answer = () => reply("refused", { reason: "Another change of membership is under way." });
-  t.equal(await leave(joining, store, 1000), "Another change of membership is under way.");
+  cluster.answer = () => reply("refused", { reason: "Another membership change is in progress." });
+  t.equal(await leave(joining, store, 1000), "Another membership change is in progress.");
   t.same(await readClaim(dataDir), { ...store, stage: "leaving" });
   cluster.answer = decide;
   for (const holder of [STORE, undefined, "f".repeat(32)]) {

@@ -86,7 +86,7 @@ export async function leave(
 ): Promise<void> {
   const stores = directory.open();
   await new Promise<void>((resolve, reject) => {
-    stores.log.found(history.founding, (failure) => (failure === undefined ? resolve() : reject(failure)));
+    stores.log.bootstrap(history.founding, (failure) => (failure === undefined ? resolve() : reject(failure)));
   });
   const term = history.entries.at(-1)?.term ?? 0;
   await writeLog(stores.log, { hardState: { term, votedFor: 2 }, entries: history.entries });

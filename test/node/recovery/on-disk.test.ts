@@ -52,7 +52,7 @@ async function backedUp(directory: string): Promise<SnapshotPart[]> {
   log.register(1);
   log.one(2, 1, batch("SG", 1000));
   log.one(2, 2, draw("PO"));
-  await new Promise<void>((resolve) => stores.log.found({ ...FOUNDERS, clusterId: "" }, () => resolve()));
+  await new Promise<void>((resolve) => stores.log.bootstrap({ ...FOUNDERS, clusterId: "" }, () => resolve()));
   await writeLog(stores.log, { hardState: { term: 1, votedFor: 1 }, entries: log.entries });
   const node = replicatedOf(stores);
   for (const entry of log.entries) node.apply(entry);
@@ -171,7 +171,7 @@ t.test("a log that lost everything but its identity doesn't cause the state to b
   await (await openLevelLogStore(empty)).close();
   const { code, message } = await failureOf(openStores(dataDir));
   t.equal(code, "DAMAGED");
-  t.match(message, "The state of generation 0, which the log names, is missing");
+  t.match(message, "State generation 0, which the log refers to, is missing");
   t.same((await readdir(dataDir)).sort(), ["log", "old", "state-1"]);
 });
 
@@ -282,7 +282,7 @@ t.test("a failed recovery keeps its marker and its parameters, and a damaged mar
       recovery: log.recovery,
       read: (first, last) => log.read(first, last),
       write: (_, done) => setImmediate(done, full),
-      found: (_, done) => setImmediate(done, full),
+      bootstrap: (_, done) => setImmediate(done, full),
       close: () => log.close(),
     },
     state,

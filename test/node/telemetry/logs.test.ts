@@ -89,9 +89,9 @@ t.test("snapshots are logged with their peer and outcome, and log compactions ar
   const registry = new Registry();
   const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
   const moved = { index: 9, bytes: 1000, durationMs: 5 };
-  telemetry.snapshotMoved({ ...moved, direction: "sent", peer: 2, failure: undefined });
-  telemetry.snapshotMoved({ ...moved, direction: "fetched", peer: 1, failure: "the connection broke" });
-  telemetry.snapshotMoved({ ...moved, direction: "sent", peer: undefined, failure: undefined });
+  telemetry.snapshotTransferred({ ...moved, direction: "sent", peer: 2, failure: undefined });
+  telemetry.snapshotTransferred({ ...moved, direction: "fetched", peer: 1, failure: "the connection broke" });
+  telemetry.snapshotTransferred({ ...moved, direction: "sent", peer: undefined, failure: undefined });
   telemetry.logCut({ baseIndex: 100, entries: 90 });
   t.same(
     lines.map(({ level, msg }) => `${level}: ${msg}`),

@@ -191,18 +191,18 @@ t.test("an invalid log operation throws an invariant error", (t) => {
   const log = emptyLog();
   const body = { kind: "noop" } as const;
   log.append({ index: 1, term: 2, body });
-  t.throws(() => log.append({ index: 3, term: 2, body }), /entry 3 follows 1/);
-  t.throws(() => log.append({ index: 2, term: 1, body }), /terms never go back/);
-  t.throws(() => log.truncate(2), /can be truncated/);
-  t.throws(() => log.truncate(0), /can be truncated/);
-  t.throws(() => log.size(2), /entry 2 is in the log/);
+  t.throws(() => log.append({ index: 3, term: 2, body }), /entry 3 must directly follow entry 1/);
+  t.throws(() => log.append({ index: 2, term: 1, body }), /terms must not decrease/);
+  t.throws(() => log.truncate(2), /truncation index \d+ must be in the log/);
+  t.throws(() => log.truncate(0), /truncation index \d+ must be in the log/);
+  t.throws(() => log.size(2), /entry 2 must be in the log/);
   t.equal(log.size(1), ENTRY_OVERHEAD_BYTES);
-  t.throws(() => log.compact(0), /can be cut/);
-  t.throws(() => log.compact(2), /can be cut/);
+  t.throws(() => log.compact(0), /compaction index \d+ must be in the log/);
+  t.throws(() => log.compact(2), /compaction index \d+ must be in the log/);
   log.compact(1);
-  t.throws(() => log.truncate(1), /can be truncated/, "what was cut away is not truncated");
-  t.throws(() => log.compact(1), /can be cut/);
-  t.throws(() => log.configurationAt(0), /in force at 0/);
+  t.throws(() => log.truncate(1), /truncation index \d+ must be in the log/, "what was cut away is not truncated");
+  t.throws(() => log.compact(1), /compaction index \d+ must be in the log/);
+  t.throws(() => log.configurationAt(0), /must have a configuration at index 0/);
   t.end();
 });
 

@@ -52,7 +52,7 @@ function happen(progress: Progress, leader: LeaderLog, happening: Event): boolea
     case "conflict": {
       const rejected = at(happening.rejected, leader.lastIndex);
       const before = { ...progress };
-      if (progress.isNewsOfConflict(rejected)) {
+      if (progress.isCurrentRejection(rejected)) {
         progress.probeFrom(at(happening.hint, rejected));
         // Every refusal that is news lowers the guess, so the search ends.
         return progress.nextIndex <= Math.max(rejected, progress.matchIndex + 1);
@@ -92,7 +92,7 @@ t.test("a peer waits for a snapshot depending on the log's base and the entry it
   progress.probeOutstanding = true;
   progress.awaitSnapshot();
   t.equal(progress.probeOutstanding, true, "told once is told, until the next heartbeat");
-  t.equal(progress.isNewsOfConflict(8), false, "it was not asked, so a refusal is an old one");
+  t.equal(progress.isCurrentRejection(8), false, "it was not asked, so a refusal is an old one");
   progress.matched(7, 9);
   t.equal(progress.mode, "snapshot", "what matches lies below the base");
   t.equal(progress.matchIndex, 7);
@@ -119,12 +119,12 @@ t.test("a match frees the window of everything up to it", (t) => {
 
 t.test("while probing, only the rejection of the current probe counts", (t) => {
   const progress = startingAt(11);
-  t.equal(progress.isNewsOfConflict(10), true);
+  t.equal(progress.isCurrentRejection(10), true);
   progress.probeFrom(6);
-  t.equal(progress.isNewsOfConflict(10), false, "the same refusal again");
-  t.equal(progress.isNewsOfConflict(5), true);
+  t.equal(progress.isCurrentRejection(10), false, "the same refusal again");
+  t.equal(progress.isCurrentRejection(5), true);
   progress.matched(5, 0);
-  t.equal(progress.isNewsOfConflict(5), false, "what matched is not refused");
+  t.equal(progress.isCurrentRejection(5), false, "what matched is not refused");
   t.end();
 });
 
@@ -132,8 +132,8 @@ t.test("while replicating, a rejection beyond what was sent is ignored", (t) => 
   const progress = startingAt(4);
   progress.matched(3, 0);
   progress.sent(6);
-  t.equal(progress.isNewsOfConflict(7), false);
-  t.equal(progress.isNewsOfConflict(6), true);
+  t.equal(progress.isCurrentRejection(7), false);
+  t.equal(progress.isCurrentRejection(6), true);
   progress.probeFrom(2);
   t.equal(progress.nextIndex, 4, "never below what is known to match");
   t.equal(progress.inFlightCount, 0);
@@ -142,8 +142,8 @@ t.test("while replicating, a rejection beyond what was sent is ignored", (t) => 
 
 t.test("sending entries before the match point is known violates an invariant", (t) => {
   const progress = startingAt(4);
-  t.throws(() => progress.sent(4), /logs are known to agree/);
+  t.throws(() => progress.sent(4), /only be sent in replicate mode/);
   progress.matched(3, 0);
-  t.throws(() => progress.sent(3), /what was sent is new/);
+  t.throws(() => progress.sent(3), /must not be below nextIndex/);
   t.end();
 });

@@ -145,7 +145,7 @@ t.test("the leader of a higher term may truncate what is not committed, and noth
   });
   t.throws(
     () => core.receive({ ...request, prevLogIndex: 5, prevLogTerm: 2, entries: [{ index: 6, term: 4, body }] }, 1),
-    /entry 6 is committed and stays/,
+    /committed entry 6 must not be truncated/,
   );
   t.end();
 });
@@ -155,9 +155,9 @@ t.test("misuse of the core by its host stops the node", (t) => {
   const { core } = cluster.node(1);
   core.propose([new Uint8Array(1)], cluster.now);
   const write = core.takeWrite();
-  t.throws(() => core.takeWrite(), /at most one write is in flight/);
-  t.throws(() => core.persisted((write?.ticket ?? 0) + 1, cluster.now), /belongs to the write in flight/);
-  t.throws(() => core.tick(cluster.now - 1), /monotonic time never goes back/);
+  t.throws(() => core.takeWrite(), /at most one write may be in flight/);
+  t.throws(() => core.persisted((write?.ticket ?? 0) + 1, cluster.now), /must be the one in flight/);
+  t.throws(() => core.tick(cluster.now - 1), /monotonic time must not decrease/);
   t.end();
 });
 

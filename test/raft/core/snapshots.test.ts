@@ -301,9 +301,9 @@ t.test("a snapshot that contradicts the log's configuration or its own term stop
   const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined } });
   t.throws(
     () => core.installSnapshot(snapshotAt(2, 1, { configuration: configurationOf(2, 0, "c") }), 1),
-    /one configuration is in force at 2/,
+    /the same configuration at index 2/,
   );
-  t.throws(() => coreWith([1]).installSnapshot(snapshotAt(2, 5, { term: 4 }), 1), /no entry is of a later term/);
+  t.throws(() => coreWith([1]).installSnapshot(snapshotAt(2, 5, { term: 4 }), 1), /last term must not exceed/);
   t.end();
 });
 
@@ -321,7 +321,7 @@ t.test("the log is compacted once, up to what is applied and durable", (t) => {
     entries: [],
   });
   t.equal(core.takeWrite(), undefined);
-  t.throws(() => core.compact(4, 1), /only what may be applied is compacted/);
+  t.throws(() => core.compact(4, 1), /only committed and durable entries may be compacted/);
   t.end();
 });
 
@@ -350,6 +350,9 @@ t.test("compactions pending for one write are merged, keeping the later index, g
 t.test("after a restart the log starts at the compaction point", (t) => {
   const core = coreWith([3], { base: { index: 7, term: 2 }, commitIndex: 8 });
   t.match(core, { baseIndex: 7, lastIndex: 8, commitIndex: 8, durableIndex: 8 });
-  t.throws(() => coreWith([3], { base: { index: 7, term: 2 }, commitIndex: 6 }), /what was applied is in the log/);
+  t.throws(
+    () => coreWith([3], { base: { index: 7, term: 2 }, commitIndex: 6 }),
+    /the applied index must be within the log/,
+  );
   t.end();
 });

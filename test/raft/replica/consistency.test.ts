@@ -143,7 +143,7 @@ t.test("in an idle cluster a different result is found within a second, and the 
   miscount(cluster, wrong);
   const index = wrong.replica?.appliedIndex;
   cluster.time.until(() => OUT.test(reasonOf(wrong)), 1000);
-  t.match(wrong.notices.join(), `Its answers for entries ${index} to ${index} may have been wrong.`);
+  t.match(wrong.notices.join(), `Its responses for entries ${index} to ${index} may have been wrong.`);
   cluster.time.advance(2000);
   t.equal(wrong.divergences.length, 2);
   for (const node of cluster.nodes.filter((other) => other !== wrong)) {
@@ -171,8 +171,11 @@ t.test("a diverged leader hands over, and stays out of service until its state i
   cluster.time.advance(1000);
   const transfer = cluster.leader.change({ kind: "transfer", nodeId: wrong.id });
   cluster.time.advance(10);
-  t.match(transfer.reply, { outcome: "refused", reason: /can't lead/ });
-  t.match(trust(cluster, wrong), { outcome: "refused", reason: /A majority contradicts/ });
+  t.match(transfer.reply, { outcome: "refused", reason: /can't become the leader/ });
+  t.match(trust(cluster, wrong), {
+    outcome: "refused",
+    reason: /state differs from the majority's\. Replace its data/,
+  });
   await wrong.crash();
   await wrong.start();
   t.match(wrong.propose("at once"), { failure: "NOT_EXECUTED", reason: OUT }, "before it has heard from a peer");
@@ -225,7 +228,7 @@ t.test("an operator settles a tie that the third can't, because it needs a snaps
   t.same([fetched(third), leader.isReady], [0, false]);
   t.match(trust(cluster, leader), { outcome: "done" });
   cluster.time.until(() => leader.isReady && third.isReady && OUT.test(reasonOf(wrong)));
-  t.match(trust(cluster, leader), { outcome: "refused", reason: /nothing to settle/ });
+  t.match(trust(cluster, leader), { outcome: "refused", reason: /nothing to resolve/ });
 });
 
 t.test("a copy of a wrong state doesn't outvote the right one", async (t) => {

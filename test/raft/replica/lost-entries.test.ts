@@ -73,7 +73,7 @@ t.test("a node that lacks the state its log builds on is stopped, and blames the
   await node.crash("durable");
   const { stateDisks } = node;
   node.stateDisks = new MemoryStateDisks();
-  const lost = `the log begins behind entry ${base}, but the state is of entry 0 of term 0`;
+  const lost = `the log starts after entry ${base}, but the state only reaches entry 0 of term 0`;
   await t.rejects(node.start(), {
     code: "DAMAGED",
     message: new RegExp(`${lost}.*folio repair --rejoin.*folio restore`),

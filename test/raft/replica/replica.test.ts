@@ -116,7 +116,7 @@ t.test("a wiped voter does not vote: the cluster knows it by the store that it l
   await second?.crash();
   cluster.time.advance(5000);
   t.equal(first?.isReady, false);
-  t.match(first?.notices.join("\n"), /stays out of the cluster: the cluster knows node \d by store/);
+  t.match(first?.notices.join("\n"), /cannot join the cluster: the cluster knows node \d by store/);
   t.equal(leader.replica?.view().healthy, false, "the wiped node does not count");
   const answer = leader.propose("nobody hears it", 1000);
   cluster.time.until(() => answer.failure !== undefined);
@@ -134,7 +134,7 @@ t.test("a wiped node rejects draws and reads at once, with a definite outcome an
   await wiped.start();
   const early = wiped.propose("before it has heard why it is out");
   cluster.time.until(() => early.failure !== undefined, 1000);
-  t.match(wiped.replica?.view().reason, /stays out of the cluster/);
+  t.match(wiped.replica?.view().reason, /cannot join the cluster/);
   const late = wiped.propose("afterwards");
   let refusal = "";
   wiped.replica?.read(10_000, { ready: () => t.fail("it knows nothing"), fail: (message) => (refusal = message) });
@@ -236,7 +236,7 @@ t.test("a leader whose disk lags far behind hands over, so other nodes' callers 
     cluster.time.until(() => answer?.result !== undefined, 2000);
   }
   t.notOk(leader.replica?.isLeader, "another leads");
-  t.match(leader.notices.join(), /disk is behind those of a majority: it hands over/);
+  t.match(leader.notices.join(), /Transferring leadership because this node's disk is slower/);
   const { term } = cluster.leader.replica?.core ?? {};
   cluster.time.advance(10_000);
   t.equal(cluster.leader.replica?.core?.term, term, "and goes on leading");

@@ -43,7 +43,7 @@ t.test("a tag executes once, even out of order, and never below the mark", async
   table.register(registration(5, 1, "a"));
   t.equal(table.admit(5, 2).kind, "execute");
   table.recordApplied(5, 2, { index: 6, ordinal: 1 });
-  t.same(table.admit(5, 2), { kind: "repeated", place: { index: 6, ordinal: 1 } });
+  t.same(table.admit(5, 2), { kind: "repeated", position: { index: 6, ordinal: 1 } });
   t.equal(table.admit(5, 1).kind, "execute", "an earlier number may come later");
   table.raiseLowWater(5, 2);
   t.equal(table.admit(5, 1).kind, "finished", "given up before it came");

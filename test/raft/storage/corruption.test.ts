@@ -11,7 +11,10 @@ t.test("running out of file descriptors isn't reported as corruption", async (t)
     const error = levelError("IO error: data/state/000026.ldb: Too many open files", code);
     const failure = unreadable("data/state", "The record a cannot be read", error);
     t.equal(failure.code, "READ_FAILED");
-    t.match(failure.message, /^The record a cannot be read \(in data\/state\): .*Too many open files\. The node ends/);
+    t.match(
+      failure.message,
+      /^The record a cannot be read \(in data\/state\): .*Too many open files\. The node is exiting/,
+    );
     t.notMatch(failure.message, /repair|restore/);
     t.equal(failure.cause, error);
   }

@@ -44,7 +44,7 @@ export function writeLog(store: LogStore, write: LogWrite): Promise<void> {
 }
 
 export function foundLog(store: LogStore, configuration: Configuration): Promise<void> {
-  return settled((done) => store.found(configuration, done));
+  return settled((done) => store.bootstrap(configuration, done));
 }
 
 /** Writes `count` commands of one term, one write each, beginning at entry 1. */

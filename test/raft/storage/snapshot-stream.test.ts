@@ -149,27 +149,27 @@ t.test("a truncated snapshot file, or one with trailing data, is detected", asyn
     await t.rejects(readBack(file.subarray(0, length), 50), { name: "SnapshotDamaged" }, `cut off at ${length}`);
   }
   await t.rejects(readBack(Buffer.concat([file, Buffer.from([0])]), 50), {
-    message: /holds a whole snapshot and something that does not belong to it behind it/,
+    message: /contains unexpected data after the end of the snapshot/,
   });
   await t.rejects(readBack(Buffer.concat([file, file]), 50), {
-    message: "The file holds a whole snapshot and another one behind it: it must hold one and nothing else",
+    message: "The file contains a second snapshot after the end of the snapshot",
   });
   const twice = Buffer.concat([file, file.subarray(file.indexOf("\n") + 1)]);
-  await t.rejects(readBack(twice, 50), { message: /something that does not belong to it behind it/ });
+  await t.rejects(readBack(twice, 50), { message: /unexpected data after the end/ });
 });
 
 t.test("missing, repeated, swapped or foreign chunks get a clear error", (t) => {
   const [header, first, second, end] = chunksOf(SOME);
   if (header === undefined || first === undefined || second === undefined || end === undefined) throw new Error();
-  t.match(refusalOf([header, second, end]), /Chunk 1 of the snapshot is missing: chunk 2 is in its place/);
-  t.match(refusalOf([header, first, first, second, end]), /Chunk 2 .* chunk 1 is in its place/);
-  t.match(refusalOf([header, second, first, end]), /Chunk 1 .* chunk 2 is in its place/);
+  t.match(refusalOf([header, second, end]), /Chunk 1 of the snapshot is missing: found chunk 2 instead/);
+  t.match(refusalOf([header, first, first, second, end]), /Chunk 2 .* found chunk 1 instead/);
+  t.match(refusalOf([header, second, first, end]), /Chunk 1 .* found chunk 2 instead/);
   t.match(refusalOf([first, second, end]), /Chunk 0 .* chunk 1/);
-  t.match(refusalOf([header, first, second]), /cut off: it ends after 3 chunks, \d+ bytes/);
-  t.match(refusalOf([header, first, second, end, end]), /follows the end/);
-  t.match(refusalOf([]), /cut off/);
+  t.match(refusalOf([header, first, second]), /truncated: it ends after 3 chunks, \d+ bytes/);
+  t.match(refusalOf([header, first, second, end, end]), /data after the end/);
+  t.match(refusalOf([]), /truncated/);
   const other = chunksOf([[{ key: "a", value: Buffer.from("2") }], SOME[1] ?? []]);
-  t.match(refusalOf([header, other[1] ?? header, second, end]), /2 rows in \d+ bytes, though it was taken with 3/);
+  t.match(refusalOf([header, other[1] ?? header, second, end]), /2 rows in \d+ bytes; expected 3/);
   const sameSize = chunksOf([
     [
       { key: "a", value: Buffer.from("X") },
@@ -177,7 +177,7 @@ t.test("missing, repeated, swapped or foreign chunks get a clear error", (t) => 
     ],
     SOME[1] ?? [],
   ]);
-  t.match(refusalOf([header, sameSize[1] ?? header, second, end]), /SHA-256 is another/);
+  t.match(refusalOf([header, sameSize[1] ?? header, second, end]), /SHA-256 does not match/);
   t.end();
 });
 
@@ -192,24 +192,27 @@ function sealed(number: number, kind: number, body: Uint8Array): Buffer {
 
 t.test("a later version's format is distinguished from damage", async (t) => {
   const json = (fields: unknown) => sealed(0, 0, Buffer.from(JSON.stringify(fields)));
-  t.match(refusalOf([json({ format: 3 })]), /of format 3, and this version of Folio reads formats up to 2/);
-  t.match(refusalOf([json({ format: "1" })]), /no number format/);
-  t.match(refusalOf([json(null)]), /no list of fields/);
+  t.match(refusalOf([json({ format: 3 })]), /has format 3, but this version of Folio reads formats up to 2/);
+  t.match(refusalOf([json({ format: "1" })]), /format is missing or not a non-negative integer/);
+  t.match(refusalOf([json(null)]), /not a JSON object/);
   t.match(refusalOf([sealed(0, 0, Buffer.from("{"))]), /cannot be read/);
-  t.match(refusalOf([json({ format: 1, clusterId: "c" })]), /no text configuration|no number index/);
+  t.match(
+    refusalOf([json({ format: 1, clusterId: "c" })]),
+    /configuration is missing or not a string|index is missing/,
+  );
   const [header] = chunksOf([]);
   if (header === undefined) throw new Error();
-  t.match(refusalOf([header, sealed(1, 7, Buffer.alloc(0))]), /kind that this version cannot read/);
-  t.match(refusalOf([header, sealed(1, 0, Buffer.alloc(0))]), /not of the kind that belongs there/);
-  t.match(refusalOf([header, sealed(1, 2, Buffer.alloc(3))]), /end of the snapshot has an unknown form/);
-  t.match(refusalOf([header, sealed(1, 1, Buffer.from([0, 1]))]), /cut short/);
-  t.match(refusalOf([header, sealed(1, 1, Buffer.from([0, 1, 0, 0, 0, 9, 0x61]))]), /cut short/);
+  t.match(refusalOf([header, sealed(1, 7, Buffer.alloc(0))]), /type that this version cannot read/);
+  t.match(refusalOf([header, sealed(1, 0, Buffer.alloc(0))]), /has an unexpected type/);
+  t.match(refusalOf([header, sealed(1, 2, Buffer.alloc(3))]), /final chunk has an unknown format/);
+  t.match(refusalOf([header, sealed(1, 1, Buffer.from([0, 1]))]), /truncated/);
+  t.match(refusalOf([header, sealed(1, 1, Buffer.from([0, 1, 0, 0, 0, 9, 0x61]))]), /truncated/);
   const row = (key: string) => Buffer.concat([Buffer.from([0, key.length, 0, 0, 0, 0]), Buffer.from(key)]);
-  t.match(refusalOf([header, sealed(1, 1, row("!identity"))]), /which is no key/);
+  t.match(refusalOf([header, sealed(1, 1, row("!identity"))]), /invalid key/);
   t.match(refusalOf([header, sealed(1, 1, Buffer.concat([row("b"), row("a")]))]), /out of order: a after b/);
   t.match(refusalOf([header, sealed(1, 1, row("b")), sealed(2, 1, row("b"))]), /out of order: b after b/);
-  await t.rejects(readBack(Buffer.from("folio snapshot 2\n...."), 50), { message: /of format 2, and this version/ });
-  await t.rejects(readBack(Buffer.from("something else entirely"), 50), { message: /no snapshot of Folio/ });
+  await t.rejects(readBack(Buffer.from("folio snapshot 2\n...."), 50), { message: /has format 2, but this version/ });
+  await t.rejects(readBack(Buffer.from("something else entirely"), 50), { message: /not a Folio snapshot/ });
 });
 
 t.test("chunks are made in order, and nothing follows the end", (t) => {

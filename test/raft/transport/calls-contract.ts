@@ -106,7 +106,7 @@ export function callsContract(t: Test, name: string, makeWorld: () => World): vo
     };
     const { kind, message } = await failure(world.calls.changeMembers(one.address, { kind: "remove", nodeId: 2 }, 200));
     t.equal(kind, "unanswered");
-    t.equal(message, `${one.address} did not answer within 200 ms`);
+    t.equal(message, `${one.address} did not respond within 200 ms`);
     answer({ outcome: "done", reason: "", leaderAddress: "", nodeId: 2 });
     await world.calls.describe(one.address, 10_000);
   });
@@ -119,6 +119,6 @@ export function callsContract(t: Test, name: string, makeWorld: () => World): vo
     await one.transport.stop();
     const { kind, message } = await asked;
     t.equal(kind, "unanswered");
-    t.match(message, /was lost before it answered/);
+    t.match(message, /disconnected before it responded/);
   });
 }

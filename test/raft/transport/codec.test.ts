@@ -75,7 +75,7 @@ t.test("a nested length that passes the end of its parent is malformed", async (
   t.throws(() => decodeFrame(append(0x08, 0x01, 0x00, 0x00), ENDS), /number 0/);
   t.throws(() => decodeFrame(append(0x08, 0x01, 0x0c), ENDS), /group/);
   t.throws(() => decodeFrame(append(0x88, 0x80, 0x80, 0x80, 0x10, 0x01), ENDS), /too large/);
-  t.throws(() => decodeFrame(append(0x32, 0x06, 0x08, 0x01, 0x10, 0x02, 0x1a, 0x02), ENDS), /passes the end/);
+  t.throws(() => decodeFrame(append(0x32, 0x06, 0x08, 0x01, 0x10, 0x02, 0x1a, 0x02), ENDS), /extends past the end/);
 });
 
 t.test("an entry of a kind that this version cannot store is malformed, not skipped", async (t) => {
@@ -87,8 +87,8 @@ t.test("an entry of a kind that this version cannot store is malformed, not skip
       clock: 0,
     }).finish();
   };
-  t.throws(() => decodeFrame(wire(9), ENDS), /kind 9/);
-  t.throws(() => decodeFrame(wire(0), ENDS), /kind 0/);
+  t.throws(() => decodeFrame(wire(9), ENDS), /unknown type 9/);
+  t.throws(() => decodeFrame(wire(0), ENDS), /unknown type 0/);
   t.throws(() => decodeFrame(wire(1, 0), ENDS), /no term/);
   t.equal(decodeFrame(wire(1), ENDS).messages.length, 1);
 });

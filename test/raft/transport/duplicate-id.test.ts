@@ -8,10 +8,12 @@ t.test("a duplicate node id is reported by both processes and by the peer they c
   const one = await world.start(1, new Witness());
   const twins = [await world.start(2, new Witness()), await world.start(2, new Witness(), { port: 0 })];
   for (const twin of twins) twin.transport.setPeers([{ id: 1, address: one.address }]);
-  const told = (notices: readonly string[]) => notices.filter((notice) => notice.includes("call themselves node 2"));
+  const told = (notices: readonly string[]) => notices.filter((notice) => notice.includes("are running as node 2"));
   await one.witness.until(() => [one, ...twins].every(({ notices }) => told(notices).length > 0));
-  t.match(told(one.notices), [/^two processes call themselves node 2, and take turns here: stop one/]);
-  for (const { notices } of twins) t.match(told(notices), [/take turns at node 1: stop one/]);
+  t.match(told(one.notices), [
+    /^two processes are running as node 2 and keep replacing each other's connection here: stop one/,
+  ]);
+  for (const { notices } of twins) t.match(told(notices), [/connection at node 1: stop one/]);
 });
 
 t.test("a node that restarts repeatedly isn't reported as a duplicate", async (t) => {
@@ -28,8 +30,8 @@ t.test("a node that restarts repeatedly isn't reported as a duplicate", async (t
 
 t.test("another store with a member's id is turned away, and the member keeps its stream", async (t) => {
   const world = worldOf(t);
-  const isTwin = (_peer: number, storeId: string) => storeId !== "member";
-  const one = await world.start(1, Object.assign(new Witness(), { isTwin }));
+  const isDuplicate = (_peer: number, storeId: string) => storeId !== "member";
+  const one = await world.start(1, Object.assign(new Witness(), { isDuplicate }));
   const member = await world.start(2, new Witness(), { storeId: "member" });
   member.transport.setPeers([{ id: 1, address: one.address }]);
   await one.witness.untilSaw("connected 2", 1);

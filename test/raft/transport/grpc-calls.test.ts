@@ -50,7 +50,7 @@ t.test("an invalid call is rejected with a clear message before it reaches the h
   const remove = { nodeId: 4, storeId: "s".repeat(400) };
   const cases: readonly (readonly [Uint8Array, RegExp])[] = [
     [Buffer.from([0x0a, 0x7f]), /cannot be read/],
-    [Buffer.alloc(0), /of a kind that this version does not know/],
+    [Buffer.alloc(0), /unknown type of membership change/],
     [WireRequest.encode({ change: { $case: "add", value: { ...add, storeId: "" } } }).finish(), /store_id/],
     [WireRequest.encode({ change: { $case: "add", value: { ...add, address: "" } } }).finish(), /address/],
     [WireRequest.encode({ change: { $case: "add", value: { ...add, address: "a".repeat(400) } } }).finish(), /address/],
@@ -77,7 +77,7 @@ t.test("pending membership changes are limited, and a completed one frees a slot
   const ask = () => world.calls.changeMembers(one.address, { kind: "remove", nodeId: 2 }, 30_000);
   const first = Array.from({ length: 16 }, ask);
   await one.witness.untilSaw("change remove", 16);
-  await t.rejects(ask(), { kind: "refused", message: /16 changes of membership are waiting already/ });
+  await t.rejects(ask(), { kind: "refused", message: /16 membership changes are already pending/ });
   answers[0]?.();
   await Promise.race(first);
   const next = ask();
@@ -90,7 +90,7 @@ t.test("a call that an older version doesn't implement counts as not executed", 
   const old = await server(undefined);
   t.teardown(old.stop);
   const asked = new PeerClient().changeMembers(old.address, { kind: "remove", nodeId: 2 }, 10_000);
-  await t.rejects(asked, { kind: "refused", message: new RegExp(`^${old.address} refused: `) });
+  await t.rejects(asked, { kind: "refused", message: new RegExp(`^${old.address} rejected the request: `) });
 });
 
 t.test("a reply that only a newer version can send is treated as unknown", async (t) => {
@@ -105,7 +105,7 @@ t.test("a reply that only a newer version can send is treated as unknown", async
   const newest = await server(Buffer.from(WireReply.encode({ ...reply, configuration }).finish()));
   t.teardown(newest.stop);
   const asked = new PeerClient().changeMembers(newest.address, { kind: "remove", nodeId: 2 }, 10_000);
-  await t.rejects(asked, { kind: "unanswered", message: /answered what this version cannot read/ });
+  await t.rejects(asked, { kind: "unanswered", message: /sent a response that this version cannot read/ });
 });
 
 t.test("a name that does not resolve is unreachable", async (t) => {

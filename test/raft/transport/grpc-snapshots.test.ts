@@ -72,8 +72,8 @@ t.test("a snapshot sender with an unexpected identity is ignored", async (t) => 
   const world = worldOf(t);
   const two = await world.start(2, new Witness());
   for (const [name, words] of [
-    [identify(3), /answers as node 3/],
-    [new Metadata(), /answers as node without a name/],
+    [identify(3), /identifies itself as node 3/],
+    [new Metadata(), /identifies itself as node \(no id\)/],
   ] as const) {
     const liar = await impersonate(name, (call) => call.write(encodeChunk(chunkOf(0, 100))));
     t.teardown(liar.stop);
@@ -108,7 +108,7 @@ t.test("a silent sender times out, before and after the first chunk", async (t) 
   const basket = new Basket();
   one.witness.onSnapshot = () => {};
   two.transport.fetchSnapshot(1, 5, basket);
-  t.match(await basket.untilEnded(), /nothing came for 150 ms/);
+  t.match(await basket.untilEnded(), /no data received for 150 ms/);
 
   const [source, later] = [new CountingSource({ chunks: 5 }), new Basket()];
   const next = source.next.bind(source);
@@ -117,7 +117,7 @@ t.test("a silent sender times out, before and after the first chunk", async (t) 
   };
   offers(one.witness, source);
   two.transport.fetchSnapshot(1, 5, later);
-  t.match(await later.untilEnded(), /nothing came for 150 ms/);
+  t.match(await later.untilEnded(), /no data received for 150 ms/);
   t.equal(later.count, 3);
   await source.untilClosed;
   t.equal(source.closed, 1);
@@ -170,7 +170,7 @@ t.test("a receiver that stalls too long is disconnected, and the source is close
   await source.untilClosed;
   t.equal(source.closed, 1);
   held.open();
-  t.match(await basket.untilEnded(), /the receiver took nothing for 150 ms/);
+  t.match(await basket.untilEnded(), /the receiver read nothing for 150 ms/);
 });
 
 t.test("each fetch uses the peer's current address", async (t) => {
@@ -179,7 +179,7 @@ t.test("each fetch uses the peer's current address", async (t) => {
   two.transport.setPeers([{ id: 3, address: "127.0.0.1:1" }]);
   const lost = new Basket();
   two.transport.fetchSnapshot(3, 5, lost);
-  t.match(await lost.untilEnded(), /^no snapshot from node 3: /);
+  t.match(await lost.untilEnded(), /^could not fetch a snapshot from node 3: /);
   const three = await world.start(3, new Witness());
   offers(three.witness, new CountingSource({ chunks: 5 }), new CountingSource({ chunks: 5 }));
   two.transport.setPeers([{ id: 3, address: `localhost:${three.transport.port}` }]);

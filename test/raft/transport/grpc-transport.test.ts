@@ -127,7 +127,7 @@ t.test("a caller with a missing or invalid identity is rejected with a status", 
   const { code, details } = await twin.ended;
   twin.hangUp();
   t.equal(code, status.INVALID_ARGUMENT);
-  t.match(details, /this node itself/);
+  t.match(details, /this node's own id/);
   t.strictSame(one.witness.log, []);
 });
 
@@ -172,7 +172,7 @@ t.test("a peer with an unexpected identity is rejected, and the operator is told
   three.transport.setPeers([{ id: 2, address: one.address }]);
   await one.witness.untilSaw("disconnected 3");
   t.strictSame(three.witness.log, []);
-  t.match(three.notices[0], /node 2 cannot be reached at .*answers as node 1/);
+  t.match(three.notices[0], /node 2 cannot be reached at .*identifies itself as node 1/);
 });
 
 t.test("a peer whose address changes is dialled at the new one", async (t) => {

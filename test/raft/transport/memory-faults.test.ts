@@ -84,12 +84,12 @@ t.test("cutting a link ends only the transfers over that link", async (t) => {
   world.network.cut(2, 1);
   t.strictSame([source.closed, basket.endings], [1, []], "not from within the call");
   world.run();
-  t.strictSame(basket.endings, ["no snapshot from node 1: the connection broke"]);
+  t.strictSame(basket.endings, ["could not fetch a snapshot from node 1: the connection was lost"]);
   t.strictSame([undisturbed.endings, other.closed, basket.count], [["whole"], 1, 4]);
   const again = new Basket();
   two.transport.fetchSnapshot(1, 5, again);
   world.run();
-  t.strictSame(again.endings, ["no snapshot from node 1: the connection broke"]);
+  t.strictSame(again.endings, ["could not fetch a snapshot from node 1: the connection was lost"]);
 });
 
 t.test("a lost step ends the transfer on both sides", async (t) => {
@@ -99,7 +99,7 @@ t.test("a lost step ends the transfer on both sides", async (t) => {
     world.run(() => basket.count === 7);
     world.loses = ({ kind, to }) => kind === "chunk" && to === direction;
     world.run();
-    t.strictSame(basket.endings, ["no snapshot from node 1: the connection broke"]);
+    t.strictSame(basket.endings, ["could not fetch a snapshot from node 1: the connection was lost"]);
     t.strictSame([basket.count, source.closed], [7, 1]);
   }
 });
@@ -112,7 +112,7 @@ t.test("a source that never responds times out after 10 s of simulated time", as
   one.witness.onSnapshot = (_from, _least, done) => done({ source });
   two.transport.fetchSnapshot(1, 5, basket);
   world.run();
-  t.strictSame(basket.endings, ["no snapshot from node 1: no chunk came for too long"]);
+  t.strictSame(basket.endings, ["could not fetch a snapshot from node 1: timed out waiting for the next chunk"]);
   t.strictSame([source.closed, world.nowMs], [1, 10_001]);
 });
 
@@ -198,5 +198,5 @@ t.test("the same delays and faults give the same run", async (t) => {
   };
   t.equal(course(), course());
   t.match(course(), /whole/);
-  t.match(course(), /broke/);
+  t.match(course(), /connection was lost/);
 });

@@ -81,7 +81,7 @@ t.test("two live nodes cannot have one id", async (t) => {
   const world = new MemoryWorld();
   t.teardown(() => world.end());
   await world.start(1, new Witness());
-  await t.rejects(world.network.transport(1).start(new Witness()), /node 1 is on the network already/);
+  await t.rejects(world.network.transport(1).start(new Witness()), /node 1 is already on the network/);
 });
 
 t.test("whatever the delays are, frames of a stream keep their order and connected comes first", async (t) => {

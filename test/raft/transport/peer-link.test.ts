@@ -97,7 +97,7 @@ for (const { code, times, notices } of [
       link.tick();
       await witness.untilSaw("connected 2");
       t.equal(two.calls.length, times + 1, "whatever stood against it is over");
-      t.strictSame(told, notices === 0 ? [] : [`warn: node 2 cannot be reached at ${two.address}; trying on`]);
+      t.strictSame(told, notices === 0 ? [] : [`warn: node 2 cannot be reached at ${two.address}; retrying`]);
     },
   );
 }

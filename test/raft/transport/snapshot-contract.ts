@@ -1,7 +1,7 @@
 import type { Test } from "tap";
 import type { NodeId } from "../../../src/raft/core/types.js";
 import { SNAPSHOTS_SERVED_MAX } from "../../../src/raft/transport/snapshot-limits.js";
-import type { SnapshotAnswer } from "../../../src/raft/transport/transport.js";
+import type { SnapshotResponse } from "../../../src/raft/transport/transport.js";
 import { Basket, CountingSource, gate, offers } from "./snapshot-ends.js";
 import type { World } from "./transport-contract.js";
 import { connect, forward, intact, type Site, Witness } from "./witness.js";
@@ -52,7 +52,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     const basket = new Basket();
     two.transport.fetchSnapshot(1, 5, basket);
     t.equal(basket.endings.length, 0, "never from within the call");
-    t.match(await basket.untilEnded(), /^no snapshot from node 1: .*this node is no member$/);
+    t.match(await basket.untilEnded(), /^could not fetch a snapshot from node 1: .*this node is no member$/);
   });
 
   check("a source that fails half-way ends the transfer, with its reason", async (t, start) => {
@@ -61,7 +61,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     const [source, basket] = [new CountingSource({ chunks: 20, failsAt: 7 }), new Basket()];
     offers(one.witness, source);
     two.transport.fetchSnapshot(1, 5, basket);
-    t.match(await basket.untilEnded(), /^no snapshot from node 1: .*the disk is gone$/);
+    t.match(await basket.untilEnded(), /^could not fetch a snapshot from node 1: .*the disk is gone$/);
     await source.untilClosed;
     t.strictSame([source.closed, basket.endings.length, basket.count <= 7], [1, 1, true]);
   });
@@ -72,10 +72,10 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     const [unknown, unasked, gone] = [new Basket(), new Basket(), new Basket()];
     two.transport.fetchSnapshot(9, 5, unknown);
     two.transport.fetchSnapshot(9, 5, unasked).cancel();
-    t.match(await unknown.untilEnded(), /^no snapshot from node 9: .*no peer/);
+    t.match(await unknown.untilEnded(), /^could not fetch a snapshot from node 9: .*not a peer/);
     await one.transport.stop();
     two.transport.fetchSnapshot(1, 5, gone);
-    t.match(await gone.untilEnded(), /^no snapshot from node 1: /);
+    t.match(await gone.untilEnded(), /^could not fetch a snapshot from node 1: /);
     t.strictSame(unasked.endings, []);
   });
 
@@ -100,7 +100,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
   check("a source that is handed over after the receiver cancelled is closed", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
-    let answer: (answer: SnapshotAnswer) => void = () => {};
+    let answer: (answer: SnapshotResponse) => void = () => {};
     one.witness.onSnapshot = (_from, _least, done) => {
       answer = done;
     };
@@ -129,7 +129,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     await basket.until(() => basket.count === 3);
     await one.transport.stop();
     t.equal(source.closed, 1, "when stop has resolved");
-    t.match(await basket.untilEnded(), /^no snapshot from node 1: /);
+    t.match(await basket.untilEnded(), /^could not fetch a snapshot from node 1: /);
     t.equal(basket.endings.length, 1);
   });
 
@@ -164,7 +164,10 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     const [refused, last] = [new Basket(), new Basket()];
     const asked = one.witness.count("snapshot 2 5");
     two.transport.fetchSnapshot(1, 5, refused);
-    t.match(await refused.untilEnded(), /^no snapshot from node 1: .*\d+ snapshots are being sent already$/);
+    t.match(
+      await refused.untilEnded(),
+      /^could not fetch a snapshot from node 1: .*\d+ snapshots are already being sent$/,
+    );
     t.equal(one.witness.count("snapshot 2 5"), asked, "the host is not even asked");
     fetches.at(-1)?.cancel();
     await Promise.any(sources.map((source) => source.untilClosed));

@@ -5,7 +5,7 @@ import type {
   Description,
   Forward,
   PeerMessage,
-  SnapshotAnswer,
+  SnapshotResponse,
   Transport,
   TransportEvents,
 } from "../../../src/raft/transport/transport.js";
@@ -30,7 +30,7 @@ export class Witness implements TransportEvents {
     done({ outcome: "refused", reason: "nobody leads", leaderAddress: "", nodeId: 0 });
   description: Description = { nodeId: 1, storeId: "", clusterId: "", empty: true, version: "test", level: 1 };
 
-  readonly snapshotRequested = (from: NodeId, least: number, done: (answer: SnapshotAnswer) => void): void => {
+  readonly snapshotRequested = (from: NodeId, least: number, done: (answer: SnapshotResponse) => void): void => {
     this.#happened(`snapshot ${from} ${least}`);
     this.onSnapshot(from, least, done);
   };

@@ -90,7 +90,7 @@ export class SimulatedArchive {
     });
     this.#processes.set(node.id, { archiver, state });
     return {
-      foundingObjection: () => archiver.foundingObjection(),
+      bootstrapVeto: () => archiver.bootstrapVeto(),
       start: (replica: Replica) => {
         archiver.start(this.#withDraining(node, replica));
         world.awaited(drainMicrotasks());

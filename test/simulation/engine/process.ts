@@ -1,5 +1,5 @@
 import { mountMachines } from "../../../src/node/state-machines.js";
-import type { BegunMemberChange, ReplicaObserver } from "../../../src/raft/replica/ports.js";
+import type { ReplicaObserver, StartedMemberChange } from "../../../src/raft/replica/ports.js";
 
 import { Replica } from "../../../src/raft/replica/replica.js";
 import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
@@ -171,8 +171,8 @@ function newReplica(
       timers: time,
       randomness: { uint32: () => nodeRandom.uint32(), id: () => nodeRandom.id() },
       observer: observerOf(world, node),
-      memberChangeBegun: (change) => watchMemberChange(world, node, change),
-      foundingObjection: () => archiver?.foundingObjection() ?? "",
+      memberChangeStarted: (change) => watchMemberChange(world, node, change),
+      bootstrapVeto: () => archiver?.bootstrapVeto() ?? "",
       fatal: (failure) => node.thrown(failure),
     },
   );
@@ -191,7 +191,7 @@ function sweepLater(world: World, node: ProcessOwner, machine: SequenceMachine):
 }
 
 /** The leader may only expire learners that joined later. */
-function watchMemberChange(world: World, { name, core }: ProcessOwner, { action, nodeId }: BegunMemberChange): void {
+function watchMemberChange(world: World, { name, core }: ProcessOwner, { action, nodeId }: StartedMemberChange): void {
   world.trace?.note(name, `begins to ${action} n${nodeId}`);
   if (action !== "expire" || core === undefined) return;
   const { members } = core.state.log.configurationAt(core.lastIndex - 1);
@@ -219,7 +219,7 @@ function observerOf(world: World, node: ProcessOwner): ReplicaObserver {
         world.report("leader append-only", `leader ${name} truncated its log`);
       }
       if (transition.kind === "transferEnded") node.handoverCount++;
-      if (transition.kind === "roleChanged" && transition.why === "leadership was handed over") node.handoverCount++;
+      if (transition.kind === "roleChanged" && transition.why === "leadership transfer") node.handoverCount++;
       if (transition.kind === "roleChanged" && transition.role === "preCandidate") node.preVoteCount++;
       trace?.note(name, `* ${describeTransition(transition)}`);
     },
@@ -232,7 +232,7 @@ function observerOf(world: World, node: ProcessOwner): ReplicaObserver {
     },
     checkpointWritten: () => trace?.note(name, `disk: checkpoint at ${node.checkpointIndex}`),
     logCut: ({ baseIndex, entries }) => trace?.note(name, `disk: log cut at ${baseIndex}, ${entries} entries gone`),
-    snapshotMoved: ({ direction, peer, index, bytes, failure }) => {
+    snapshotTransferred: ({ direction, peer, index, bytes, failure }) => {
       trace?.note(name, `snapshot at ${index} ${direction}, n${peer}, ${bytes} bytes: ${failure ?? "done"}`);
     },
     stateDiverged: ({ peer, index, what }) => {

@@ -23,10 +23,10 @@ export function checkRecovery(world: World, node: WorldNode, recovery: LogRecove
 export function watchLog(world: World, node: WorldNode, log: LogStore): void {
   const { durable } = node;
   world.stores.opened(log.storeId, durable);
-  const found = log.found.bind(log);
-  log.found = (configuration, done) => {
+  const bootstrap = log.bootstrap.bind(log);
+  log.bootstrap = (configuration, done) => {
     world.committed.founded(configuration);
-    found(configuration, done);
+    bootstrap(configuration, done);
   };
   const write = log.write.bind(log);
   log.write = (change, done) => {

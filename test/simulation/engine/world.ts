@@ -119,7 +119,7 @@ export interface FaultyNodeWatch {
 /** The archive that the nodes share. */
 export interface WorldArchive {
   /** Creates the archiver of a node's new process. */
-  open(node: WorldNode, state: StateStore): { foundingObjection(): string; start(replica: Replica): void };
+  open(node: WorldNode, state: StateStore): { bootstrapVeto(): string; start(replica: Replica): void };
 }
 
 /** A run as nodes, faults and operations see it. */

@@ -8,7 +8,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/core/membership.js",
-        find: 'if (state.commitIndex < role.openingIndex)\n        return refused("termNotOpen");',
+        find: 'if (state.commitIndex < role.openingIndex)\n        return reject("termNotOpen");',
         replace: "",
       },
     ],
@@ -19,7 +19,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/core/membership.js",
-        find: 'if (role.changeIndex !== undefined)\n        return refused("changeUnderway");',
+        find: 'if (role.changeIndex !== undefined)\n        return reject("changeUnderway");',
         replace: "",
       },
     ],
@@ -95,7 +95,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
       },
       {
         file: "src/raft/replica/snapshots/snapshots.js",
-        find: 'invariant(index === position.index && term === position.term, "a snapshot holds the state that its header names");',
+        find: 'invariant(index === position.index && term === position.term, "a snapshot\'s applied position must match its header");',
         replace: "",
       },
     ],
@@ -140,8 +140,8 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/replica/membership/identities.js",
-        find: "if (naming !== undefined && isMemberStore(naming, this.#options.self))",
-        replace: "if (naming !== undefined)",
+        find: "if (candidate !== undefined && isMemberStore(candidate, this.#options.self))",
+        replace: "if (candidate !== undefined)",
       },
       {
         file: "src/raft/replica/membership/identities.js",
@@ -189,8 +189,8 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/replica/storage/log.js",
-        find: "cutIfDue(core, checkpointIndex, now, pins) {",
-        replace: "cutIfDue(core, checkpointIndex, now, pins) {\n        checkpointIndex = core.applicableIndex;",
+        find: "compactIfDue(core, checkpointIndex, now, pins) {",
+        replace: "compactIfDue(core, checkpointIndex, now, pins) {\n        checkpointIndex = core.applicableIndex;",
       },
     ],
   },
@@ -200,7 +200,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/replica/snapshots/snapshots.js",
-        find: "this.#awaited = { snapshot, done };",
+        find: "this.#pendingInstall = { snapshot, done };",
         replace: "this.#adopt({ snapshot, done });",
       },
     ],

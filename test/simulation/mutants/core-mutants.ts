@@ -59,7 +59,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/core/raft.js",
-        find: "if (isStillTrue(state, message))\n                state.effects.send.push(message);",
+        find: "if (isStillValid(state, message))\n                state.effects.send.push(message);",
         replace: "state.effects.send.push({ ...message, term: state.term });",
       },
     ],
@@ -178,7 +178,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   {
     bug: "15b",
     name: "a node with a higher term is not told of: it never follows again",
-    patches: [{ file: "src/raft/core/raft.js", find: "this.#answerStale(message);", replace: "" }],
+    patches: [{ file: "src/raft/core/raft.js", find: "this.#replyToStale(message);", replace: "" }],
   },
   {
     bug: "16a",
@@ -198,7 +198,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
       },
       {
         file: "src/raft/core/raft.js",
-        find: "!message.leadershipTransfer && trustsItsLeader(state)",
+        find: "!message.leadershipTransfer && hasLiveLeader(state)",
         replace: "false",
       },
     ],

@@ -1,6 +1,6 @@
 import type { Logger } from "pino";
 import type { LogIndex, Transition } from "../../../raft/core/types.js";
-import type { ReplicaObserver, SnapshotMoved, StateDivergence } from "../../../raft/replica/ports.js";
+import type { ReplicaObserver, SnapshotTransferred, StateDivergence } from "../../../raft/replica/ports.js";
 import type { ReplicaMetrics } from "./replica.js";
 
 /** Counts what the replica reports and logs what an operator should read. */
@@ -40,8 +40,8 @@ export class ReplicaTelemetry implements ReplicaObserver {
     this.#logger.debug({ cut }, "log cut");
   }
 
-  snapshotMoved(moved: SnapshotMoved): void {
-    this.#metrics.snapshotMoved(moved);
+  snapshotTransferred(moved: SnapshotTransferred): void {
+    this.#metrics.snapshotTransferred(moved);
     const { direction, peer, index, failure } = moved;
     const whose = peer === undefined ? "for a backup" : `${direction === "sent" ? "to" : "from"} node ${peer}`;
     if (failure === undefined) this.#logger.info({ moved }, `snapshot of entry ${index} ${whose} ${direction}`);

@@ -1,6 +1,6 @@
 import { Counter, Histogram, type Registry } from "prom-client";
 import type { Transition } from "../../../raft/core/types.js";
-import type { SnapshotMoved, StateDivergence } from "../../../raft/replica/ports.js";
+import type { SnapshotTransferred, StateDivergence } from "../../../raft/replica/ports.js";
 
 const COUNT_BUCKETS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024];
 const WRITE_BUCKETS_SECONDS = [0.0005, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1, 2];
@@ -12,7 +12,7 @@ const TRANSITIONS: readonly Transition["kind"][] = [
   "truncated",
   "transferEnded",
 ];
-const DIRECTIONS: readonly SnapshotMoved["direction"][] = ["sent", "fetched"];
+const DIRECTIONS: readonly SnapshotTransferred["direction"][] = ["sent", "fetched"];
 
 /** Metrics of the replica and its storage. Means come from the histograms' _sum and _count. */
 export class ReplicaMetrics {
@@ -139,7 +139,7 @@ export class ReplicaMetrics {
     this.#entriesCut.inc(cut.entries);
   }
 
-  snapshotMoved({ direction, bytes, failure }: SnapshotMoved): void {
+  snapshotTransferred({ direction, bytes, failure }: SnapshotTransferred): void {
     this.#snapshots.labels(direction, failure === undefined ? "done" : "failed").inc();
     this.#snapshotBytes.labels(direction).inc(bytes);
   }

@@ -20,7 +20,7 @@ export interface Difference {
 }
 
 /** The voters at the newest applied entry, and this node's part among them. */
-export interface Jury {
+export interface Electorate {
   readonly self: NodeId;
   readonly copiedIndex: LogIndex;
   readonly voters: readonly NodeId[];
@@ -34,7 +34,7 @@ export interface Verdict {
   readonly undecided: readonly Difference[];
 }
 
-interface Witness {
+interface PeerDigests {
   /** Reports for entries that this node hasn't reached. */
   readonly ahead: Map<LogIndex, Report>;
   /** The highest report that equals this node's digest. */
@@ -61,7 +61,7 @@ export interface SavedComparison extends Confirmation {
 /** Compares one kind of digest with the peers', and decides who is right (README.md in this folder). */
 export class Comparison {
   readonly #options: ComparisonOptions;
-  readonly #witnesses = new Map<NodeId, Witness>();
+  readonly #peers = new Map<NodeId, PeerDigests>();
   /** The index of this node's newest digest. */
   #newest: LogIndex = 0;
   #confirmedIndex: LogIndex;
@@ -73,7 +73,7 @@ export class Comparison {
     this.#confirmedIndex = saved.confirmedIndex;
     this.#ruling = saved.ruling;
     this.#highestRuling = saved.ruling;
-    for (const { peer, index } of saved.undecided) this.#witness(peer).differs = { index, newest: undefined };
+    for (const { peer, index } of saved.undecided) this.#digestsFor(peer).differs = { index, newest: undefined };
   }
 
   get confirmation(): Confirmation {
@@ -84,7 +84,7 @@ export class Comparison {
   taken(index: LogIndex): boolean {
     this.#newest = index;
     let wasAwaited = false;
-    for (const [peer, { ahead }] of this.#witnesses) {
+    for (const [peer, { ahead }] of this.#peers) {
       const report = ahead.get(index);
       if (report === undefined) continue;
       ahead.delete(index);
@@ -96,85 +96,86 @@ export class Comparison {
 
   heard(peer: NodeId, report: Report): void {
     const { digestAt, reportsKept, isCumulative, found } = this.#options;
-    const witness = this.#witness(peer);
+    const digests = this.#digestsFor(peer);
     const { index } = report;
     this.#highestRuling = Math.max(this.#highestRuling, report.ruling);
     if (index > this.#newest) {
-      setBounded(witness.ahead, index, report, reportsKept);
+      setBounded(digests.ahead, index, report, reportsKept);
       return;
     }
     const own = digestAt(index);
-    if (own === report.hash) this.#agreed(witness, report);
+    if (own === report.hash) this.#agreed(digests, report);
     else if (own !== undefined) {
-      const before = witness.differs;
-      witness.differs = { index: isCumulative ? Math.min(index, before?.index ?? index) : index, newest: report };
+      const before = digests.differs;
+      digests.differs = { index: isCumulative ? Math.min(index, before?.index ?? index) : index, newest: report };
       if (before === undefined) found({ peer, index });
     }
   }
 
-  #agreed(witness: Witness, report: Report): void {
-    if (report.index >= (witness.agreed?.index ?? 0)) witness.agreed = report;
+  #agreed(digests: PeerDigests, report: Report): void {
+    if (report.index >= (digests.agreed?.index ?? 0)) digests.agreed = report;
     // The peer's state was replaced, or the rows that differed were overwritten.
-    if (witness.differs !== undefined && report.index >= witness.differs.index) witness.differs = undefined;
+    if (digests.differs !== undefined && report.index >= digests.differs.index) digests.differs = undefined;
     // What is confirmed for the peer is confirmed for every equal state.
     this.#confirmedIndex = Math.max(this.#confirmedIndex, Math.min(report.index, report.confirmedIndex));
     if (report.index >= report.confirmedIndex) this.#ruling = Math.max(this.#ruling, report.ruling);
   }
 
-  #witness(peer: NodeId): Witness {
-    const witness = this.#witnesses.get(peer) ?? { ahead: new Map(), agreed: undefined, differs: undefined };
-    this.#witnesses.set(peer, witness);
-    return witness;
+  #digestsFor(peer: NodeId): PeerDigests {
+    const digests = this.#peers.get(peer) ?? { ahead: new Map(), agreed: undefined, differs: undefined };
+    this.#peers.set(peer, digests);
+    return digests;
   }
 
   /** Forgets former members. */
   retain(members: readonly NodeId[]): void {
-    for (const peer of this.#witnesses.keys()) if (!members.includes(peer)) this.#witnesses.delete(peer);
+    for (const peer of this.#peers.keys()) if (!members.includes(peer)) this.#peers.delete(peer);
   }
 
   /** The highest index at which a majority agrees with this node, counting voters that applied `first` and later entries themselves. */
-  agreedByMajority(jury: Jury, first: LogIndex): LogIndex {
-    const agreements = jury.voters.map((voter) => this.#agreement(jury, voter));
+  agreedByMajority(electorate: Electorate, first: LogIndex): LogIndex {
+    const agreements = electorate.voters.map((voter) => this.#agreement(electorate, voter));
     return majorityReached(agreements.map(({ index, copiedIndex }) => (copiedIndex < first ? index : 0)));
   }
 
-  #agreement({ self, copiedIndex }: Jury, voter: NodeId): Pick<Report, "index" | "copiedIndex"> {
+  #agreement({ self, copiedIndex }: Electorate, voter: NodeId): Pick<Report, "index" | "copiedIndex"> {
     if (voter === self) return { index: this.#newest, copiedIndex };
-    return this.#witnesses.get(voter)?.agreed ?? { index: 0, copiedIndex: 0 };
+    return this.#peers.get(voter)?.agreed ?? { index: 0, copiedIndex: 0 };
   }
 
   /** Confirms what the voters agree on, and decides the differences. */
-  judge(jury: Jury): Verdict {
+  judge(electorate: Electorate): Verdict {
     const [lost, undecided]: [Difference[], Difference[]] = [[], []];
-    const voters = jury.voters.filter((voter) => !jury.out.has(voter));
+    const voters = electorate.voters.filter((voter) => !electorate.out.has(voter));
     if (voters.length === 0) return { lost, undecided };
-    const byMajority = this.agreedByMajority(jury, this.#confirmedIndex + 1);
+    const byMajority = this.agreedByMajority(electorate, this.#confirmedIndex + 1);
     // Copies count once they all agree, because no voter is left that could contradict them.
-    const byAll = Math.min(...voters.map((voter) => this.#agreement(jury, voter).index));
+    const byAll = Math.min(...voters.map((voter) => this.#agreement(electorate, voter).index));
     this.#confirmedIndex = Math.max(this.#confirmedIndex, byMajority, byAll);
     for (const peer of voters) {
-      const { index, newest } = this.#witnesses.get(peer)?.differs ?? {};
+      const { index, newest } = this.#peers.get(peer)?.differs ?? {};
       if (index === undefined) continue;
       // A confirmed state beats one that isn't. Two can only be confirmed if an operator trusted both: the later ruling wins.
       const own = this.#confirmedIndex >= index ? this.#ruling : -1;
       const theirs = newest !== undefined && newest.confirmedIndex >= index ? newest.ruling : -1;
-      if (theirs > own || this.#isSharedByMajority(jury, newest, { onlyOld: own >= 0 })) lost.push({ peer, index });
+      if (theirs > own || this.#isSharedByMajority(electorate, newest, { onlyOld: own >= 0 }))
+        lost.push({ peer, index });
       else if (theirs === own && byMajority < index) undecided.push({ peer, index });
     }
     return { lost, undecided };
   }
 
   /** Older versions don't say what is confirmed, so their digests are counted here. They even outvote a ruling. */
-  #isSharedByMajority({ voters }: Jury, report: Report | undefined, { onlyOld }: { onlyOld: boolean }): boolean {
+  #isSharedByMajority({ voters }: Electorate, report: Report | undefined, { onlyOld }: { onlyOld: boolean }): boolean {
     const sharing = voters.filter((voter) => {
-      const other = this.#witnesses.get(voter)?.differs?.newest;
+      const other = this.#peers.get(voter)?.differs?.newest;
       if (onlyOld && other?.isOld !== true) return false;
       return other?.copiedIndex === 0 && other.index === report?.index && other.hash === report.hash;
     });
     return 2 * sharing.length > voters.length;
   }
 
-  /** An operator declares this node's digests right. */
+  /** An operator marks this node's digests as trusted. */
   trust(): void {
     this.#confirmedIndex = this.#newest;
     this.#ruling = Math.max(this.#ruling, this.#highestRuling) + 1;

@@ -32,7 +32,7 @@ export class SkewGuard {
     this.#clocks = new ClockOffsets({ windowMs: options.windowMs });
   }
 
-  /** @param peerWall the peer's wall clock as its frame carried it */
+  /** @param peerWall the wall clock in the peer's frame */
   heard(peer: NodeId, now: number, peerWall: number): void {
     this.#clocks.sample(peer, now, peerWall);
   }
@@ -42,8 +42,8 @@ export class SkewGuard {
    * future is permanent. A new term or a jump of the local clock triggers a check at once.
    */
   forbidsStamp(core: RaftCore, at: Moment): boolean {
-    const leapMs = Math.abs(at.wall - at.now - this.#watchedWallMs);
-    if (core.term !== this.#watchedTerm || leapMs > this.#options.skewMaxMs / 4) this.watch(core, at);
+    const jumpMs = Math.abs(at.wall - at.now - this.#watchedWallMs);
+    if (core.term !== this.#watchedTerm || jumpMs > this.#options.skewMaxMs / 4) this.watch(core, at);
     return this.#isSkewed;
   }
 
@@ -58,8 +58,8 @@ export class SkewGuard {
     if (isSkewed !== this.#isSkewed) {
       this.#isSkewed = isSkewed;
       const text = isSkewed
-        ? "This leader's clock strays from the cluster's"
-        : "This node leads with a steady clock or not at all";
+        ? "The leader's clock is too far from the other voters' clocks"
+        : "This node's clock is back in sync, or it is no longer the leader";
       this.#options.observer.notice(isSkewed ? "error" : "info", `${text}.`, { offsetMs: Math.round(offsetMs) });
     }
     if (!isSkewed) return;
@@ -71,9 +71,9 @@ export class SkewGuard {
     // failed to take over.
     const attemptsOf = (voter: NodeId) => this.#attempts.get(voter) ?? 0;
     const matchOf = (voter: NodeId) => core.matchIndexOf(voter) ?? 0;
-    const steadier = steady.sort((a, b) => attemptsOf(a) - attemptsOf(b) || matchOf(b) - matchOf(a))[0];
-    if (steadier === undefined || !core.transferLeadership(steadier, at.now)) return;
-    this.#attempts.set(steadier, attemptsOf(steadier) + 1);
+    const successor = steady.sort((a, b) => attemptsOf(a) - attemptsOf(b) || matchOf(b) - matchOf(a))[0];
+    if (successor === undefined || !core.transferLeadership(successor, at.now)) return;
+    this.#attempts.set(successor, attemptsOf(successor) + 1);
   }
 }
 
@@ -112,7 +112,7 @@ export class ClockOffsets {
     const offsetMs = peerWall - now;
     const samples = this.#samples.get(peer) ?? [];
     const newest = samples.at(-1);
-    // One sample per sixteenth of the window is enough; the best of it stays.
+    // One sample per sixteenth of the window is enough, so keep the highest.
     if (newest !== undefined && now - newest.at < this.#windowMs / SAMPLES_PER_PEER_MAX) {
       if (offsetMs > newest.offsetMs) samples[samples.length - 1] = { at: newest.at, offsetMs };
     } else {
@@ -122,7 +122,7 @@ export class ClockOffsets {
     this.#samples.set(peer, samples);
   }
 
-  /** The peer's wall clock minus ours, in ms; undefined when the peer was not heard lately. */
+  /** The peer's wall clock minus ours, in ms; undefined without a recent sample. */
   offsetOf(peer: NodeId, { now, wall }: Moment): number | undefined {
     const recent = (this.#samples.get(peer) ?? []).filter((sample) => now - sample.at <= this.#windowMs);
     if (recent.length === 0) return undefined;
@@ -130,8 +130,8 @@ export class ClockOffsets {
   }
 
   /**
-   * The median of the voters' clocks minus ours, in ms, our own (0) included; 0 while fewer than a
-   * majority of them are heard, since then nothing can be said.
+   * The median offset of the voters' clocks from ours in ms, counting ours as 0. Returns 0 without recent samples from
+   * a majority.
    */
   medianOffset(self: NodeId, voters: readonly NodeId[], at: Moment): number {
     const offsets: number[] = [];
@@ -185,8 +185,8 @@ export class ClockAhead {
     if (aheadMs <= this.#toleranceMs) return "";
     const far = aheadMs >= 2 * DAY_MS ? `${Math.round(aheadMs / DAY_MS)} days` : `${Math.round(aheadMs / 1000)} s`;
     return (
-      `The cluster's clock is ${far} ahead of this node's, and numbers are dated by it. ` +
-      "Set the clocks of all nodes right, then the cluster's: `folio clock set-back`."
+      `The cluster's clock is ${far} ahead of this node's, so new numbers get future dates. ` +
+      "Correct the clocks on all nodes, then run `folio clock set-back`."
     );
   }
 
@@ -196,15 +196,15 @@ export class ClockAhead {
     if (this.#isReported === (warning !== "")) return;
     this.#isReported = warning !== "";
     if (this.#isReported) this.#options.observer.notice("warn", warning);
-    else this.#options.observer.notice("info", "The cluster's clock is not ahead of this node's any more.");
+    else this.#options.observer.notice("info", "The cluster's clock is no longer ahead of this node's.");
   }
 }
 
 interface DiskGuardOptions {
   readonly peers: PeerStatuses;
   readonly observer: ReplicaObserver;
-  /** How long others may be ahead of this node's own disk. */
-  readonly patienceMs: number;
+  /** How long the commit index may stay ahead of this node's durable index. */
+  readonly maxLagMs: number;
 }
 
 /**
@@ -215,7 +215,7 @@ export class DiskGuard {
   readonly #options: DiskGuardOptions;
   /** The write that followers have overtaken: the local durable index, and since when in monotonic ms. */
   #overtaken: { readonly durableIndex: LogIndex; since: number } | undefined;
-  /** Hand-overs begun since another node led. After a failed one, the next voter gets a turn. */
+  /** Transfers started since another node led. After a failed one, the next voter is tried. */
   #attempts = 0;
 
   constructor(options: DiskGuardOptions) {
@@ -232,7 +232,7 @@ export class DiskGuard {
     }
     if (this.#overtaken?.durableIndex !== durableIndex) this.#overtaken = { durableIndex, since: now };
     const behindMs = now - this.#overtaken.since;
-    if (behindMs < this.#options.patienceMs) return;
+    if (behindMs < this.#options.maxLagMs) return;
     const ahead = this.#options.peers
       .successors(core)
       .filter((voter) => (core.matchIndexOf(voter) ?? 0) >= commitIndex);
@@ -240,7 +240,7 @@ export class DiskGuard {
     if (successor === undefined || !core.transferLeadership(successor, now)) return;
     this.#attempts++;
     this.#overtaken.since = now;
-    const text = "This leader's disk is behind those of a majority: it hands over.";
+    const text = "Transferring leadership because this node's disk is slower than the majority's.";
     this.#options.observer.notice("warn", text, { behindMs: Math.round(behindMs), successor });
   }
 }
@@ -286,7 +286,7 @@ export class Abstention {
 
 const STALLED = `The node's disk has not finished a write for more than ${LIMITS.diskStallMs / 1000} s.`;
 
-/** Notices a log write that neither ends nor fails. The node still answers heartbeats then, but applies nothing. */
+/** Detects a log write that hangs. The node still replies to heartbeats then, but applies nothing. */
 export class DiskStall {
   readonly #observer: Pick<ReplicaObserver, "notice">;
   readonly #gate: Gate;
@@ -307,7 +307,7 @@ export class DiskStall {
     this.#isStalled = isStalled;
     // The others would execute a command, and this node could not say with what result.
     this.#gate.set("disk", isStalled ? { scope: "writes", reason: STALLED } : undefined);
-    if (isStalled) this.#observer.notice("warn", `${STALLED} The node is not ready until it does.`);
-    else this.#observer.notice("info", "The node's disk writes again.");
+    if (isStalled) this.#observer.notice("warn", `${STALLED} The node is not ready until the write completes.`);
+    else this.#observer.notice("info", "The node's disk is responding again.");
   }
 }

@@ -8,7 +8,7 @@ import type { Membership } from "../membership/membership.js";
 import { LIMITS } from "../options.js";
 import type { AppliedEntry, ApplyObserver } from "../storage/applier.js";
 import { Abstention, ClockAhead, DiskGuard, DiskStall, SkewGuard } from "./guards.js";
-import { nonMemberView, type ReplicaView, type SelfReport, statusOf, viewOf } from "./report.js";
+import { buildStatus, buildView, nonMemberView, type ReplicaView, type SelfReport } from "./report.js";
 import { RowsDigest } from "./rows-digest.js";
 import { StateCheck } from "./state-check.js";
 
@@ -21,7 +21,7 @@ export interface Progress {
   readonly isFetching: boolean;
 }
 
-/** Judges this node's state, clock and disk, and exchanges status messages with the peers. */
+/** Monitors this node's state, clock and disk, and exchanges status messages with the peers. */
 export class Health implements ApplyObserver {
   isUnsaved = false;
   readonly #context: ReplicaContext;
@@ -47,7 +47,7 @@ export class Health implements ApplyObserver {
     this.#rows = new RowsDigest(context, (digest) => this.#check.rowsHashed(digest));
     this.#skew = new SkewGuard({ nodeId, skewMaxMs, windowMs: 8 * electionTimeoutMs, observer });
     this.#clockAhead = new ClockAhead({ skewMaxMs, stampedAt: () => context.replicated.time, clock, observer });
-    this.#slowDisk = new DiskGuard({ peers, observer, patienceMs: 2 * electionTimeoutMs });
+    this.#slowDisk = new DiskGuard({ peers, observer, maxLagMs: 2 * electionTimeoutMs });
     this.#stalledDisk = new DiskStall(observer, context.gate);
     this.#abstention = new Abstention(peers, electionTimeoutMs);
   }
@@ -78,7 +78,7 @@ export class Health implements ApplyObserver {
     this.#check.commandFailed(index);
   }
 
-  /** Declares this node's state right. Returns why that is refused; undefined if it was done. */
+  /** Marks this node's state as trusted. Returns why that was rejected; undefined on success. */
   trust(): string | undefined {
     return this.#check.trust();
   }
@@ -103,7 +103,7 @@ export class Health implements ApplyObserver {
     if (lost !== undefined) this.#context.lifecycle.fail(lost);
   }
 
-  /** Keeps a node that is out from leading. Called in every turn, before the core ticks. */
+  /** Keeps a node with a divergent state from leading. Called in every turn, before the core ticks. */
   restrain(core: RaftCore, now: number): void {
     this.#abstention.watch(core, this.#check.isOut, now);
   }
@@ -127,7 +127,7 @@ export class Health implements ApplyObserver {
     this.report(core, now, progress);
   }
 
-  /** Entries were applied lately, so the peers' digests must be compared soon. */
+  /** Entries were applied recently, so the peers' digests must be compared soon. */
   isBusy(now: number): boolean {
     return now < this.#busyUntil;
   }
@@ -147,7 +147,7 @@ export class Health implements ApplyObserver {
 
   /** A peer that reconnects gets the status at once, to learn what it had acknowledged. */
   sendStatus(peers: readonly NodeId[], core: RaftCore, progress: Progress): void {
-    const status = statusOf(core, this.#selfReport(progress), this.#check.reported);
+    const status = buildStatus(core, this.#selfReport(progress), this.#check.reported);
     for (const peer of peers) this.#context.ports.transport.send(peer, [status]);
   }
 
@@ -155,46 +155,47 @@ export class Health implements ApplyObserver {
     const membership = this.#membership;
     const timeAheadMs = this.#clockAhead.aheadMs;
     const warning = this.#clockAhead.warning || membership.warning;
-    const self = { ...this.#selfReport(progress), level: membership.level.inForce, timeAheadMs, warning };
-    return membership.core === undefined ? nonMemberView(self) : viewOf(membership.core, self, membership);
+    const self = { ...this.#selfReport(progress), level: membership.level.current, timeAheadMs, warning };
+    return membership.core === undefined ? nonMemberView(self) : buildView(membership.core, self, membership);
   }
 
   #selfReport(progress: Progress): SelfReport {
     const { nodeId, restAddress, grpcAddress } = this.#context.options;
     const appliedIndex = this.#context.replicated.applied.index;
-    return { nodeId, restAddress, grpcAddress, appliedIndex, reason: this.#reasonUnready(progress) };
+    return { nodeId, restAddress, grpcAddress, appliedIndex, reason: this.#unreadyReason(progress) };
   }
 
-  #reasonUnready({ isFetching, hasSession }: Progress): string {
+  #unreadyReason({ isFetching, hasSession }: Progress): string {
     const { lifecycle, gate, options } = this.#context;
     if (!lifecycle.isServing) return STOPPING;
     const { core, reason } = this.#membership;
     if (reason !== "" || core === undefined) return reason;
     if (gate.rejection !== "") return gate.rejection;
-    if (core.leader === undefined && !isHandover(core)) return this.#reasonLeaderless();
+    if (core.leader === undefined && !isHandover(core)) return this.#noLeaderReason();
     // A voter would start an election, but a learner keeps naming its last leader.
-    if (!core.hasQuorum && !isVoter(core.configuration, core.id)) return "The leader has not been heard for a while.";
-    if (isFetching) return "The node is too far behind, and fetches a snapshot.";
-    if (!hasSession) return this.#reasonUnregistered(core);
+    if (!core.hasQuorum && !isVoter(core.configuration, core.id))
+      return "The node has not heard from the leader recently.";
+    if (isFetching) return "The node is too far behind and is fetching a snapshot.";
+    if (!hasSession) return this.#noSessionReason(core);
     const lacksVote = options.awaitsVote === true && !isVoter(core.configuration, core.id);
     return lacksVote ? "The node has caught up, and is waiting to become a voter." : "";
   }
 
   /** The node's session only opens once it has applied all the entries it missed. */
-  #reasonUnregistered({ commitIndex }: RaftCore): string {
+  #noSessionReason({ commitIndex }: RaftCore): string {
     const applied = this.#context.replicated.applied.index;
     if (applied === commitIndex) return "The node has not registered its session yet.";
-    return `The node applies what it missed: it is at entry ${applied} of ${commitIndex}.`;
+    return `The node is catching up: it has applied entry ${applied} of ${commitIndex}.`;
   }
 
   /** A node that was removed while it was down never hears from a leader again. */
-  #reasonLeaderless(): string {
+  #noLeaderReason(): string {
     const { peersWithoutThisStore, rejoinAdvice } = this.#membership;
     if (peersWithoutThisStore.length === 0) return "No leader is known.";
     const peers = peersWithoutThisStore.map((peer) => `node ${peer}`).join(" and ");
     return (
-      `No leader is known, and the membership that ${peers} uses does not have this node: it was removed while it ` +
-      `was away. ${rejoinAdvice}`
+      "No leader is known, and this node is not in the configuration of " +
+      `${peers}: it was removed while it was offline. ${rejoinAdvice}`
     );
   }
 
@@ -218,14 +219,14 @@ function isHandover({ state }: RaftCore): boolean {
  */
 function lostEntries(from: NodeId, status: PeerStatus, core: RaftCore): StorageFailure | undefined {
   if (status.role !== "leader" || core.term > status.term) return undefined;
-  // A snapshot takes the place of the log right now: it holds what was acknowledged.
+  // A snapshot is replacing the log right now, and it includes the acknowledged entries.
   if (core.baseIndex > core.durableIndex) return undefined;
   const matchIndex = status.matches.find(({ nodeId }) => nodeId === core.id)?.matchIndex ?? 0;
   if (matchIndex <= core.durableIndex) return undefined;
   return new StorageFailure(
     "DAMAGED",
     `node ${from} knows that this node acknowledged entry ${matchIndex}, but its log ends at entry ` +
-      `${core.durableIndex}: the end of the log was lost, so the node must not take part. Way out: \`folio repair --rejoin\` ` +
-      "sets its directory aside and lets it come back as a new member",
+      `${core.durableIndex}: the end of the log was lost, so this node must not participate in the cluster. To ` +
+      "recover, run `folio repair --rejoin`, which moves the data directory aside and rejoins as a new member",
   );
 }

@@ -54,7 +54,7 @@ export interface SelfReport {
   readonly reason: string;
 }
 
-export function statusOf(
+export function buildStatus(
   core: RaftCore,
   self: SelfReport,
   digests: Pick<PeerStatus, "stateDigest" | "rowsDigest" | "stateReport">,
@@ -100,13 +100,13 @@ export function nonMemberView(self: OwnView): ReplicaView {
   };
 }
 
-export function viewOf(
+export function buildView(
   core: RaftCore,
   self: OwnView,
   membership: Pick<Membership, "peers" | "reportedVersion">,
 ): ReplicaView {
   const { peers } = membership;
-  const own = statusOf(core, self, {});
+  const own = buildStatus(core, self, {});
   const reportedBy = (id: NodeId) => (id === self.nodeId ? own : peers.statusOf(id));
   const leaderStatus = core.leader === undefined ? undefined : reportedBy(core.leader);
   const report = ({ id, kind, address }: Member): MemberReport => {

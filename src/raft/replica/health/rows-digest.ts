@@ -10,7 +10,7 @@ import { ByteRateLimiter } from "../timers.js";
 /** The journal is skipped: it is a hash chain, and the entries digest already covers its head. */
 const JOURNAL = { gte: "j/", lt: "j0" } as const;
 /** Keys are printable ASCII. */
-const [FIRST_KEY, BEHIND_LAST_KEY] = ['"', "\x7f"];
+const [FIRST_KEY, AFTER_LAST_KEY] = ['"', "\x7f"];
 const HASH_BYTES = 16;
 
 interface Range {
@@ -18,7 +18,7 @@ interface Range {
   readonly lt: string;
 }
 
-/** Hashes the rows of a checkpoint, slowly, beside everything else; one checkpoint at a time. */
+/** Hashes a checkpoint's rows in the background, rate-limited and one checkpoint at a time. */
 export class RowsDigest {
   readonly #context: ReplicaContext;
   readonly #taken: (digest: StateDigest) => void;
@@ -49,23 +49,23 @@ export class RowsDigest {
     // Open both views now, so that neither sees a later checkpoint.
     this.#views = [
       state.openView({ gte: FIRST_KEY, lt: JOURNAL.gte }),
-      state.openView({ gte: JOURNAL.lt, lt: BEHIND_LAST_KEY }),
+      state.openView({ gte: JOURNAL.lt, lt: AFTER_LAST_KEY }),
     ];
     const hash = createHash("sha256");
     const { generation } = state;
     this.#read((rows) => {
-      if (rows !== undefined) for (const row of rows) hash.update(this.#bytesOf(row));
+      if (rows !== undefined) for (const row of rows) hash.update(this.#encodeRow(row));
       // The digest of a replaced state says nothing about the new one.
       else if (generation === state.generation)
         this.#taken({ index, hash: new Uint8Array(hash.digest().subarray(0, HASH_BYTES)) });
     });
   }
 
-  /** Hands out all rows, and undefined at the end. */
-  #read(handOut: (rows: readonly StateRow[] | undefined) => void): void {
+  /** Calls back with each page of rows, and with undefined at the end. */
+  #read(onRows: (rows: readonly StateRow[] | undefined) => void): void {
     const [view] = this.#views;
     if (view === undefined) {
-      handOut(undefined);
+      onRows(undefined);
       return;
     }
     view.next(LIMITS.snapshotChunkBytes, (failure, rows) => {
@@ -77,19 +77,19 @@ export class RowsDigest {
       }
       if (rows.length === 0) {
         this.#views.shift()?.close();
-        this.#read(handOut);
+        this.#read(onRows);
         return;
       }
-      handOut(rows);
+      onRows(rows);
       let bytes = 0;
       for (const { key, value } of rows) bytes += key.length + value.length;
       this.#rateLimiter.spend(bytes, () => {
-        if (!this.#isStopped) this.#read(handOut);
+        if (!this.#isStopped) this.#read(onRows);
       });
     });
   }
 
-  #bytesOf({ key, value }: StateRow): Uint8Array {
+  #encodeRow({ key, value }: StateRow): Uint8Array {
     if (this.#local.some(({ gte, lt }) => key >= gte && key < lt)) return new Uint8Array(0);
     const row = Buffer.allocUnsafe(6 + key.length + value.length);
     row.writeUInt16BE(key.length, 0);

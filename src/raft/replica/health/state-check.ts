@@ -6,7 +6,7 @@ import type { ReplicaContext } from "../lifecycle.js";
 import { LIMITS } from "../options.js";
 import type { StateDivergence } from "../ports.js";
 import type { Closure } from "../requests/gate.js";
-import { Comparison, type Difference, type Jury, type SavedComparison, setBounded } from "./comparison.js";
+import { Comparison, type Difference, type Electorate, type SavedComparison, setBounded } from "./comparison.js";
 
 const KINDS = ["entries", "rows"] as const;
 type Kind = (typeof KINDS)[number];
@@ -28,7 +28,7 @@ interface Note {
   copiedIndex: LogIndex;
   /** The entries with failed commands that no majority has confirmed. */
   failures: { readonly first: LogIndex; readonly last: LogIndex } | undefined;
-  /** The newest applied entry when the node stopped answering; undefined while it answers. */
+  /** The newest applied entry when the node stopped serving; undefined while it serves. */
   silentSince: LogIndex | undefined;
   /** Set once a majority contradicts this node. */
   out: (StateDivergence & { readonly reason: string }) | undefined;
@@ -55,7 +55,7 @@ export class StateCheck {
   readonly #outPeers = new Set<NodeId>();
   /** When the current doubt began, in monotonic ms. */
   #doubtSince: number | undefined;
-  /** The last sentence that the gate was closed with; "" while it is open. */
+  /** The reason that the gate was last closed with; "" while it is open. */
   #reason = "";
   #isRejecting = false;
 
@@ -172,47 +172,47 @@ export class StateCheck {
     for (const peer of this.#outPeers) if (!members.includes(peer)) this.#outPeers.delete(peer);
   }
 
-  #jury(what: Kind): Jury {
+  #electorate(what: Kind): Electorate {
     const { options, replicated } = this.#context;
     const voters = replicated.configuration === undefined ? [] : voterIds(replicated.configuration);
     const copiedIndex = unconfirmedCopy(this.#note.copiedIndex, this.#comparisons[what].confirmation);
     return { self: options.nodeId, voters, copiedIndex, out: this.#outPeers };
   }
 
-  /** Draws the conclusions from everything heard so far. Also called periodically, because a pause only lasts so long. */
+  /** Re-evaluates all reports received so far. Also called periodically, because a pause times out. */
   judge(): void {
     const note = this.#note;
     for (const what of KINDS) {
       if (this.isOut) break;
-      const { lost, undecided } = this.#comparisons[what].judge(this.#jury(what));
+      const { lost, undecided } = this.#comparisons[what].judge(this.#electorate(what));
       this.#undecided[what] = undecided;
-      if (lost[0] !== undefined) this.#goOut({ ...lost[0], what });
+      if (lost[0] !== undefined) this.#markDivergent({ ...lost[0], what });
     }
     const { entries } = this.#comparisons;
     const { confirmedIndex } = entries.confirmation;
-    const jury = this.#jury("entries");
-    if (note.copiedIndex > 0 && jury.copiedIndex === 0 && this.#jury("rows").copiedIndex === 0) {
+    const electorate = this.#electorate("entries");
+    if (note.copiedIndex > 0 && electorate.copiedIndex === 0 && this.#electorate("rows").copiedIndex === 0) {
       note.copiedIndex = 0;
       this.#changed();
     }
-    if (note.failures !== undefined && jury.voters.length > 0) {
+    if (note.failures !== undefined && electorate.voters.length > 0) {
       const { first, last } = note.failures;
-      if (Math.max(confirmedIndex, entries.agreedByMajority(jury, first)) >= last) note.failures = undefined;
+      if (Math.max(confirmedIndex, entries.agreedByMajority(electorate, first)) >= last) note.failures = undefined;
     }
     this.#setGate();
   }
 
-  #goOut(divergence: StateDivergence): void {
+  #markDivergent(divergence: StateDivergence): void {
     const { what, index, peer } = divergence;
     const first = this.#comparisons[what].confirmation.confirmedIndex + 1;
     const last = this.#note.silentSince ?? this.#context.replicated.applied.index;
-    const answers =
+    const responses =
       first <= last
-        ? `Its answers for entries ${first} to ${last} may have been wrong.`
-        : `It gave no answer after entry ${last}.`;
+        ? `Its responses for entries ${first} to ${last} may have been wrong.`
+        : `It sent no responses after entry ${last}.`;
     const reason =
-      `This node's state (${what}) differs from the majority's, including node ${peer}'s, at entry ${index}. ${answers} ` +
-      "It rejects calls until its data is replaced: stop it, and run `folio repair --rejoin`.";
+      `This node's state (${what}) differs from the majority's, including node ${peer}'s, at entry ${index}. ${responses} ` +
+      "It rejects requests until its data is replaced: stop it, and run `folio repair --rejoin`.";
     this.#note.out = { ...divergence, reason };
   }
 
@@ -229,7 +229,8 @@ export class StateCheck {
     gate.set("state", reason === "" ? undefined : { scope, reason });
     const isRejecting = scope !== "pause";
     if (isRejecting && (!this.#isRejecting || reason !== this.#reason)) observer.notice("error", reason);
-    if (this.#isRejecting && !isRejecting) observer.notice("info", "This node's state is confirmed. It serves again.");
+    if (this.#isRejecting && !isRejecting)
+      observer.notice("info", "This node's state is confirmed. It is serving requests again.");
     if (reason !== this.#reason) this.#changed();
     this.#isRejecting = isRejecting;
     this.#reason = reason;
@@ -237,35 +238,38 @@ export class StateCheck {
 
   /** Why this node's state may be wrong; "" if nothing suggests that. */
   #doubt(): string {
-    const settle = "If no other voter can decide, settle it with `folio members trust`.";
+    const advice = "If no other voter can break the tie, run `folio members trust`.";
     for (const what of KINDS) {
       const differences = this.#undecided[what];
       if (differences.length === 0) continue;
       const peers = differences.map(({ peer }) => `node ${peer}`).join(" and ");
       const index = Math.min(...differences.map((difference) => difference.index));
-      return `This node's state (${what}) differs from that of ${peers} at entry ${index}, and no majority has decided which is right. ${settle}`;
+      return `This node's state (${what}) differs from that of ${peers} at entry ${index}, and no majority has decided which is right. ${advice}`;
     }
     const { failures } = this.#note;
     if (failures === undefined) return "";
-    return `A command failed on this node at entry ${failures.first}, and no majority has confirmed the failure. ${settle}`;
+    return `A command failed on this node at entry ${failures.first}, and no majority has confirmed the failure. ${advice}`;
   }
 
-  /** An operator declares this node's state right. Returns why that is refused; undefined if it was done. */
+  /** Marks this node's state as trusted, for an operator. Returns why that was rejected; undefined on success. */
   trust(): string | undefined {
     const { nodeId } = this.#context.options;
     const { observer } = this.#context.ports;
     const { out, failures } = this.#note;
-    if (this.#reason === "") return `Node ${nodeId}'s state isn't in doubt, so there is nothing to settle.`;
+    if (this.#reason === "") return `Node ${nodeId}'s state is not disputed, so there is nothing to resolve.`;
     // After `folio recover --new-cluster`, a state that was contradicted may be the only one left.
-    if (out !== undefined && this.#jury("entries").voters.some((voter) => voter !== nodeId)) {
-      return `A majority contradicts node ${nodeId}. Replace its data with \`folio repair --rejoin\`.`;
+    if (out !== undefined && this.#electorate("entries").voters.some((voter) => voter !== nodeId)) {
+      return `Node ${nodeId}'s state differs from the majority's. Replace its data with \`folio repair --rejoin\`.`;
     }
     for (const what of KINDS) {
       const isOpen = this.#undecided[what].length > 0 || (what === "entries" && failures !== undefined);
       if (isOpen || out?.what === what) this.#comparisons[what].trust();
     }
     this.#note.out = undefined;
-    observer.notice("warn", "An operator declared this node's state right. Nodes that differ from it are out.");
+    observer.notice(
+      "warn",
+      "An operator marked this node's state as trusted. Nodes that differ from it will stop serving.",
+    );
     this.judge();
     return undefined;
   }
@@ -293,7 +297,7 @@ function unconfirmedCopy(copiedIndex: LogIndex, { confirmedIndex }: Confirmation
   return copiedIndex > confirmedIndex ? copiedIndex : 0;
 }
 
-/** What a stopped node knew against its own state; undefined: nothing. */
+/** Whether a stopped node's state was known to be wrong or was in doubt; undefined if neither. */
 export function savedSuspicion(state: Pick<StateStore, "readNote">): "out" | "doubt" | undefined {
   const note = parseNote(state.readNote());
   if (note?.out !== undefined) return "out";

@@ -9,21 +9,22 @@ interface BootstrapOptions {
   readonly log: LogStore;
   readonly observer: ReplicaObserver;
   /** The node is stopping. */
-  readonly isEnding: () => boolean;
+  readonly isStopping: () => boolean;
   /** Called once, with the configuration at the log's base. */
   readonly settled: (baseConfiguration: Configuration) => void;
   readonly failed: (failure: StorageFailure) => void;
 }
 
 /**
- * Brings the node into its cluster: it creates the cluster with the other founders, resumes as a member, or stays out.
+ * Brings the node into its cluster: it creates the cluster with the other initial members, resumes as a member, or
+ * waits outside it.
  */
 export class Bootstrap {
   readonly #options: BootstrapOptions;
   #state: "open" | "founding" | "settled" = "open";
-  #reason = "The node has not looked for its cluster yet.";
-  /** Hellos repeat, but each refusal is logged only once. */
-  readonly #refusals = new Map<NodeId, string>();
+  #reason = "The node has not started looking for its cluster yet.";
+  /** Hellos repeat, but each rejection is logged only once. */
+  readonly #loggedRejections = new Map<NodeId, string>();
 
   constructor(options: BootstrapOptions) {
     this.#options = options;
@@ -60,18 +61,18 @@ export class Bootstrap {
     this.#options.identities.disconnected(peer);
   }
 
-  /** Returns whether the others should hear this node's hello again. */
+  /** Returns whether this node's hello should be sent again. */
   received(from: NodeId, hello: Hello): boolean {
     if (hello.nodeId !== from) return false;
-    const hasNews = this.#options.identities.received(hello);
+    const helloChanged = this.#options.identities.received(hello);
     const wasSettled = this.#state === "settled";
     this.settle();
-    const refusal = this.#options.identities.refusal(from);
-    if (refusal !== undefined && refusal !== this.#refusals.get(from)) {
-      this.#refusals.set(from, refusal);
-      this.#options.observer.notice("error", `Not heard: ${refusal}.`, { peer: from });
+    const rejection = this.#options.identities.rejection(from);
+    if (rejection !== undefined && rejection !== this.#loggedRejections.get(from)) {
+      this.#loggedRejections.set(from, rejection);
+      this.#options.observer.notice("error", `Ignoring a peer's messages: ${rejection}.`, { peer: from });
     }
-    return hasNews && !wasSettled;
+    return helloChanged && !wasSettled;
   }
 
   /** Opens the core if this store is known to be a member now. */
@@ -87,8 +88,8 @@ export class Bootstrap {
     }
     if (state.kind === "removed") return;
     this.#state = "founding";
-    this.#options.identities.found();
-    this.#options.log.found(state.configuration, (failure) => {
+    this.#options.identities.markBootstrapping();
+    this.#options.log.bootstrap(state.configuration, (failure) => {
       if (failure === undefined) this.#finish(state.configuration);
       else this.#options.failed(failure);
     });
@@ -105,12 +106,12 @@ export class Bootstrap {
       reason = `The cluster is starting: ${state.waitingFor.join("; ")}.`;
     } else if (state.kind === "joining") reason = "Waiting for the cluster to add this node.";
     else if (state.kind === "removed") {
-      reason = `This node was removed from the cluster: it follows no leader and serves no calls. ${this.#options.identities.rejoinAdvice}`;
-    } else if (state.kind === "foreign") reason = `This node stays out of the cluster: ${state.why}.`;
+      reason = `This node was removed from the cluster and no longer serves requests. ${this.#options.identities.rejoinAdvice}`;
+    } else if (state.kind === "foreign") reason = `This node cannot join the cluster: ${state.why}.`;
     if (reason === this.#reason) return;
     this.#reason = reason;
     // The node is leaving on purpose: no warning is needed.
-    if (state.kind === "removed" && this.#options.isEnding()) return;
+    if (state.kind === "removed" && this.#options.isStopping()) return;
     const level = { founding: "info", joining: "info", member: "info", removed: "warn", foreign: "error" } as const;
     this.#options.observer.notice(level[state.kind], reason);
   }

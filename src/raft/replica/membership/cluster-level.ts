@@ -6,9 +6,9 @@ import { SESSION_MACHINE_ID } from "../../state-machine/replicated-state.js";
 import type { ReplicaObserver } from "../ports.js";
 
 /** Why a new node's feature level keeps it from joining. */
-export interface LevelRefusal {
+export interface LevelRejection {
   readonly reason: string;
-  /** The refusal is temporary: this leader will soon know the level. */
+  /** The rejection is temporary: this leader will soon know the level. */
   readonly isTemporary: boolean;
 }
 
@@ -28,7 +28,7 @@ interface ClusterLevelOptions {
  * every member, including learners, is connected and supports it.
  */
 export class ClusterLevel {
-  /** The newest level that this node knows. */
+  /** The newest level that this node supports. */
   readonly newest: number;
   readonly #options: ClusterLevelOptions;
   /** The newest level that a member supports; undefined while it is disconnected. */
@@ -44,31 +44,31 @@ export class ClusterLevel {
     const { level } = options.applied();
     this.#announced = level;
     if (this.heldAt !== undefined && level < this.newest) {
-      const end = "once all nodes run without HOLD_LEVEL, the upgrade ends";
-      options.observer.notice("info", `This node holds the cluster at its level: ${end}.`, { level });
+      const end = "the upgrade completes once no node has HOLD_LEVEL set";
+      options.observer.notice("info", `This node holds the cluster at its current feature level: ${end}.`, { level });
     }
   }
 
   /** The highest level that this node allows the cluster; undefined: no limit. */
   get heldAt(): number | undefined {
-    return this.#options.isHeld ? this.inForce : undefined;
+    return this.#options.isHeld ? this.current : undefined;
   }
 
   /** The level as of the newest applied entry. */
-  get inForce(): number {
+  get current(): number {
     return this.#options.applied().level;
   }
 
-  /** The encoded group that raises the level; undefined while there is nothing to raise, or it is on its way. */
+  /** The encoded group that raises the level; undefined if no raise is due, or one is already pending. */
   raiseDue(core: RaftCore): { readonly level: number; readonly group: Uint8Array } | undefined {
-    const { inForce } = this;
-    if (this.#options.isHeld || inForce >= this.newest || this.#isUnderway(core)) return undefined;
+    const { current } = this;
+    if (this.#options.isHeld || current >= this.newest || this.#isRaisePending(core)) return undefined;
     let level = this.newest;
     // A removed peer still gets entries for a moment, but its level no longer counts.
     for (const peer of core.peers) {
       level = Math.min(level, this.reportedBy(peer) ?? FIRST_LEVEL, this.#options.heldBy(peer) ?? level);
     }
-    if (level <= inForce) return undefined;
+    if (level <= current) return undefined;
     const payload = SessionCommand.encode({ body: { $case: "raiseLevel", value: { level } } }).finish();
     const commands = [{ request: 0, machine: SESSION_MACHINE_ID, payload }];
     return { level, group: Group.encode({ session: 0, lowWater: 0, commands }).finish() };
@@ -78,32 +78,33 @@ export class ClusterLevel {
     this.#proposed = { ...position, level };
   }
 
-  #isUnderway({ term }: RaftCore): boolean {
+  #isRaisePending({ term }: RaftCore): boolean {
     const proposed = this.#proposed;
     return proposed !== undefined && proposed.term === term && this.#options.applied().index < proposed.index;
   }
 
   /** Why a node that supports levels up to `known` can't join; undefined if it can. */
-  refusal(core: RaftCore, known: number): LevelRefusal | undefined {
+  checkJoin(core: RaftCore, known: number): LevelRejection | undefined {
     if (known >= this.newest) return undefined;
-    const proposed = this.#isUnderway(core) ? (this.#proposed?.level ?? 0) : 0;
+    const proposed = this.#isRaisePending(core) ? (this.#proposed?.level ?? 0) : 0;
     // A new cluster has a history before its level has risen.
     const stored = core.configuration.history === undefined ? 0 : LOG_LEVELS.clusterHistory;
-    const level = Math.max(this.inForce, proposed, stored);
-    if (known < level) return { reason: `${levelTooOldMessage("The newcomer", known, level)}.`, isTemporary: false };
+    const level = Math.max(this.current, proposed, stored);
+    if (known < level)
+      return { reason: `${levelTooOldMessage("The joining node", known, level)}.`, isTemporary: false };
     // An earlier leader may have raised the level, in an entry before this term's first.
     const { role } = core.state;
     if (role.name === "leader" && this.#options.applied().index >= role.openingIndex) return undefined;
-    return { reason: "The leader does not know yet which level the cluster is at.", isTemporary: true };
+    return { reason: "The leader does not know the cluster's feature level yet.", isTemporary: true };
   }
 
   /** Logs for the operator when an applied entry completes an upgrade. */
   applied(): void {
-    const { inForce } = this;
-    if (inForce === this.#announced) return;
-    this.#announced = inForce;
-    this.#options.observer.notice("info", `The cluster is now at level ${inForce}: every member knows it.`, {
-      level: inForce,
+    const { current } = this;
+    if (current === this.#announced) return;
+    this.#announced = current;
+    this.#options.observer.notice("info", `The cluster is now at level ${current}: all members support it.`, {
+      level: current,
     });
   }
 }

@@ -5,12 +5,12 @@ import type { Hello } from "../../transport/transport.js";
 import type { ReplicaObserver } from "../ports.js";
 import { isMemberStore } from "./identities.js";
 
-/** Whether callers are served, wait because they may be served soon, or are refused. */
+/** Whether requests are served, held because they may be served soon, or rejected. */
 export type Service = "open" | "held" | "refused";
 
 export interface ServiceState {
   readonly service: Service;
-  /** Why not, in a sentence; "" when open. */
+  /** Why requests aren't served, as a sentence; "" when open. */
   readonly reason: string;
 }
 
@@ -20,7 +20,7 @@ interface ForeignClustersOptions {
   readonly nodeId: NodeId;
   /** The other addresses in PEERS or JOIN, which the host probes. */
   readonly named: readonly string[];
-  /** How long a lone voter waits for those nodes to answer, and how long any other node tolerates being alone. */
+  /** How long a lone voter waits for those nodes to respond, and how long any other node tolerates being alone. */
   readonly listenMs: number;
   readonly observer: ReplicaObserver;
   /** This node's committed cluster id; "" until it has one. */
@@ -41,13 +41,13 @@ export class ForeignClusters {
   readonly #options: ForeignClustersOptions;
   /** The cluster id last reported at each address; "": none. */
   readonly #clusterIds = new Map<string, string>();
-  /** Which peers belong to a cluster other than `than`; "": none. Cached, because every turn needs it. */
-  #others = { than: "", text: "" };
-  /** When the core was first asked for, monotonic ms. */
+  /** Describes the peers outside cluster `ownId`; "" if there are none. Cached, because every turn needs it. */
+  #others = { ownId: "", text: "" };
+  /** When `serviceState` was first called, in monotonic ms. */
   #openedAt: number | undefined;
-  /** When another member last answered, monotonic ms: an election is no reason to turn callers away. */
-  #accompaniedAt = Number.NEGATIVE_INFINITY;
-  #noticed = "";
+  /** When another member last responded, in monotonic ms. An election alone is no reason to reject requests. */
+  #lastContactAt = Number.NEGATIVE_INFINITY;
+  #lastLogged = "";
 
   constructor(options: ForeignClustersOptions) {
     this.#options = options;
@@ -55,90 +55,92 @@ export class ForeignClusters {
 
   /** Records a caller's cluster if its address is one that this node asks, or if that cluster counts this node as a member. */
   called({ address, clusterId, configuration }: Pick<Hello, "address" | "clusterId" | "configuration">): void {
-    const isMissed = clusterId !== "" && configuration?.members.some(({ id }) => id === this.#options.nodeId) === true;
-    const isNews = clusterId !== this.#options.clusterId() && clusterId !== this.#clusterIds.get(address);
-    const isAsked = this.#options.named.includes(address) || this.#clusterIds.has(address);
-    if (isAsked || (isMissed && isNews)) this.noteCluster(address, clusterId);
+    const listsThisNode =
+      clusterId !== "" && configuration?.members.some(({ id }) => id === this.#options.nodeId) === true;
+    const isNew = clusterId !== this.#options.clusterId() && clusterId !== this.#clusterIds.get(address);
+    const isProbed = this.#options.named.includes(address) || this.#clusterIds.has(address);
+    if (isProbed || (listsThisNode && isNew)) this.noteCluster(address, clusterId);
   }
 
   noteCluster(address: string, clusterId: string): void {
     this.#clusterIds.set(address, clusterId);
-    this.reconsider();
+    this.invalidate();
   }
 
   /** Drops the cached verdict, because an input has changed. */
-  reconsider(): void {
-    this.#others = { than: "", text: "" };
+  invalidate(): void {
+    this.#others = { ownId: "", text: "" };
   }
 
-  /** Called periodically: notes whether members answer, and logs each warning once. */
-  look(core: RaftCore, now: number): void {
-    const hasCompany = this.#hasCompany(core);
-    if (hasCompany) this.#accompaniedAt = now;
+  /** Called periodically: records whether members respond, and logs each warning once. */
+  check(core: RaftCore, now: number): void {
+    const hasContact = this.#hasMemberContact(core);
+    if (hasContact) this.#lastContactAt = now;
     const { service, reason } = this.serviceState(core, now);
     if (service === "refused") this.#notice("error", reason);
-    else if (hasCompany) this.#notice("warn", this.warning);
+    else if (hasContact) this.#notice("warn", this.warning);
   }
 
   #notice(level: "warn" | "error", message: string): void {
-    if (message === this.#noticed) return;
-    this.#noticed = message;
+    if (message === this.#lastLogged) return;
+    this.#lastLogged = message;
     if (message !== "") this.#options.observer.notice(level, message);
   }
 
   /** Names the other clusters that were met; "" if there are none. */
   get warning(): string {
-    const others = this.#othersThan(this.#options.clusterId());
+    const others = this.#foreignClustersText(this.#options.clusterId());
     if (others === "") return "";
     return (
-      `${others}. Members of its own cluster answer, so it keeps serving; check DATA_DIR there, and PEERS or JOIN here. ` +
-      "Once no node of the other cluster answers any more, start this node again: alone, it would still believe them."
+      `${others}. This node keeps serving because members of its own cluster respond. Check ` +
+      "DATA_DIR on that node, and PEERS or JOIN on this one. Once the other cluster's nodes are " +
+      "gone, restart this node, or it will reject requests whenever it is alone."
     );
   }
 
   serviceState(core: RaftCore, now: number): ServiceState {
     this.#openedAt ??= now;
-    const others = this.#othersThan(this.#options.clusterId());
+    const others = this.#foreignClustersText(this.#options.clusterId());
     const isListening = now - this.#openedAt < this.#options.listenMs;
     if (others === "" && !isListening) return OPEN;
-    if (this.#hasCompany(core) || now - this.#accompaniedAt < this.#options.listenMs) return OPEN;
+    if (this.#hasMemberContact(core) || now - this.#lastContactAt < this.#options.listenMs) return OPEN;
     const isLone = voterIds(core.configuration).every((id) => id === core.id);
-    // With several voters, no call succeeds until the others answer anyway.
+    // With several voters, no request succeeds until the others respond anyway.
     if (isListening && !isLone) return OPEN;
-    if (others !== "") return { service: "refused", reason: this.#whyRefused(others) };
-    return this.#unheard().length > 0 ? { service: "held", reason: this.#whyHeld() } : OPEN;
+    if (others !== "") return { service: "refused", reason: this.#rejectionReason(others) };
+    return this.#unconfirmedAddresses().length > 0 ? { service: "held", reason: this.#holdReason() } : OPEN;
   }
 
-  /** Whether this node has followers that answer, or a leader. */
-  #hasCompany(core: RaftCore): boolean {
+  /** Whether this node has a leader, or followers that respond. */
+  #hasMemberContact(core: RaftCore): boolean {
     const { leader, configuration, id: self } = core;
     if (leader === undefined || !core.hasQuorum) return false;
     return leader !== self || configuration.members.some(({ id }) => id !== self && this.#options.counts(id));
   }
 
-  #whyRefused(others: string): string {
+  #rejectionReason(others: string): string {
     return (
-      `${others}. No other node of its own cluster answers, so it serves no calls. Check DATA_DIR: if the directory is not this node's, ` +
-      "put its own back, or stop it and replace its data with `folio repair --rejoin`. If it is, correct PEERS or JOIN, " +
-      "or stop those who run there, and start this node again."
+      `${others}. No other member of its own cluster responds, so this node rejects requests. Check DATA_DIR: if ` +
+      "the directory belongs to another node, restore the right one, or stop this node and run `folio repair " +
+      "--rejoin`. Otherwise correct PEERS or JOIN, or stop the nodes at those addresses, and restart this node."
     );
   }
 
-  #unheard(): string[] {
+  #unconfirmedAddresses(): string[] {
     const own = this.#options.clusterId();
     return this.#options.named.filter((address) => own === "" || this.#clusterIds.get(address) !== own);
   }
 
-  #whyHeld(): string {
+  #holdReason(): string {
     return (
-      `The node is the only voter, and listens for up to ${this.#options.listenMs} ms whether those whom PEERS or JOIN name ` +
-      `(${this.#unheard().join(", ")}) belong to another cluster.`
+      `The node is the only voter, and is waiting up to ${this.#options.listenMs} ms to check whether the ` +
+      `nodes in PEERS or JOIN (${this.#unconfirmedAddresses().join(", ")}) belong to another cluster.`
     );
   }
 
-  #othersThan(own: string): string {
+  #foreignClustersText(own: string): string {
     if (own === "") return "";
-    if (this.#others.than !== own) this.#others = { than: own, text: this.#describeOthers(own) };
+    if (this.#others.ownId !== own) this.#others = { ownId: own, text: this.#describeOthers(own) };
     return this.#others.text;
   }
 
@@ -148,17 +150,20 @@ export class ForeignClusters {
     );
     if (others.length === 0) return "";
     const each = others.map(([address, clusterId]) => `${address} belongs to cluster ${clusterId}`);
-    return `A node that PEERS or JOIN names, or that calls this one as a member, is of another cluster: ${each.join(", ")}, but this node's data to cluster ${own}`;
+    return `A peer belongs to a different cluster: ${each.join(", ")}, but this node's data belongs to cluster ${own}`;
   }
 }
 
-/** The most older clusters that a configuration records. A node knows no more, or it would keep recording dropped ones. */
+/**
+ * The maximum number of older clusters in a configuration. A node must not track more, or it would keep recording
+ * dropped ones.
+ */
 export const OLDER_CLUSTERS_MAX = 16;
 
 /**
- * Finds out that a cluster which started empty has taken the place of an older one, whose numbers it would issue again.
- * The node that meets one tells the others in its hello, and the leader records it in the configuration. From then on it
- * outlasts restarts and the caller's silence, until an administrator dismisses it.
+ * Detects that a cluster which started empty has replaced an older one, whose numbers it would issue again. The node
+ * that meets the older cluster reports it in its hello, and the leader records it in the configuration. The record
+ * survives restarts and the older cluster going offline, until an administrator dismisses it.
  */
 export class OlderClusters {
   /** The voters of any cluster that have called, by cluster id. One may call before this node has a cluster. */
@@ -187,7 +192,8 @@ export class OlderClusters {
         return clusterId !== own.clusterId && sharesAddress && (theirs.history?.createdAt ?? 0) < history.createdAt;
       })
       .map(([clusterId, { address }]) => ({ clusterId, address, isDismissed: false }));
-    const isNew = ({ clusterId }: OlderCluster) => history.olderClusters.every((one) => one.clusterId !== clusterId);
+    const isNew = ({ clusterId }: OlderCluster) =>
+      history.olderClusters.every((known) => known.clusterId !== clusterId);
     return [...met, ...this.#reported.values()].find(isNew);
   }
 }

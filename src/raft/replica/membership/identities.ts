@@ -4,7 +4,7 @@ import type { Hello, PeerAddress, PeerMessage } from "../../transport/transport.
 
 /** Whether this store is a member of the cluster, as far as this node knows. */
 export type MembershipState =
-  /** No cluster yet: waiting until every founder is known, empty and in agreement; one reason per founder. */
+  /** No cluster yet: waiting until every initial member is known, empty and in agreement. One reason per member. */
   | { readonly kind: "founding"; readonly waitingFor: readonly string[] }
   /** An empty node that joins: waiting until a configuration names it. */
   | { readonly kind: "joining" }
@@ -50,7 +50,7 @@ interface IdentitiesOptions {
     readonly storeId: string;
     readonly address: string;
     readonly version: string;
-    /** The newest level that this node knows (raft/state-machine/feature-levels.ts). */
+    /** The newest level that this node supports (raft/state-machine/feature-levels.ts). */
     readonly level: number;
     /** The highest level that this node allows the cluster; undefined: no limit. */
     readonly heldAt?: number | undefined;
@@ -89,7 +89,7 @@ export class Identities {
   /** The stores of former members, which a leader serves until they know of their removal. */
   readonly #departed = new Map<NodeId, string>();
   /** The configuration's cluster id has committed. */
-  #isNamed = false;
+  #isClusterIdCommitted = false;
   /** Nothing was ever written, and nothing is about to be. */
   #empty: boolean;
   /** The listening period is over, so an existing cluster would have connected by now. */
@@ -113,7 +113,7 @@ export class Identities {
    * Marks the node as not empty as soon as the first configuration's write begins, however slow the disk is. Peers get
    * the configuration once it is written.
    */
-  found(): void {
+  markBootstrapping(): void {
     this.#empty = false;
   }
 
@@ -124,9 +124,9 @@ export class Identities {
 
   /** Records why the host doesn't allow a new cluster; "" if it does. @returns whether that is new */
   setVeto(veto: string): boolean {
-    const isNews = veto !== this.#veto;
+    const hasChanged = veto !== this.#veto;
     this.#veto = veto;
-    return isNews;
+    return hasChanged;
   }
 
   /** Records that a peer belongs to a cluster. @returns whether this changes the node's hello */
@@ -149,15 +149,15 @@ export class Identities {
   }
 
   /** Records that the cluster id has committed. Returns whether that is new. */
-  named(): boolean {
-    const isNews = !this.#isNamed;
-    this.#isNamed = true;
-    return isNews;
+  commitClusterId(): boolean {
+    const hasChanged = !this.#isClusterIdCommitted;
+    this.#isClusterIdCommitted = true;
+    return hasChanged;
   }
 
   /** The committed cluster id; "" until there is one. */
   get clusterId(): string {
-    return this.#isNamed ? (this.#configuration?.clusterId ?? "") : "";
+    return this.#isClusterIdCommitted ? (this.#configuration?.clusterId ?? "") : "";
   }
 
   /** This store is a member, as far as this node knows. */
@@ -169,11 +169,11 @@ export class Identities {
   get rejoinAdvice(): string {
     const known = [this.#configuration, ...[...this.#hellos.values()].map(({ configuration }) => configuration)];
     if (known.some((configuration) => configuration?.history?.retiredIds.includes(this.#options.self.nodeId))) {
-      return `Its removal is final: stop it, or add it again (${this.#addCommand}).`;
+      return `The removal is permanent: stop the node, or add it again (${this.#addCommand}).`;
     }
     return this.#autoRejoin
-      ? "Stop it. It rejoins at its next start."
-      : `Stop it, or add it again (${this.#addCommand}).`;
+      ? "Stop the node. It rejoins the next time it starts."
+      : `Stop the node, or add it again (${this.#addCommand}).`;
   }
 
   get #addCommand(): string {
@@ -219,21 +219,21 @@ export class Identities {
     const reported = [...this.#hellos.values()].flatMap(({ configuration, clusterId }) =>
       configuration === undefined ? [] : [{ ...configuration, clusterId }],
     );
-    const naming = reported.find((configuration) => isMemberStore(configuration, this.#options.self)) ?? reported[0];
-    if (naming !== undefined && isMemberStore(naming, this.#options.self))
-      return { kind: "member", configuration: naming };
-    if (!this.#empty) return { kind: "foreign", why: "its store has content but no membership" };
+    const candidate = reported.find((configuration) => isMemberStore(configuration, this.#options.self)) ?? reported[0];
+    if (candidate !== undefined && isMemberStore(candidate, this.#options.self))
+      return { kind: "member", configuration: candidate };
+    if (!this.#empty) return { kind: "foreign", why: "its data directory has data but no cluster configuration" };
     if (this.#options.founders.length === 0) return { kind: "joining" };
     if (this.#hasMetCluster) return { kind: "foreign", why: WAITING_TO_REJOIN };
-    if (naming !== undefined) return { kind: "foreign", why: this.#whyOutside(naming) };
+    if (candidate !== undefined) return { kind: "foreign", why: this.#exclusionReason(candidate) };
     if (this.#veto !== "") return { kind: "founding", waitingFor: [this.#veto] };
     const waitingFor = this.#options.founders
-      .map(({ id }) => this.#objection(id))
+      .map(({ id }) => this.#bootstrapBlocker(id))
       .filter((reason) => reason !== undefined);
     if ((this.#options.founders.length === 1 || this.#autoRejoin) && !this.#hasListened)
-      waitingFor.push("this node still listens for the call of a cluster that knows it");
+      waitingFor.push("this node is still waiting to see whether an existing cluster contacts it");
     if (waitingFor.length > 0 && this.#clusterExists) {
-      // Peers turn a twin away, so it gets no hello that would explain more.
+      // Peers reject a duplicate process, so it gets no hello that would explain more.
       const { nodeId } = this.#options.self;
       waitingFor.push(`a cluster already exists, so check that no other process runs as node ${nodeId}`);
     }
@@ -244,10 +244,10 @@ export class Identities {
   #stateIn(configuration: Configuration): MembershipState {
     if (isMemberStore(configuration, this.#options.self)) return { kind: "member", configuration };
     if (!isDisplaced(configuration, this.#options.self)) return { kind: "removed" };
-    return { kind: "foreign", why: this.#whyOutside(configuration) };
+    return { kind: "foreign", why: this.#exclusionReason(configuration) };
   }
 
-  #whyOutside(configuration: Configuration): string {
+  #exclusionReason(configuration: Configuration): string {
     const { nodeId, storeId } = this.#options.self;
     const member = configuration.members.find(({ id }) => id === nodeId);
     if (member === undefined) {
@@ -255,9 +255,9 @@ export class Identities {
     }
     return (
       `the cluster knows node ${nodeId} by store ${member.storeId}, but this data directory holds store ` +
-      `${storeId}: it was wiped or replaced, and must not vote as if it remembered. Put the node's own ` +
-      "directory back, or stop it and replace its data with `folio repair --rejoin`. If that store runs elsewhere, two " +
-      `processes call themselves node ${nodeId}: stop this one, or give it a NODE_ID of its own`
+      `${storeId}. It was wiped or replaced, so it has lost its earlier votes. Restore the original ` +
+      "directory, or stop the node and run `folio repair --rejoin`. If the original is in use elsewhere, two " +
+      `processes are running as node ${nodeId}: stop this one, or give it its own NODE_ID`
     );
   }
 
@@ -294,7 +294,7 @@ export class Identities {
   }
 
   /** Whether the peer's stream leads to the member with that id, and this other store only claims the id. */
-  isTwin(peer: NodeId, storeId: string): boolean {
+  isDuplicate(peer: NodeId, storeId: string): boolean {
     const hello = this.#hellos.get(peer);
     return hello !== undefined && hello.storeId !== storeId && isMemberStore(this.#configuration, hello);
   }
@@ -331,7 +331,7 @@ export class Identities {
     return hello !== undefined && isMemberStore(this.#configuration, hello) ? hello.level : undefined;
   }
 
-  /** The level that the member wants the cluster to stay at; undefined: none, or it is not heard. */
+  /** The level at which the member holds the cluster; undefined if it doesn't, or is disconnected. */
   levelHeldBy(peer: NodeId): number | undefined {
     const hello = this.#hellos.get(peer);
     return hello !== undefined && isMemberStore(this.#configuration, hello) ? hello.heldAt : undefined;
@@ -353,11 +353,11 @@ export class Identities {
   }
 
   /** Why the peer's messages are ignored, for the log; undefined if they aren't, or if it is only waiting to join. */
-  refusal(peer: NodeId): string | undefined {
+  rejection(peer: NodeId): string | undefined {
     const hello = this.#hellos.get(peer);
     if (hello === undefined || this.#configuration === undefined) return undefined;
     if (this.#isOfAnotherCluster(hello)) {
-      return `node ${peer} belongs to cluster ${hello.clusterId}, this node to ${this.clusterId}`;
+      return `node ${peer} belongs to cluster ${hello.clusterId}, but this node belongs to ${this.clusterId}`;
     }
     const level = this.#options.levelInForce();
     if (hello.level < level) return levelTooOldMessage(`node ${peer}`, hello.level, level);
@@ -372,17 +372,17 @@ export class Identities {
   #isOfThisCluster({ clusterId }: Hello): boolean {
     if (clusterId === "") return false;
     if (clusterId === this.#configuration?.clusterId) return true;
-    return !this.#isNamed && this.#reportedName() === clusterId;
+    return !this.#isClusterIdCommitted && this.#reportedClusterId() === clusterId;
   }
 
   /** The cluster id that the members report, if they agree; otherwise "". */
-  #reportedName(): string {
-    const names = new Set<string>();
+  #reportedClusterId(): string {
+    const clusterIds = new Set<string>();
     for (const hello of this.#hellos.values()) {
-      if (hello.clusterId !== "" && isMemberStore(this.#configuration, hello)) names.add(hello.clusterId);
+      if (hello.clusterId !== "" && isMemberStore(this.#configuration, hello)) clusterIds.add(hello.clusterId);
     }
-    const [name = ""] = names;
-    return names.size === 1 ? name : "";
+    const [clusterId = ""] = clusterIds;
+    return clusterIds.size === 1 ? clusterId : "";
   }
 
   #isOfAnotherCluster(hello: Hello): boolean {
@@ -406,25 +406,31 @@ export class Identities {
    * Why the cluster can't be created with this founder yet; undefined once it is empty, has the same list of founders
    * and has seen the same stores.
    */
-  #objection(founder: NodeId): string | undefined {
+  #bootstrapBlocker(founder: NodeId): string | undefined {
     if (founder === this.#options.self.nodeId) return undefined;
     const hello = this.#hellos.get(founder);
-    if (hello === undefined) return `node ${founder} has not answered yet`;
+    if (hello === undefined) return `node ${founder} has not responded yet`;
     const own = this.#seen();
     if (idsOf(hello.seen) !== idsOf(own)) {
-      return `node ${founder} counts nodes ${idsOf(hello.seen)} as founders, this node ${idsOf(own)}: PEERS must be the same`;
+      return (
+        `node ${founder} lists ${idsOf(hello.seen)} as initial members, but this ` +
+        `node lists ${idsOf(own)}: PEERS must be the same on all nodes`
+      );
     }
     const { sequencesHash = "" } = this.#options.self;
     if (hello.sequencesHash !== undefined && hello.sequencesHash !== sequencesHash) {
       const [theirs, ours] = [hello.sequencesHash, sequencesHash].map((hash) => hash || "none");
-      return `node ${founder} begins with other sequences (${theirs}) than this node (${ours}): SEQUENCES_FILE must say the same`;
+      return (
+        `node ${founder} has different initial sequences (${theirs}) than this node ` +
+        `(${ours}): SEQUENCES_FILE must be the same on all nodes`
+      );
     }
-    if (!hello.empty) return `node ${founder} is not empty, but reports no membership (yet)`;
-    const unheard = hello.seen.filter(({ storeId }) => storeId === "");
-    if (unheard.length > 0) return `node ${founder} has not reached ${idsOf(unheard)} yet`;
+    if (!hello.empty) return `node ${founder} has data, but has not reported a cluster configuration yet`;
+    const unknown = hello.seen.filter(({ storeId }) => storeId === "");
+    if (unknown.length > 0) return `node ${founder} has not connected to node ${idsOf(unknown)} yet`;
     return JSON.stringify(hello.seen) === JSON.stringify(own)
       ? undefined
-      : `node ${founder} has seen different stores than this node`;
+      : `node ${founder} and this node disagree about the initial members' store ids`;
   }
 
   #foundingConfiguration(): Configuration {

@@ -5,8 +5,8 @@ import {
   type ClusterHistory,
   type Member,
   type MemberChange,
-  type MemberChangeAnswer,
-  type MemberChangeRefusal,
+  type MemberChangeRejection,
+  type MemberChangeResult,
   NO_HISTORY,
   type NodeId,
   type OlderCluster,
@@ -15,7 +15,7 @@ import {
 import { FIRST_LEVEL, logSupports } from "../../state-machine/feature-levels.js";
 import type { ChangeMembersReply, ChangeMembersRequest, Hello } from "../../transport/transport.js";
 import { LIMITS, type ReplicaOptions } from "../options.js";
-import type { BegunMemberChange, Clock } from "../ports.js";
+import type { Clock, StartedMemberChange } from "../ports.js";
 import type { ClusterLevel } from "./cluster-level.js";
 import { OLDER_CLUSTERS_MAX } from "./foreign-clusters.js";
 import type { PeerStatuses } from "./peers.js";
@@ -53,7 +53,7 @@ interface OwnMembership {
 }
 
 interface OwnState {
-  /** Declares this node's state right. Returns why that is refused; undefined if it was done. */
+  /** Marks this node's state as trusted. Returns why that was rejected; undefined on success. */
   trust(): string | undefined;
 }
 
@@ -64,7 +64,7 @@ interface MemberChangesOptions
   readonly clock: Clock;
   readonly level: ClusterLevel;
   /** Called once for each change. */
-  readonly begun: ((change: BegunMemberChange) => void) | undefined;
+  readonly begun: ((change: StartedMemberChange) => void) | undefined;
   readonly wake: () => void;
 }
 
@@ -99,16 +99,16 @@ export class MemberChanges {
       why: "",
     };
     const { core, reason } = this.#options.membership;
-    if (core === undefined) this.#answer(pending, { outcome: "notLeader", reason });
+    if (core === undefined) this.#respond(pending, { outcome: "notLeader", reason });
     else if (this.#pending.length >= LIMITS.memberChangesMax) {
-      this.#answer(pending, { outcome: "refused", reason: "Too many changes of membership are waiting." });
+      this.#respond(pending, { outcome: "refused", reason: "Too many membership changes are pending." });
     } else {
       this.#pending.push(pending);
       this.#options.wake();
     }
   }
 
-  /** Starts the changes that can start, and answers those that have finished. */
+  /** Starts the changes that can start, and responds to those that have finished. */
   advance(core: RaftCore, now: number, state: OwnState): void {
     this.#recordOlderCluster(core, now);
     if (this.#pending.length === 0) return;
@@ -120,11 +120,11 @@ export class MemberChanges {
       else settled.push({ pending, outcome });
     }
     this.#pending = waiting;
-    // Answer last, because a callback may submit another change at once.
+    // Respond last, because a callback may submit another change at once.
     for (const { pending, outcome } of settled) {
       // The audit record is a command, which the node only takes once the dismissal is in force.
-      if (pending.request.kind === "dismiss" && pending.appended && outcome === DONE) this.#reportBegun(pending);
-      this.#answer(pending, outcome);
+      if (pending.request.kind === "dismiss" && pending.appended && outcome === DONE) this.#reportStarted(pending);
+      this.#respond(pending, outcome);
     }
   }
 
@@ -140,7 +140,7 @@ export class MemberChanges {
     if (pending.appended !== undefined) return commitOutcome(core, pending.appended);
     const { request } = pending;
     if (request.kind === "trust") return this.#trust(core, pending, state);
-    if (core.roleName !== "leader") return this.#without(core, pending);
+    if (core.roleName !== "leader") return this.#onNonLeader(core, pending);
     switch (request.kind) {
       case "transfer":
         return this.#transfer(core, pending, request.nodeId, now);
@@ -164,33 +164,34 @@ export class MemberChanges {
     const { nodeId } = pending;
     if (nodeId !== core.id) return { outcome: "refused", reason: `This is node ${core.id}, not node ${nodeId}.` };
     if (!isVoter(core.configuration, nodeId)) return { outcome: "refused", reason: `Node ${nodeId} is not a voter.` };
-    // A ruling beats any confirmation, so it would put out a majority that is serving behind a partition.
+    // An operator's decision overrides any confirmation, so it would stop a majority that is serving behind a
+    // partition.
     const voters = voterIds(core.configuration);
     const reached = voters.filter((id) => id === nodeId || this.#options.peers.isReachable(id)).length;
     if (reached < majority(voters.length)) {
       const reason =
         `Node ${nodeId} reaches ${reached} of ${voters.length} voters, and the others may be serving with other data. ` +
-        "Start or reconnect them. If they are lost for good, run `folio recover --new-cluster`.";
+        "Start or reconnect them. If they are permanently lost, run `folio recover --new-cluster`.";
       return { outcome: "refused", reason };
     }
     const reason = state.trust();
     if (reason !== undefined) return { outcome: "refused", reason };
-    this.#reportBegun(pending);
+    this.#reportStarted(pending);
     return DONE;
   }
 
   #add(core: RaftCore, pending: Pending, request: Addition, now: number): Outcome | undefined {
     const { storeId, address, level = FIRST_LEVEL, leastId, replaces } = request;
-    const refusal = this.#options.level.refusal(core, level);
-    if (refusal !== undefined) {
-      pending.why = refusal.reason;
-      return refusal.isTemporary ? undefined : { outcome: "refused", reason: refusal.reason };
+    const rejection = this.#options.level.checkJoin(core, level);
+    if (rejection !== undefined) {
+      pending.why = rejection.reason;
+      return rejection.isTemporary ? undefined : { outcome: "refused", reason: rejection.reason };
     }
-    const id = request.nodeId === 0 ? this.#idOf(core, storeId, leastId) : request.nodeId;
+    const id = request.nodeId === 0 ? this.#assignId(core, storeId, leastId) : request.nodeId;
     pending.nodeId = id;
     const known = core.configuration.history;
     if (known?.retiredIds.includes(id) && request.by === undefined) {
-      const reason = `Node ${id} was removed for good. Stop it, give it another NODE_ID, or add it with \`folio members add\`.`;
+      const reason = `Node ${id} was removed permanently. Stop it, give it another NODE_ID, or add it with \`folio members add\`.`;
       return { outcome: "refused", reason };
     }
     const holder = core.configuration.members.find((member) => member.id === id && member.storeId !== storeId);
@@ -202,7 +203,10 @@ export class MemberChanges {
     return this.#change(core, pending, { kind: "addLearner", member: { id, storeId, address }, history }, now);
   }
 
-  /** A node's own request waits while a voter is silent, or voters that come and go would pile up and take the majority. */
+  /**
+   * A node's own promotion waits while a voter is unreachable. Otherwise short-lived voters would pile up and cost the
+   * majority.
+   */
   #promote(core: RaftCore, pending: Pending, id: NodeId, now: number): Outcome | undefined {
     const silent = core.votersBehind;
     const isLearner = core.configuration.members.some((member) => member.id === id && member.kind === "learner");
@@ -210,23 +214,26 @@ export class MemberChanges {
       return this.#change(core, pending, { kind: "promote", id }, now);
     }
     pending.why =
-      `Node ${id} stays a learner while these voters are silent or behind: ${silent.join(", ")}. Start them, remove those ` +
-      `that are gone for good, or run \`folio members promote ${id}\`.`;
-    return this.#refuseAfterElectionTimeout(pending, now);
+      `Node ${id} stays a learner while these voters are unreachable or behind: ${silent.join(", ")}. Start ` +
+      `them, remove any that are permanently lost, or run \`folio members promote ${id}\`.`;
+    return this.#rejectAfterElectionTimeout(pending, now);
   }
 
   #retire(core: RaftCore, pending: Pending, id: NodeId, now: number): Outcome | undefined {
     const known = this.#historyAfterRemoval(core);
     if (known === undefined) {
       const reason =
-        "A final removal needs a newer cluster level: upgrade all members first, or remove the node without it.";
+        "Permanent removal needs a newer cluster level. Upgrade all members first, or use a normal removal.";
       return { outcome: "refused", reason };
     }
     if (known.retiredIds.includes(id)) return this.#doneOnceCommitted(core, pending);
     if (known.retiredIds.length >= RETIRED_IDS_MAX) {
-      return { outcome: "refused", reason: `${RETIRED_IDS_MAX} ids were removed for good, which is the limit.` };
+      return {
+        outcome: "refused",
+        reason: `The limit of ${RETIRED_IDS_MAX} permanently removed node ids has been reached.`,
+      };
     }
-    if (id === core.id && this.#handsOverFirst(core, pending, now)) return undefined;
+    if (id === core.id && this.#transfersFirst(core, pending, now)) return undefined;
     const history = { ...known, retiredIds: [...known.retiredIds, id] };
     const isMember = core.configuration.members.some((member) => member.id === id);
     return this.#change(core, pending, isMember ? { kind: "remove", id, history } : { kind: "record", history }, now);
@@ -239,7 +246,7 @@ export class MemberChanges {
     const older = met.find((cluster) => cluster.clusterId === clusterId);
     if (older === undefined) {
       const waiting = met.filter(({ isDismissed }) => !isDismissed).map((cluster) => cluster.clusterId);
-      const reason = `Cluster ${clusterId} has not stopped this one. Clusters that have: ${waiting.join(", ") || "none"}.`;
+      const reason = `Cluster ${clusterId} is not blocking this cluster. Blocking clusters: ${waiting.join(", ") || "none"}.`;
       return { outcome: "refused", reason };
     }
     if (older.isDismissed) return this.#doneOnceCommitted(core, pending);
@@ -249,7 +256,7 @@ export class MemberChanges {
 
   /** The history that keeps the ids of removed members from being assigned again; undefined below its level. */
   #historyAfterRemoval({ configuration }: RaftCore): ClusterHistory | undefined {
-    const isSupported = logSupports(this.#options.level.inForce, "clusterHistory");
+    const isSupported = logSupports(this.#options.level.current, "clusterHistory");
     const history = configuration.history ?? (isSupported ? NO_HISTORY : undefined);
     return history && { ...history, highestId: Math.max(history.highestId, this.#highestId) };
   }
@@ -267,28 +274,28 @@ export class MemberChanges {
     if (membership.silence.durationMs(holder) < replaceAfterSilenceMs) {
       return { outcome: "refused", reason: notSilentReason(holder) };
     }
-    const answer = this.#removeSilent(core, holder, "replace", now);
-    if (answer.kind !== "refused") return undefined;
-    return this.#refused(core, pending, { change: { kind: "remove", id: holder.id }, reason: answer.reason }, now);
+    const result = this.#removeSilent(core, holder, "replace", now);
+    if (result.kind !== "refused") return undefined;
+    return this.#onRejected(core, pending, { change: { kind: "remove", id: holder.id }, reason: result.reason }, now);
   }
 
-  #removeSilent(core: RaftCore, { id }: Member, action: "replace" | "expire", now: number): MemberChangeAnswer {
-    const answer = core.changeMembers({ kind: "remove", id, history: this.#historyAfterRemoval(core) }, now);
-    if (answer.kind === "appended") {
+  #removeSilent(core: RaftCore, { id }: Member, action: "replace" | "expire", now: number): MemberChangeResult {
+    const result = core.changeMembers({ kind: "remove", id, history: this.#historyAfterRemoval(core) }, now);
+    if (result.kind === "appended") {
       this.#options.begun?.({ action, nodeId: id, address: "", by: undefined });
       this.#options.wake();
     }
-    return answer;
+    return result;
   }
 
   /** The outcome of a request on a node that doesn't lead. */
-  #without(core: RaftCore, { request, successor }: Pending): Outcome | undefined {
-    if (successor === undefined) return { outcome: "notLeader", reason: "This node does not lead." };
+  #onNonLeader(core: RaftCore, { request, successor }: Pending): Outcome | undefined {
+    if (successor === undefined) return { outcome: "notLeader", reason: "This node is not the leader." };
     // A hand-over is in progress: there is no leader to redirect to yet.
     if (core.leader === undefined) return undefined;
-    if (request.kind !== "transfer") return { outcome: "notLeader", reason: "This node does not lead any more." };
+    if (request.kind !== "transfer") return { outcome: "notLeader", reason: "This node is no longer the leader." };
     if (core.leader === successor) return DONE;
-    return { outcome: "refused", reason: `Node ${core.leader} leads now, and not node ${successor}.` };
+    return { outcome: "refused", reason: `Node ${core.leader} became the leader instead of node ${successor}.` };
   }
 
   #transfer(core: RaftCore, pending: Pending, wanted: NodeId | undefined, now: number): Outcome | undefined {
@@ -302,14 +309,17 @@ export class MemberChanges {
     pending.nodeId = target;
     if (!isVoter(core.configuration, target)) return { outcome: "refused", reason: `Node ${target} is not a voter.` };
     if (!this.#options.peers.isReachable(target)) {
-      return { outcome: "refused", reason: `Node ${target} cannot be reached now: start it first.` };
+      return { outcome: "refused", reason: `Node ${target} is unreachable. Start it first.` };
     }
     if (this.#options.peers.isOut(target)) {
-      return { outcome: "refused", reason: `Node ${target}'s state differs from the majority's, so it can't lead.` };
+      return {
+        outcome: "refused",
+        reason: `Node ${target}'s state differs from the majority's, so it can't become the leader.`,
+      };
     }
     if (core.transferLeadership(target, now)) {
       pending.successor = target;
-      this.#reportBegun(pending);
+      this.#reportStarted(pending);
     } else pending.why = retryLaterReason("transferring");
     return undefined;
   }
@@ -319,12 +329,12 @@ export class MemberChanges {
     if (holder === undefined || (storeId !== undefined && holder.storeId !== storeId)) {
       return this.#doneOnceCommitted(core, pending);
     }
-    if (id === core.id && this.#handsOverFirst(core, pending, now)) return undefined;
+    if (id === core.id && this.#transfersFirst(core, pending, now)) return undefined;
     return this.#change(core, pending, { kind: "remove", id, history: this.#historyAfterRemoval(core) }, now);
   }
 
   /** A leader that is being removed hands over first if it can, so that callers don't wait for an election. */
-  #handsOverFirst(core: RaftCore, pending: Pending, now: number): boolean {
+  #transfersFirst(core: RaftCore, pending: Pending, now: number): boolean {
     if (pending.successor !== undefined) return !core.acceptsProposals;
     const successor = this.#options.peers.bestSuccessor(core);
     if (successor === undefined || !core.transferLeadership(successor, now)) return false;
@@ -333,62 +343,62 @@ export class MemberChanges {
   }
 
   #change(core: RaftCore, pending: Pending, change: MemberChange, now: number): Outcome | undefined {
-    const answer = core.changeMembers(change, now);
-    switch (answer.kind) {
+    const result = core.changeMembers(change, now);
+    switch (result.kind) {
       case "unchanged":
         return DONE;
       case "appended":
-        pending.appended = answer.position;
-        if (pending.request.kind !== "dismiss") this.#reportBegun(pending);
+        pending.appended = result.position;
+        if (pending.request.kind !== "dismiss") this.#reportStarted(pending);
         this.#options.wake();
         return undefined;
       case "refused":
-        return this.#refused(core, pending, { change, reason: answer.reason }, now);
+        return this.#onRejected(core, pending, { change, reason: result.reason }, now);
       default:
-        return unreachable(answer);
+        return unreachable(result);
     }
   }
 
   /** @returns undefined if the request should wait, because the core may accept it soon */
-  #refused(
+  #onRejected(
     core: RaftCore,
     pending: Pending,
-    { change, reason }: { readonly change: MemberChange; readonly reason: MemberChangeRefusal },
+    { change, reason }: { readonly change: MemberChange; readonly reason: MemberChangeRejection },
     now: number,
   ): Outcome | undefined {
-    if (reason === "notLeader") return { outcome: "notLeader", reason: "This node does not lead any more." };
+    if (reason === "notLeader") return { outcome: "notLeader", reason: "This node is no longer the leader." };
     if (isTemporary(reason)) {
       pending.why = retryLaterReason(reason);
       return undefined;
     }
-    pending.why = refusalReason(core, change, reason);
-    if (reason === "quorumAtRisk") return this.#refuseAfterElectionTimeout(pending, now);
+    pending.why = rejectionReason(core, change, reason);
+    if (reason === "quorumAtRisk") return this.#rejectAfterElectionTimeout(pending, now);
     return { outcome: "refused", reason: pending.why };
   }
 
-  #refuseAfterElectionTimeout(pending: Pending, now: number): Outcome | undefined {
+  #rejectAfterElectionTimeout(pending: Pending, now: number): Outcome | undefined {
     pending.atRiskSince ??= now;
     if (now - pending.atRiskSince < this.#options.electionTimeoutMs) return undefined;
     return { outcome: "refused", reason: pending.why };
   }
 
-  #reportBegun({ request, nodeId }: Pending): void {
+  #reportStarted({ request, nodeId }: Pending): void {
     const { kind: action, by } = request;
     const address = request.kind === "add" ? request.address : request.kind === "dismiss" ? request.clusterId : "";
     this.#options.begun?.({ action, nodeId, address, by });
   }
 
   /** Assigns an id. A store that retries gets the same one. */
-  #idOf(core: RaftCore, storeId: string, leastId: NodeId | undefined): NodeId {
+  #assignId(core: RaftCore, storeId: string, leastId: NodeId | undefined): NodeId {
     const { members, history: { highestId, retiredIds } = NO_HISTORY } = core.configuration;
     const known = members.find((member) => member.storeId === storeId)?.id;
     if (known !== undefined) return known;
-    const asked = this.#pending.map(({ request, nodeId }) =>
+    const pendingAdds = this.#pending.map(({ request, nodeId }) =>
       request.kind === "add" ? { ...request, nodeId } : undefined,
     );
-    const before = asked.find((other) => other?.storeId === storeId && other.nodeId !== 0);
+    const before = pendingAdds.find((other) => other?.storeId === storeId && other.nodeId !== 0);
     if (before !== undefined) return before.nodeId;
-    const taken = [...members.map(({ id }) => id), ...asked.map((other) => other?.nodeId ?? 0)];
+    const taken = [...members.map(({ id }) => id), ...pendingAdds.map((other) => other?.nodeId ?? 0)];
     return freeId(taken, Math.max(this.#highestId, highestId), leastId, retiredIds);
   }
 
@@ -404,7 +414,7 @@ export class MemberChanges {
     return { outcome: "refused", reason: why };
   }
 
-  #answer(pending: Pending, { outcome, reason = "" }: Outcome): void {
+  #respond(pending: Pending, { outcome, reason = "" }: Outcome): void {
     const { core } = this.#options.membership;
     const leader = core?.leader;
     const { configuration } = this.#options.membership.hello();
@@ -449,8 +459,8 @@ export class MemberChanges {
   /** Fails all requests because the node is stopping. A change that has started may still commit. */
   failAll(reason: string): void {
     for (const pending of this.#pending.splice(0)) {
-      const isBegun = pending.appended !== undefined || pending.successor !== undefined;
-      this.#answer(pending, { outcome: isBegun ? "unknown" : "refused", reason });
+      const hasStarted = pending.appended !== undefined || pending.successor !== undefined;
+      this.#respond(pending, { outcome: hasStarted ? "unknown" : "refused", reason });
     }
   }
 }
@@ -464,7 +474,8 @@ function commitOutcome(core: RaftCore, { index, term }: Position): Outcome | und
   const found = core.termAt(index);
   // The entry may have been compacted. Within its term, no other leader can have replaced it.
   if (found === term || core.term === term) return DONE;
-  if (found === undefined) return { outcome: "unknown", reason: "This node was behind while the change was decided." };
+  if (found === undefined)
+    return { outcome: "unknown", reason: "The outcome of the change is unknown, because this node had fallen behind." };
   return { outcome: "notLeader", reason: "Another leader took over before the change could commit." };
 }
 
@@ -474,7 +485,7 @@ function withOlderCluster(history: ClusterHistory, older: OlderCluster): Cluster
   return { ...history, olderClusters: [...others, older].slice(-OLDER_CLUSTERS_MAX) };
 }
 
-function isTemporary(reason: MemberChangeRefusal): reason is "transferring" | "termNotOpen" | "changeUnderway" {
+function isTemporary(reason: MemberChangeRejection): reason is "transferring" | "termNotOpen" | "changeUnderway" {
   return reason === "transferring" || reason === "termNotOpen" || reason === "changeUnderway";
 }
 
@@ -507,41 +518,42 @@ export function freeId(
 function retryLaterReason(reason: "transferring" | "termNotOpen" | "changeUnderway"): string {
   switch (reason) {
     case "transferring":
-      return "Leadership is being handed over.";
+      return "A leadership transfer is in progress.";
     case "termNotOpen":
-      return "The leader was elected just now and has not committed an entry of its own yet.";
+      return "The new leader has not committed an entry in its term yet.";
     case "changeUnderway":
-      return "Another change of membership is under way.";
+      return "Another membership change is in progress.";
   }
 }
 
 function notSilentReason({ id, address }: Member): string {
   return (
-    `Node ${id} has another store, at ${address}. It is replaced once it has been silent for ` +
-    `${LIMITS.replaceAfterSilenceMs / 1000} s. If it is still running, give this node its own NODE_ID.`
+    `Node ${id} is already a member with a different data directory, at ${address}. It ` +
+    `is replaced once it has been unreachable for ${LIMITS.replaceAfterSilenceMs / 1000} ` +
+    "s. If it is still running, give this node its own NODE_ID."
   );
 }
 
-/** Explains why the core refused a change. */
-function refusalReason(
+/** Explains why the core rejected a change. */
+function rejectionReason(
   core: RaftCore,
   change: MemberChange,
-  reason: Exclude<MemberChangeRefusal, "notLeader" | "transferring" | "termNotOpen" | "changeUnderway">,
+  reason: Exclude<MemberChangeRejection, "notLeader" | "transferring" | "termNotOpen" | "changeUnderway">,
 ): string {
-  invariant(change.kind !== "record", "a change of the history alone is only ever postponed");
+  invariant(change.kind !== "record", "a history-only change can be postponed but never rejected");
   const id = change.kind === "addLearner" ? change.member.id : change.id;
   switch (reason) {
     case "notCaughtUp": {
       const match = core.matchIndexOf(id) ?? 0;
       const lag = core.lastIndex - match;
-      return `Node ${id} has not caught up yet: it is ${lag} of ${core.lastIndex} entries behind, or does not answer.`;
+      return `Node ${id} has not caught up yet: it is ${lag} of ${core.lastIndex} entries behind, or is not responding.`;
     }
     case "unknownMember":
       return `Node ${id} is not a member.`;
     case "identityTaken":
       return identityTaken(core, change);
     case "lastVoter":
-      return `Node ${id} is the last voter: without it the cluster could not decide anything.`;
+      return `Node ${id} is the last voter and cannot be removed.`;
     case "quorumAtRisk":
       return quorumAtRisk(core, id);
   }
@@ -551,18 +563,21 @@ function refusalReason(
 function quorumAtRisk(core: RaftCore, id: NodeId): string {
   const behind = core.votersBehind.filter((voter) => voter !== id);
   return (
-    "Too few of the voters that there would be answer and keep up now: the change might never commit. Those that do not: " +
-    `${behind.join(", ")}. First start them and let them catch up, or remove what is lost for good.`
+    "The new configuration would not have a healthy majority. These voters are unreachable or behind: " +
+    `${behind.join(", ")}. Start them and let them catch up first, or remove any that are permanently lost.`
   );
 }
 
 function identityTaken({ configuration }: RaftCore, change: MemberChange): string {
-  if (change.kind !== "addLearner") return "The id is taken.";
+  if (change.kind !== "addLearner") return "The node id is already in use.";
   const { id, storeId } = change.member;
   const holder = configuration.members.find((member) => member.id === id);
   if (holder !== undefined && holder.storeId !== storeId) {
-    return `Node ${id} has another store: if that is lost for good, remove node ${id} first.`;
+    return (
+      `Node ${id} is already a member with a different data directory. If that ` +
+      `directory is permanently lost, remove node ${id} first.`
+    );
   }
   const other = configuration.members.find((member) => member.storeId === storeId);
-  return `That store is a member already, as node ${other?.id}.`;
+  return `That data directory already belongs to node ${other?.id}.`;
 }

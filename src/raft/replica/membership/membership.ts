@@ -26,8 +26,8 @@ export class Membership {
   readonly #identities: Identities;
   readonly #bootstrap: Bootstrap;
   readonly #addresses: PeerAddresses;
-  readonly #others: ForeignClusters;
-  readonly #older = new OlderClusters();
+  readonly #foreignClusters: ForeignClusters;
+  readonly #olderClusters = new OlderClusters();
   /** An older cluster that was met, until the configuration records it. */
   #unrecorded: OlderCluster | undefined;
   #stopReason = "";
@@ -40,7 +40,7 @@ export class Membership {
 
   constructor(context: ReplicaContext) {
     const { options, ports, replicated, lifecycle, scheduler } = context;
-    const { log, observer, clock, memberChangeBegun: begun } = ports;
+    const { log, observer, clock, memberChangeStarted: begun } = ports;
     const { nodeId, address, version, founders, sequencesHash = "", contacts = [], named = [] } = options;
     const { recovery, storeId } = log;
     const level = new ClusterLevel({
@@ -63,10 +63,10 @@ export class Membership {
       begun,
       wake: scheduler.wake,
     });
-    this.#addresses = new PeerAddresses({ patienceMs: LIMITS.addressPatienceMs, known: founders });
+    this.#addresses = new PeerAddresses({ timeoutMs: LIMITS.addressTimeoutMs, known: founders });
     this.#listenMs =
       options.loneFounderMs ?? (options.autoRejoin === true ? LIMITS.rejoinListenMs : LIMITS.loneFounderMs);
-    this.#others = new ForeignClusters({
+    this.#foreignClusters = new ForeignClusters({
       nodeId,
       named,
       listenMs: options.loneFounderMs ?? LIMITS.loneFounderMs,
@@ -88,25 +88,25 @@ export class Membership {
           return level.heldAt;
         },
       },
-      levelInForce: () => level.inForce,
+      levelInForce: () => level.current,
       wall: () => ports.clock.wall(),
       founders,
       configuration: recovery.configurations.at(-1)?.configuration ?? recovery.baseConfiguration,
       empty: recovery.empty,
       autoRejoin: options.autoRejoin === true,
-      veto: ports.foundingObjection?.() ?? "",
+      veto: ports.bootstrapVeto?.() ?? "",
     });
     this.#bootstrap = new Bootstrap({
       identities: this.#identities,
       log,
       observer,
-      isEnding: () => !lifecycle.isServing,
+      isStopping: () => !lifecycle.isServing,
       settled: (configuration) => this.#openCore(configuration),
       failed: (failure) => lifecycle.fail(failure),
     });
   }
 
-  /** Undefined while this node is no member, and again once its id was given to another store. */
+  /** Undefined until this node is a member, and again once its id is given to another store. */
   get core(): RaftCore | undefined {
     return this.#core;
   }
@@ -117,19 +117,20 @@ export class Membership {
     return reason || this.#stopReason || this.#serviceState().reason;
   }
 
-  /** Whether this node's membership lets it serve calls, hold them or refuse them. */
+  /** Whether this node's membership lets it serve requests, hold them or reject them. */
   get service(): Service {
     return this.#serviceState().service;
   }
 
   #serviceState(): ServiceState {
-    if (this.#core !== undefined) return this.#others.serviceState(this.#core, this.#context.ports.clock.monotonic());
+    if (this.#core !== undefined)
+      return this.#foreignClusters.serviceState(this.#core, this.#context.ports.clock.monotonic());
     return { service: this.#bootstrap.isOutside ? "refused" : "held", reason: this.#bootstrap.reason };
   }
 
-  /** Names other clusters that were met, while this node serves all the same; otherwise "". */
+  /** Names the other clusters that were seen, if this node still serves requests; otherwise "". */
   get warning(): string {
-    return this.reason === "" ? this.#others.warning : "";
+    return this.reason === "" ? this.#foreignClusters.warning : "";
   }
 
   /** An older cluster that the leader has yet to record. */
@@ -145,7 +146,7 @@ export class Membership {
   #checkOlderClusters(): void {
     const before = this.#unrecorded;
     const own = this.clusterId === "" ? undefined : this.#core?.configuration;
-    this.#unrecorded = own && this.#older.findUnrecorded(own);
+    this.#unrecorded = own && this.#olderClusters.findUnrecorded(own);
     const older = this.#recorded.find(({ isDismissed }) => !isDismissed) ?? this.#unrecorded;
     const reason = older === undefined ? "" : olderClusterReason(older);
     if (reason !== "" && reason !== this.#stopReason) this.#context.ports.observer.notice("error", reason);
@@ -162,7 +163,7 @@ export class Membership {
     return this.#identities.rejoinAdvice;
   }
 
-  /** This store is a member in the configuration in force here. */
+  /** Whether this store is a member of the current configuration. */
   get isMember(): boolean {
     return this.#identities.isMember;
   }
@@ -208,8 +209,8 @@ export class Membership {
     return this.#identities.maySendTo(peer);
   }
 
-  isTwin(peer: NodeId, storeId: string): boolean {
-    return this.#identities.isTwin(peer, storeId);
+  isDuplicate(peer: NodeId, storeId: string): boolean {
+    return this.#identities.isDuplicate(peer, storeId);
   }
 
   isCountedBy(peer: NodeId): boolean {
@@ -227,11 +228,11 @@ export class Membership {
 
   /** Records the cluster id reported at an address from PEERS or JOIN; "": none. */
   noteCluster(address: string, clusterId: string): void {
-    this.#others.noteCluster(address, clusterId);
+    this.#foreignClusters.noteCluster(address, clusterId);
     if (clusterId === "") return;
-    const isNews = this.#identities.noteExistingCluster();
+    const helloChanged = this.#identities.noteExistingCluster();
     this.#bootstrap.settle();
-    if (isNews) this.#sendHelloToAll();
+    if (helloChanged) this.#sendHelloToAll();
   }
 
   isHeard(address: string): boolean {
@@ -240,8 +241,8 @@ export class Membership {
 
   received(from: NodeId, hello: Hello): void {
     if (hello.nodeId === from) {
-      this.#others.called(hello);
-      this.#older.heard(hello, this.#core?.configuration);
+      this.#foreignClusters.called(hello);
+      this.#olderClusters.heard(hello, this.#core?.configuration);
       this.#checkOlderClusters();
     }
     this.silence.heard(hello.storeId);
@@ -259,7 +260,7 @@ export class Membership {
     if (!this.#bootstrap.adopt(configuration)) this.#core = undefined;
     this.#addresses.adopt(configuration, this.#context.ports.clock.monotonic());
     this.#setPeers();
-    this.#others.reconsider();
+    this.#foreignClusters.invalidate();
     this.#checkOlderClusters();
     // The hello includes the configuration.
     this.#sendHelloToAll();
@@ -271,7 +272,7 @@ export class Membership {
     this.level.applied();
     if (configuration === this.#applied) return;
     this.#applied = configuration;
-    if (configuration === undefined || configuration.clusterId === "" || !this.#identities.named()) return;
+    if (configuration === undefined || configuration.clusterId === "" || !this.#identities.commitClusterId()) return;
     this.#checkOlderClusters();
     this.#sendHelloToAll();
   }
@@ -288,12 +289,12 @@ export class Membership {
       if (this.#context.options.autoRejoin === true && this.#identities.isEmpty) this.#sendHelloToAll();
       this.#bootstrap.settle();
     }
-    if (this.#identities.isEmpty && this.#identities.setVeto(this.#context.ports.foundingObjection?.() ?? "")) {
+    if (this.#identities.isEmpty && this.#identities.setVeto(this.#context.ports.bootstrapVeto?.() ?? "")) {
       this.#sendHelloToAll();
       this.#bootstrap.settle();
     }
     if (this.#core === undefined) return;
-    this.#others.look(this.#core, now);
+    this.#foreignClusters.check(this.#core, now);
     this.#setPeers();
   }
 
@@ -302,16 +303,16 @@ export class Membership {
     if (core === undefined) return;
     const wanted = new Set([...core.configuration.members.map(({ id }) => id), ...core.peers]);
     wanted.delete(this.#context.options.nodeId);
-    const newcomer = this.#leaderUnknown(core);
+    const newcomer = this.#unknownLeader(core);
     if (newcomer !== undefined) wanted.delete(newcomer.id);
     const dialled = [...this.#addresses.of(wanted), ...(newcomer === undefined ? [] : [newcomer])];
-    if (isSame(dialled, this.#dialled)) return;
+    if (isSameAddresses(dialled, this.#dialled)) return;
     this.#dialled = dialled;
     this.#context.ports.transport.setPeers(dialled);
   }
 
   /** The advertised address of a leader that joined, or was replaced, while this node was away. */
-  #leaderUnknown({ leader: id }: RaftCore): PeerAddress | undefined {
+  #unknownLeader({ leader: id }: RaftCore): PeerAddress | undefined {
     if (id === undefined || id === this.#context.options.nodeId || this.counts(id)) return undefined;
     const address = this.#identities.requesterAddress(id);
     return address === undefined ? undefined : { id, address };
@@ -321,7 +322,7 @@ export class Membership {
   #openCore(baseConfiguration: Configuration): void {
     const appliedIndex = this.#context.replicated.applied.index;
     // The configuration at the log's base has committed.
-    if (baseConfiguration.clusterId !== "") this.#identities.named();
+    if (baseConfiguration.clusterId !== "") this.#identities.commitClusterId();
     const core = openCore(this.#context.options, this.#context.ports, { baseConfiguration, appliedIndex });
     this.#core = core;
     this.changed(core.configuration);
@@ -333,9 +334,9 @@ export class Membership {
   }
 }
 
-function isSame(one: readonly PeerAddress[], other: readonly PeerAddress[]): boolean {
-  if (one.length !== other.length) return false;
-  return one.every(({ id, address }, place) => id === other[place]?.id && address === other[place]?.address);
+function isSameAddresses(a: readonly PeerAddress[], b: readonly PeerAddress[]): boolean {
+  if (a.length !== b.length) return false;
+  return a.every(({ id, address }, index) => id === b[index]?.id && address === b[index]?.address);
 }
 
 /** Creates a member's core from its recovered log. */
@@ -364,7 +365,7 @@ function openCore(
   );
 }
 
-interface Place {
+interface DialState {
   /** The peer's addresses, most likely first; never empty. */
   readonly addresses: readonly string[];
   /** The index of the address being dialled. */
@@ -378,13 +379,13 @@ interface Place {
  * through a proxy. It alternates with the address in the configuration, since either can be out of date after a move.
  */
 class PeerAddresses {
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #known: readonly PeerAddress[];
-  readonly #places = new Map<NodeId, Place>();
+  readonly #dialStates = new Map<NodeId, DialState>();
 
   /** @param options.known from PEERS, or from the leader that let this node in */
-  constructor(options: { readonly patienceMs: number; readonly known: readonly PeerAddress[] }) {
-    this.#patienceMs = options.patienceMs;
+  constructor(options: { readonly timeoutMs: number; readonly known: readonly PeerAddress[] }) {
+    this.#timeoutMs = options.timeoutMs;
     this.#known = options.known;
   }
 
@@ -393,19 +394,19 @@ class PeerAddresses {
     for (const { id, address } of members) {
       const named = this.#known.find((peer) => peer.id === id)?.address ?? address;
       const addresses = named === address ? [address] : [named, address];
-      if (this.#places.get(id)?.addresses.join() !== addresses.join()) {
-        this.#places.set(id, { addresses, tried: 0, since: now });
+      if (this.#dialStates.get(id)?.addresses.join() !== addresses.join()) {
+        this.#dialStates.set(id, { addresses, tried: 0, since: now });
       }
     }
   }
 
   /** Tries another address for each peer that has been unreachable for too long. */
   rotate(now: number, isConnected: (peer: NodeId) => boolean): void {
-    for (const [peer, place] of this.#places) {
-      if (isConnected(peer)) place.since = now;
-      else if (place.addresses.length > 1 && now - place.since >= this.#patienceMs) {
-        place.tried = (place.tried + 1) % place.addresses.length;
-        place.since = now;
+    for (const [peer, state] of this.#dialStates) {
+      if (isConnected(peer)) state.since = now;
+      else if (state.addresses.length > 1 && now - state.since >= this.#timeoutMs) {
+        state.tried = (state.tried + 1) % state.addresses.length;
+        state.since = now;
       }
     }
   }
@@ -414,8 +415,8 @@ class PeerAddresses {
   of(peers: Iterable<NodeId>): PeerAddress[] {
     const addresses: PeerAddress[] = [];
     for (const id of peers) {
-      const place = this.#places.get(id);
-      const address = place?.addresses[place.tried];
+      const state = this.#dialStates.get(id);
+      const address = state?.addresses[state.tried];
       if (address !== undefined) addresses.push({ id, address });
     }
     return addresses;
@@ -430,7 +431,7 @@ const STALL_MS = 3 * LIMITS.idleHousekeepingMs;
  * and after a stall, so a leader never blames a member for its own absence.
  */
 class MemberSilence {
-  /** The store id of the member at the other end of a stream; undefined if there is none, or it holds another store. */
+  /** The store id at the other end of the peer's stream; undefined if there is no stream. */
   readonly #connectedStore: (peer: NodeId) => string | undefined;
   /** By store id, in monotonic ms. */
   #heardAt = new Map<string, number>();

@@ -48,7 +48,7 @@ export class PeerStatuses {
     return this.#statuses.get(peer)?.stateReport?.out === true;
   }
 
-  /** The voter within reach that holds most of the leader's log. */
+  /** The most up-to-date reachable voter. */
   bestSuccessor(leader: RaftCore): NodeId | undefined {
     return this.successors(leader)[0];
   }

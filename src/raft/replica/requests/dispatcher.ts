@@ -13,7 +13,7 @@ import type { Proposals } from "./proposals.js";
 
 /** The attempt id of session registrations, which belong to no session. */
 const REGISTRATION_ATTEMPT = 0;
-const SKEW_MESSAGE = "The leader's clock is too far from the cluster's; no number is issued until it is corrected.";
+const SKEW_MESSAGE = "The leader's clock is too far from the cluster's. No numbers are issued until it is corrected.";
 const RETRY_AFTER_MS = 1000;
 
 interface DispatcherOptions {
@@ -28,11 +28,11 @@ interface DispatcherOptions {
   readonly level: Pick<ClusterLevel, "raiseDue" | "proposed">;
 }
 
-/** Brings commands to the log: into an entry on the leader, to the leader on every other node. */
+/** Gets commands into the log: the leader batches them into entries, and other nodes forward them to the leader. */
 export class Dispatcher {
   readonly #options: DispatcherOptions;
   readonly #inbox = new Inbox();
-  readonly #gathering = new BatchWindow();
+  readonly #batchWindow = new BatchWindow();
   #settledCount = 0;
   readonly #writer = new BinaryWriter();
   /** Each node's last registration that this leader packed, with its position. */
@@ -78,17 +78,17 @@ export class Dispatcher {
 
   receiveRejection({ forwardId, reason }: ForwardRejected, now: number): void {
     if (forwardId === REGISTRATION_ATTEMPT) return;
-    // Back off, or commands that must be resent would be refused again in every turn.
+    // Back off, or resent commands would be rejected again in every turn.
     this.#forwardNotBefore = now + this.#options.heartbeatMs;
     switch (reason) {
       case "notLeader":
-        this.#options.proposals.refused(forwardId);
+        this.#options.proposals.rejected(forwardId);
         return;
       case "clockSkew":
-        this.#options.proposals.failRefused(forwardId, SKEW_MESSAGE, RETRY_AFTER_MS);
+        this.#options.proposals.failRejected(forwardId, SKEW_MESSAGE, RETRY_AFTER_MS);
         return;
       case "overloaded":
-        this.#options.proposals.failRefused(forwardId, "Too many requests are waiting at the leader.", RETRY_AFTER_MS);
+        this.#options.proposals.failRejected(forwardId, "Too many requests are waiting at the leader.", RETRY_AFTER_MS);
     }
   }
 
@@ -102,22 +102,22 @@ export class Dispatcher {
     else this.#options.transport.send(leader, [registration]);
   }
 
-  /** Entries were applied, and their callers answered. */
+  /** Called after entries were applied and their callers got their results. */
   applied(now: number): void {
     const { settledCount } = this.#options.proposals;
-    this.#gathering.answered(settledCount - this.#settledCount, now);
+    this.#batchWindow.answered(settledCount - this.#settledCount, now);
     this.#settledCount = settledCount;
   }
 
-  /** Whether more is about to arrive, so that the leader should pack a turn later. */
+  /** Whether more commands are expected soon, so that the leader should wait a turn before it builds the entry. */
   isGathering(now: number): boolean {
     const { queuedCount } = this.#options.proposals;
-    return (queuedCount > 0 || !this.#inbox.isEmpty) && this.#gathering.waits(queuedCount, now);
+    return (queuedCount > 0 || !this.#inbox.isEmpty) && this.#batchWindow.waits(queuedCount, now);
   }
 
   /**
-   * The leader packs everything that waits into one entry. Only while no write is in flight: what
-   * arrives during a write forms the next entry (group commit).
+   * Batches the waiting commands into one entry. Only called while no write is in flight, so commands that arrive
+   * during a write form the next entry (group commit).
    */
   pack(core: RaftCore, now: number): void {
     const isFull = core.lastIndex - core.commitIndex >= LIMITS.uncommittedEntriesMax;
@@ -142,7 +142,7 @@ export class Dispatcher {
     if (packed.length === 0) return;
     const payload = Batch.encode({ time: this.#options.clock.wall(), groups: packed }, this.#writer).finish();
     const position = core.propose([payload], now, new Set(groups.map(({ from }) => from)));
-    invariant(position !== undefined, "a leader that accepts proposals appends them");
+    invariant(position !== undefined, "a leader that accepts proposals must append them");
     const [first] = groups;
     if (first?.registersSession === true) this.#registrations.set(first.from, { ...position, bytes: first.bytes });
     this.#options.observer.entryPacked({ index: position.index, commands, bytes: payload.length });
@@ -156,7 +156,7 @@ export class Dispatcher {
     if (raise === undefined) return;
     const payload = Batch.encode({ time: this.#options.clock.wall(), groups: [raise.group] }, this.#writer).finish();
     const position = core.propose([payload], now);
-    invariant(position !== undefined, "a leader that accepts proposals appends them");
+    invariant(position !== undefined, "a leader that accepts proposals must append them");
     this.#options.level.proposed(position, raise.level);
     this.#options.observer.entryPacked({ index: position.index, commands: 1, bytes: payload.length });
   }
@@ -189,7 +189,7 @@ export class Dispatcher {
   }
 
   /** The leader's clock is too far off to stamp entries: proposes nothing, and fails the waiting commands. */
-  refuseForSkew(core: RaftCore): void {
+  rejectForSkew(core: RaftCore): void {
     for (const { from: to, forwardId } of this.#inbox.takeAll()) {
       this.#reject(core, { to, forwardId, reason: "clockSkew" });
     }
@@ -203,8 +203,8 @@ const TURNS_MAX = 5;
 const WAIT_MAX_MS = 2;
 
 /**
- * Callers that have just been answered often ask again at once. An entry costs nearly the same however much is in it, so
- * the leader lets them come in before it packs the next one. A single caller never waits.
+ * Callers often send their next request right after a response. An entry costs nearly the same whatever its size, so
+ * the leader waits briefly for those requests before it builds the next one. A single caller never waits.
  */
 export class BatchWindow {
   #expected = 0;
@@ -256,13 +256,13 @@ export class Inbox {
   }
 
   /**
-   * Keeps only a node's newest registration. Nodes repeat theirs until it is answered and each takes its own entry, so
+   * Keeps only a node's newest registration. Nodes repeat theirs until it is applied and each takes its own entry, so
    * on a slow disk duplicates would delay everything else.
    */
   #replaceRegistration(group: ForwardedGroup): boolean {
-    const place = this.#groups.findIndex(({ registersSession, from }) => registersSession && from === group.from);
-    if (place === -1) return false;
-    this.#groups[place] = group;
+    const index = this.#groups.findIndex(({ registersSession, from }) => registersSession && from === group.from);
+    if (index === -1) return false;
+    this.#groups[index] = group;
     return true;
   }
 
@@ -299,7 +299,7 @@ export class Inbox {
     return taken;
   }
 
-  /** Takes everything, for a leader that leads no more: none of it was proposed. */
+  /** Removes all groups, after this node lost leadership. None of them was proposed. */
   takeAll(): ForwardedGroup[] {
     this.#commandCount = 0;
     return this.#groups.splice(0);
@@ -308,7 +308,7 @@ export class Inbox {
 
 /** The node's session: registered through the log before it serves, and again if it was closed. */
 export class SessionKeeper {
-  /** Random per start: tells this process's registration from every other's. */
+  /** Random per start, to tell this process's registration from all others. */
   readonly nonce: string;
   readonly #group: Uint8Array;
   readonly #repeatMs: number;
@@ -359,12 +359,12 @@ export class SessionKeeper {
     this.#sentAt = Number.NEGATIVE_INFINITY;
   }
 
-  /** Another leader: what was sent to the old one may be lost. */
+  /** The leader changed, so a registration sent to the old one may be lost. */
   leaderChanged(): void {
     this.#sentAt = Number.NEGATIVE_INFINITY;
   }
 
-  /** The encoded group to send now; undefined if there is a session, or a registration is on its way. */
+  /** The encoded group to send now; undefined if there is a session, or a registration is in flight. */
   registrationDue(now: number): Uint8Array | undefined {
     if (this.#session !== 0 || now - this.#sentAt < this.#repeatMs) return undefined;
     this.#sentAt = now;

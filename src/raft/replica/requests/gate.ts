@@ -4,10 +4,10 @@
  *
  * | scope   | new commands | results of commands in flight | reads    | snapshots and backups |
  * |---------|--------------|-------------------------------|----------|-----------------------|
- * | pause   | wait         | wait                          | wait     | refused               |
+ * | pause   | wait         | wait                          | wait     | rejected              |
  * | writes  | rejected     | returned                      | served   | served                |
- * | answers | rejected     | wait                          | rejected | refused               |
- * | all     | rejected     | end as unknown                | rejected | refused               |
+ * | answers | rejected     | wait                          | rejected | rejected              |
+ * | all     | rejected     | end as unknown                | rejected | rejected              |
  */
 const SCOPES = ["pause", "writes", "answers", "all"] as const;
 
@@ -54,7 +54,7 @@ export class Gate {
     return this.#strictest === undefined || this.#strictest.scope === "pause" ? "" : this.#strictest.reason;
   }
 
-  /** Why nothing from this node's state may leave it now; "" if it may. */
+  /** Why everything derived from this node's state is withheld; "" if it isn't. */
   get distrust(): string {
     return this.#distrust;
   }

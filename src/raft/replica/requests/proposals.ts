@@ -32,7 +32,7 @@ interface Pending {
   sentAt: number;
   /** Attempts with an unknown outcome. At 0, the command certainly didn't execute. */
   uncertainAttempts: number;
-  /** After how long without an answer an attempt is repeated; doubles. */
+  /** The delay before an attempt without a response is repeated. It doubles each time. */
   retryMs: number;
 }
 
@@ -52,7 +52,7 @@ interface Withheld extends Pick<Pending, "waiter" | "deadline"> {
   readonly result: unknown;
 }
 
-/** One encoded Group on its way into an entry. */
+/** An encoded Group, ready to go into an entry. */
 export interface PackedGroup {
   readonly bytes: Uint8Array;
   readonly commandCount: number;
@@ -60,7 +60,7 @@ export interface PackedGroup {
 }
 
 /**
- * The commands that this node accepted and hasn't answered yet. Each is tagged (session, request) once and keeps its
+ * The commands that this node accepted and hasn't completed yet. Each is tagged (session, request) once and keeps its
  * tag across retries, so the session table executes it at most once.
  */
 export class Proposals {
@@ -88,7 +88,7 @@ export class Proposals {
     return this.#waiting.size + this.#withheld.length;
   }
 
-  /** The total number of commands answered with a result. */
+  /** The total number of commands that completed with a result. */
   get settledCount(): number {
     return this.#settledCount;
   }
@@ -102,9 +102,9 @@ export class Proposals {
     return this.#queueIsStale || this.#queue.length > 0;
   }
 
-  /** Takes a command; the waiter is registered before anything can answer it. */
+  /** Queues a command. The waiter is registered before anything can complete it. */
   submit(command: ProposedCommand, deadline: number, waiter: Waiter): void {
-    // Without a leader nothing is packed for long, and all that came meanwhile may be finished.
+    // Only `pack` advances the mark otherwise, and it isn't called while there is no leader.
     if (this.#nextRequest - this.#lowWater >= LIMITS.requestSpanMax) this.#advanceLowWater();
     const span = this.#nextRequest - this.#lowWater;
     if (this.#waiting.size >= LIMITS.waitersMax || span >= LIMITS.requestSpanMax) {
@@ -201,18 +201,18 @@ export class Proposals {
   }
 
   /** Requeues the commands of an attempt that certainly didn't execute. */
-  refused(attemptId: number): void {
-    for (const pending of this.#onTheirWayIn(attemptId)) {
+  rejected(attemptId: number): void {
+    for (const pending of this.#inFlightFor(attemptId)) {
       pending.uncertainAttempts--;
-      invariant(pending.uncertainAttempts >= 0, "an attempt is refused once");
+      invariant(pending.uncertainAttempts >= 0, "an attempt must not be rejected twice");
       this.#requeue(pending);
     }
   }
 
-  /** Fails the commands of a refused attempt, unless another attempt may have executed them. */
-  failRefused(attemptId: number, message: string, retryAfterMs: number): void {
-    const neverTried = this.#onTheirWayIn(attemptId).filter(({ uncertainAttempts }) => uncertainAttempts === 1);
-    this.refused(attemptId);
+  /** Fails the commands of a rejected attempt, unless another attempt may have executed them. */
+  failRejected(attemptId: number, message: string, retryAfterMs: number): void {
+    const neverTried = this.#inFlightFor(attemptId).filter(({ uncertainAttempts }) => uncertainAttempts === 1);
+    this.rejected(attemptId);
     for (const pending of neverTried) this.#fail(pending, message, retryAfterMs);
   }
 
@@ -247,20 +247,20 @@ export class Proposals {
    * others are resent under their tags. If the session was closed meanwhile, commands that may have run end as unknown,
    * and the rest wait for a new tag.
    */
-  recall(recollect: (request: number) => SessionLookup): void {
+  recall(lookUp: (request: number) => SessionLookup): void {
     for (const pending of [...this.#waiting.values()]) {
-      const memory = recollect(pending.request);
-      if (memory.kind === "acted") this.settled(pending.request, memory.result);
-      else if (memory.kind === "open") this.#requeue(pending);
+      const found = lookUp(pending.request);
+      if (found.kind === "acted") this.settled(pending.request, found.result);
+      else if (found.kind === "open") this.#requeue(pending);
       else if (pending.uncertainAttempts > 0) {
-        this.#fail(pending, "This node was away while the request was decided, and what became of it is not known.", 0);
+        this.#fail(pending, "The outcome of the request is unknown, because this node had fallen behind.", 0);
       }
     }
   }
 
-  /** Fails commands past their deadline, and retries those that are long unanswered. */
+  /** Fails commands past their deadline, and retries those whose response is overdue. */
   expire(now: number, options: { readonly repeatUnanswered: boolean }): void {
-    this.discardWithheld("No majority confirmed this node's result for the request before its deadline.", now);
+    this.discardWithheld("The request timed out before a majority confirmed this node's result.", now);
     const expired: Pending[] = [];
     for (const pending of this.#waiting.values()) {
       if (now >= pending.deadline) expired.push(pending);
@@ -272,8 +272,8 @@ export class Proposals {
     for (const pending of expired) {
       const message =
         pending.uncertainAttempts === 0
-          ? "No leader took the request before its deadline."
-          : "The request was under way when its deadline passed.";
+          ? "The request timed out before any leader accepted it."
+          : "The request timed out while it was in progress.";
       this.#fail(pending, message, 1000);
     }
     if (expired.length === 0) return;
@@ -297,7 +297,7 @@ export class Proposals {
     else waiter.fail("OUTCOME_UNKNOWN", message);
   }
 
-  #onTheirWayIn(attemptId: number): Pending[] {
+  #inFlightFor(attemptId: number): Pending[] {
     const attempt = this.#attempts.get(attemptId);
     return attempt?.pendings.filter((pending) => pending.attempt === attempt) ?? [];
   }
@@ -341,7 +341,7 @@ function bytesOf({ payload, joined = [] }: ProposedCommand): number {
   return joined.reduce((bytes, part) => bytes + part.payload.length + TAG_BYTES, payload.length + TAG_BYTES);
 }
 
-/** The parts of a command stand together, under one tag. */
+/** The parts of a command are adjacent and share one tag. */
 function taggedCommands(pendings: readonly Pending[]): TaggedCommand[] {
   const commands: TaggedCommand[] = [];
   for (const { request, command } of pendings) {

@@ -3,7 +3,7 @@ import { LIMITS } from "../options.js";
 
 /** Called exactly once. */
 export interface ReadWaiter {
-  /** The node has applied everything that was committed when the read was asked. */
+  /** The node has applied everything that was committed when the read arrived. */
   ready(): void;
   fail(message: string): void;
 }
@@ -14,13 +14,13 @@ interface Waiting {
 }
 
 /**
- * Linearizable reads (dissertation §6.4): everything asked in one turn shares one read index, and
- * waits until this node has applied that far.
+ * Linearizable reads (dissertation §6.4). All reads of one turn share a read index, and wait until this node has
+ * applied it.
  */
 export class Reads {
   readonly #retryMs: number;
   #queued: Waiting[] = [];
-  readonly #asked = new Map<number, { readonly waiting: readonly Waiting[]; readonly askedAt: number }>();
+  readonly #inFlight = new Map<number, { readonly waiting: readonly Waiting[]; readonly sentAt: number }>();
   #confirmed: { readonly readIndex: LogIndex; readonly waiting: readonly Waiting[] }[] = [];
   #nextReadId: number;
   #count = 0;
@@ -52,32 +52,32 @@ export class Reads {
     return hasRoom;
   }
 
-  /** The id to ask a read index for, if something waits to be asked. */
-  nextAsk(now: number): number | undefined {
+  /** The id for the next ReadIndex request; undefined if none is due. */
+  nextRequest(now: number): number | undefined {
     if (this.#queued.length === 0 || now < this.#notBefore) return undefined;
     const readId = this.#nextReadId++;
-    this.#asked.set(readId, { waiting: this.#queued, askedAt: now });
+    this.#inFlight.set(readId, { waiting: this.#queued, sentAt: now });
     this.#queued = [];
     return readId;
   }
 
   outcome(outcome: ReadOutcome, now: number): void {
-    const asked = this.#asked.get(outcome.readId);
-    if (asked === undefined) return;
-    this.#asked.delete(outcome.readId);
+    const request = this.#inFlight.get(outcome.readId);
+    if (request === undefined) return;
+    this.#inFlight.delete(outcome.readId);
     if (outcome.kind === "ready") {
-      this.#confirmed.push({ readIndex: outcome.readIndex, waiting: asked.waiting });
+      this.#confirmed.push({ readIndex: outcome.readIndex, waiting: request.waiting });
     } else {
-      this.#queued = [...asked.waiting, ...this.#queued];
+      this.#queued = [...request.waiting, ...this.#queued];
       // There is no leader, so back off instead of retrying in every turn.
       this.#notBefore = now + this.#retryMs / 8;
     }
   }
 
-  /** A leader is known (again): ask at once. */
+  /** A leader is known, so retry at once. */
   leaderKnown(): void {
     this.#notBefore = 0;
-    this.#askAgain(() => true);
+    this.#requeue(() => true);
   }
 
   /** Completes the reads whose index has been applied. */
@@ -95,44 +95,44 @@ export class Reads {
   /** Retries reads whose reply was lost, and fails those past their deadline. */
   expire(now: number): void {
     if (this.#count === 0) return;
-    this.#askAgain((askedAt) => now - askedAt >= this.#retryMs);
+    this.#requeue((sentAt) => now - sentAt >= this.#retryMs);
     const expired: Waiting[] = [];
     this.#queued = stillWaiting(this.#queued, now, expired);
-    for (const [readId, asked] of this.#asked) {
-      this.#asked.set(readId, { ...asked, waiting: stillWaiting(asked.waiting, now, expired) });
+    for (const [readId, request] of this.#inFlight) {
+      this.#inFlight.set(readId, { ...request, waiting: stillWaiting(request.waiting, now, expired) });
     }
     this.#confirmed = this.#confirmed.map((batch) => ({
       ...batch,
       waiting: stillWaiting(batch.waiting, now, expired),
     }));
-    // Answered last: a reader may ask again at once.
+    // Notify last, because a callback may start another read at once.
     this.#count -= expired.length;
-    for (const { waiter } of expired) waiter.fail("No read index was confirmed by a majority before the deadline.");
+    for (const { waiter } of expired) waiter.fail("The read timed out before a majority confirmed the leader.");
   }
 
   failAll(message: string): void {
     const all = [...this.#queued];
-    for (const { waiting } of [...this.#asked.values(), ...this.#confirmed]) all.push(...waiting);
+    for (const { waiting } of [...this.#inFlight.values(), ...this.#confirmed]) all.push(...waiting);
     this.#queued = [];
-    this.#asked.clear();
+    this.#inFlight.clear();
     this.#confirmed = [];
     this.#count = 0;
     for (const { waiter } of all) waiter.fail(message);
   }
 
-  #askAgain(isDue: (askedAt: number) => boolean): void {
-    for (const [readId, { waiting, askedAt }] of this.#asked) {
-      if (!isDue(askedAt)) continue;
-      this.#asked.delete(readId);
+  #requeue(isDue: (sentAt: number) => boolean): void {
+    for (const [readId, { waiting, sentAt }] of this.#inFlight) {
+      if (!isDue(sentAt)) continue;
+      this.#inFlight.delete(readId);
       this.#queued = [...waiting, ...this.#queued];
     }
   }
 }
 
 function stillWaiting(waiting: readonly Waiting[], now: number, expired: Waiting[]): Waiting[] {
-  return waiting.filter((one) => {
-    if (now < one.deadline) return true;
-    expired.push(one);
+  return waiting.filter((read) => {
+    if (now < read.deadline) return true;
+    expired.push(read);
     return false;
   });
 }

@@ -70,26 +70,26 @@ export class Requests {
 
   propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
     const { lifecycle, gate } = this.#context;
-    const refusal = lifecycle.isServing ? gate.rejection : STOPPING;
-    if (refusal === "") this.#proposals.submit(command, this.#accept(deadlineMs), waiter);
-    else waiter.fail("NOT_EXECUTED", refusal, 1000);
+    const rejection = lifecycle.isServing ? gate.rejection : STOPPING;
+    if (rejection === "") this.#proposals.submit(command, this.#accept(deadlineMs), waiter);
+    else waiter.fail("NOT_EXECUTED", rejection, 1000);
   }
 
   read(deadlineMs: number, waiter: ReadWaiter): void {
     const { lifecycle, gate } = this.#context;
-    const refusal = lifecycle.isStopped ? STOPPING : gate.staleness;
-    if (refusal === "") this.#reads.add(waiter, this.#accept(deadlineMs));
-    else waiter.fail(refusal);
+    const rejection = lifecycle.isStopped ? STOPPING : gate.staleness;
+    if (rejection === "") this.#reads.add(waiter, this.#accept(deadlineMs));
+    else waiter.fail(rejection);
   }
 
-  /** Resolves once the gate lets an answer from the current state out. Rejects with OperatingFailure. */
+  /** Resolves once the gate allows a response from the current state. Rejects with OperatingFailure. */
   passGate(): Promise<void> {
     const { lifecycle, gate, ports } = this.#context;
     const { generation } = ports.state;
     const reason = gate.distrust;
     return new Promise((resolve, reject) => {
       const fail = (message: string) => reject(new OperatingFailure("NOT_EXECUTED", message, 1000));
-      // A snapshot opens the gate, but says nothing for an answer from the state that it replaced.
+      // A snapshot opens the gate, but doesn't vouch for a result from the state that it replaced.
       const ready = () => (ports.state.generation === generation ? resolve() : fail(reason));
       if (gate.rejectsReads || lifecycle.isStopped) fail(reason);
       else this.#reads.addLocal({ ready, fail }, this.#accept(Number.POSITIVE_INFINITY));
@@ -109,7 +109,9 @@ export class Requests {
     else this.#dispatcher.receiveRejection(message, now);
   }
 
-  /** If the node isn't serving, unsent commands fail as not executed. Those in flight are answered once applied. */
+  /**
+   * If the node isn't serving, unsent commands fail as not executed. Those in flight complete once they are applied.
+   */
   rejectIfClosed(): void {
     const { gate } = this.#context;
     if (gate.rejection !== "") this.#proposals.failQueued(gate.rejection);
@@ -143,16 +145,16 @@ export class Requests {
       const { leader } = core;
       if (leader !== undefined && isMember && peers.isConnected(leader)) dispatcher.forward(leader, now);
     } else if (this.#health.forbidsStamp(core, now)) {
-      dispatcher.refuseForSkew(core);
+      dispatcher.rejectForSkew(core);
     } else if (!node.isWriting) {
       if (dispatcher.isGathering(now)) scheduler.wake();
       else dispatcher.pack(core, now);
     }
-    const readId = this.#reads.nextAsk(now);
+    const readId = this.#reads.nextRequest(now);
     if (readId !== undefined) core.readIndex(readId, now);
   }
 
-  readAnswered(outcome: ReadOutcome, now: number): void {
+  readCompleted(outcome: ReadOutcome, now: number): void {
     this.#reads.outcome(outcome, now);
   }
 
@@ -165,7 +167,7 @@ export class Requests {
     if (gate.distrust === "") this.#reads.applied(replicated.applied.index);
   }
 
-  /** Resends what is unanswered, because messages to the previous leader or on the previous stream may be lost. */
+  /** Resends pending requests, because messages to the previous leader or on the previous stream may be lost. */
   leaderChanged(leader: NodeId | undefined): void {
     this.#dispatcher.leaderChanged();
     if (leader === undefined) return;
@@ -174,7 +176,7 @@ export class Requests {
     this.#context.scheduler.wake();
   }
 
-  /** A snapshot replaced entries. Answers pending commands from the new state, or resends them. */
+  /** A snapshot replaced entries. Completes pending commands from the new state, or resends them. */
   stateReplaced(): void {
     const { session } = this.#sessions;
     this.#proposals.discardWithheld("This node's state was replaced before its result for the request was confirmed.");

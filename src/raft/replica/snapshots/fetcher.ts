@@ -17,7 +17,7 @@ import { ChunkJoiner } from "./pieces.js";
 const HEARTBEATS_MISSED_MAX = 3;
 const REPORT_EVERY_MS = 5000;
 /** After this long without a failure, the backoff starts over. */
-const FORGOTTEN_MS = LIMITS.snapshotRetryMs * 2 ** LIMITS.snapshotRetryDoublingsMax;
+const BACKOFF_RESET_MS = LIMITS.snapshotRetryMs * 2 ** LIMITS.snapshotRetryDoublingsMax;
 
 /**
  * Fetches a snapshot when the leader asks for it, one at a time. The new state is built beside the current one and
@@ -43,7 +43,7 @@ export class SnapshotFetcher {
     this.#install = install;
   }
 
-  /** A snapshot is on its way, or about to be in force. */
+  /** Whether a snapshot is being fetched or installed. */
   get isUnderway(): boolean {
     return this.#state !== "idle" && this.#state !== "clearing";
   }
@@ -58,13 +58,18 @@ export class SnapshotFetcher {
     const { state } = this.#context.ports;
     const { lifecycle } = this.#context;
     this.#wantedAt = now;
-    this.#leaveSilentSender(from, now);
+    this.#abandonSilentSender(from, now);
     if (this.#state !== "idle" || now < this.#notBefore || lifecycle.isStopping) return;
     this.#state = "preparing";
     state.build(state.generation + 1, (failure, builder) => {
       if (failure !== undefined || builder === undefined) {
         this.#state = "idle";
-        this.#failed(from, { index: 0, bytes: 0, startedAt: now, reason: failure?.message ?? "no room was made" });
+        this.#failed(from, {
+          index: 0,
+          bytes: 0,
+          startedAt: now,
+          reason: failure?.message ?? "the new state store could not be created",
+        });
       } else if (lifecycle.isStopping) this.#clear(builder);
       else this.#begin(core, builder, { from, least });
     });
@@ -74,11 +79,11 @@ export class SnapshotFetcher {
    * Abandons a transfer from a silent former leader. The new leader may have no majority without this node, and
    * shouldn't have to wait for the stall timeout.
    */
-  #leaveSilentSender(leader: NodeId, now: number): void {
+  #abandonSilentSender(leader: NodeId, now: number): void {
     const transfer = this.#transfer;
     if (transfer === undefined || transfer.from === leader) return;
     if (!transfer.isSilent(now, this.#context.options.electionTimeoutMs)) return;
-    transfer.cancel(`the sender was silent for a while, and node ${leader} leads now`);
+    transfer.cancel(`the sender stopped responding, and node ${leader} is now the leader`);
     // The next attempt goes to another node, so no backoff is needed.
     this.#notBefore = now;
   }
@@ -116,7 +121,7 @@ export class SnapshotFetcher {
       if (outcome === "overtaken") {
         // The snapshot arrived intact, so earlier failures no longer count.
         this.#failures = 0;
-        this.#failed(from, { index, bytes, startedAt, reason: "this node caught up without it" });
+        this.#failed(from, { index, bytes, startedAt, reason: "this node caught up without the snapshot" });
         this.#clear(snapshot.builder);
         return;
       }
@@ -124,8 +129,8 @@ export class SnapshotFetcher {
       this.#failures = 0;
       this.#wantedAt = Number.NEGATIVE_INFINITY;
       const durationMs = this.#context.ports.clock.monotonic() - startedAt;
-      const moved = { direction: "fetched", peer: from, index, bytes, durationMs, failure: undefined } as const;
-      this.#context.ports.observer.snapshotMoved(moved);
+      const transferred = { direction: "fetched", peer: from, index, bytes, durationMs, failure: undefined } as const;
+      this.#context.ports.observer.snapshotTransferred(transferred);
     });
   }
 
@@ -141,12 +146,12 @@ export class SnapshotFetcher {
     { index, bytes, startedAt, reason }: { index: LogIndex; bytes: number; startedAt: number; reason: string },
   ): void {
     const now = this.#context.ports.clock.monotonic();
-    if (startedAt - this.#notBefore > FORGOTTEN_MS) this.#failures = 0;
+    if (startedAt - this.#notBefore > BACKOFF_RESET_MS) this.#failures = 0;
     const pauseMs = LIMITS.snapshotRetryMs * 2 ** Math.min(this.#failures, LIMITS.snapshotRetryDoublingsMax);
     this.#failures++;
     this.#notBefore = now + pauseMs;
     const durationMs = now - startedAt;
-    this.#context.ports.observer.snapshotMoved({
+    this.#context.ports.observer.snapshotTransferred({
       direction: "fetched",
       peer,
       index,
@@ -181,7 +186,7 @@ export class SnapshotFetcher {
     const details = { bytes, bytesPerSecond: Math.round((bytes * 1000) / elapsedMs), share, leftSeconds };
     const left = leftSeconds === undefined ? "" : `, about ${leftSeconds} s left`;
     const percent = Math.floor(share * 100);
-    this.#context.ports.observer.notice("info", `fetching the state from node ${from}: ${percent} %${left}`, details);
+    this.#context.ports.observer.notice("info", `fetching a snapshot from node ${from}: ${percent}%${left}`, details);
   }
 
   /** Cancels a transfer because the node is stopping. An install that has begun still completes. */
@@ -208,7 +213,7 @@ interface SnapshotTransferOptions {
   readonly builder: StateBuilder;
   /** The expected cluster id; "": any that the leader sends. */
   readonly clusterId: string;
-  /** The newest level that this node knows (raft/state-machine/feature-levels.ts). */
+  /** The newest level that this node supports (raft/state-machine/feature-levels.ts). */
   readonly newestLevel: number;
   /** Whether this node has already committed up to the index. */
   readonly isOvertaken: (index: LogIndex) => boolean;
@@ -218,7 +223,7 @@ interface SnapshotTransferOptions {
   readonly failed: (reason: string) => void;
 }
 
-/** One snapshot on its way from a peer into a state that is built aside. Ends once, as `built` or as `failed`. */
+/** Streams one snapshot from a peer into a new state. Ends exactly once, with `built` or `failed`. */
 export class SnapshotTransfer implements SnapshotSink {
   readonly from: NodeId;
   readonly builder: StateBuilder;
@@ -232,7 +237,7 @@ export class SnapshotTransfer implements SnapshotSink {
   #share = 0;
   /** Since when this node has waited for the sender; undefined while it processes a chunk. */
   #awaitedSince: number | undefined;
-  #isOver = false;
+  #isDone = false;
 
   constructor(options: SnapshotTransferOptions) {
     this.#options = options;
@@ -261,10 +266,10 @@ export class SnapshotTransfer implements SnapshotSink {
   }
 
   chunk(bytes: Uint8Array, taken: () => void): void {
-    if (this.#isOver) return;
+    if (this.#isDone) return;
     this.#awaitedSince = undefined;
     this.#bytes += bytes.length;
-    const part = this.#decoded(bytes);
+    const part = this.#decode(bytes);
     if (part === undefined) return;
     if (part.kind === "rows") {
       this.#share = scanProgress(part.rows.at(-1)?.key ?? "", this.index);
@@ -274,7 +279,7 @@ export class SnapshotTransfer implements SnapshotSink {
   }
 
   /** Decodes a message. Any damage fails the whole transfer. */
-  #decoded(bytes: Uint8Array): SnapshotPart | { readonly kind: "piece" } | undefined {
+  #decode(bytes: Uint8Array): SnapshotPart | { readonly kind: "piece" } | undefined {
     try {
       const chunk = this.#joiner.take(bytes);
       return chunk === undefined ? { kind: "piece" } : this.#decoder.take(chunk);
@@ -289,22 +294,22 @@ export class SnapshotTransfer implements SnapshotSink {
     const { clusterId, position, level } = header;
     this.#header = header;
     if (this.#options.clusterId !== "" && clusterId !== this.#options.clusterId) {
-      this.#fail(`it is of cluster ${clusterId}, and this node belongs to ${this.#options.clusterId}`);
+      this.#fail(`the snapshot belongs to cluster ${clusterId}, but this node belongs to ${this.#options.clusterId}`);
     } else if (level > this.#options.newestLevel) {
       this.#fail(levelTooOldMessage("this node", this.#options.newestLevel, level));
     } else if (position.index < this.#options.least) {
-      this.#fail(`it ends at entry ${position.index}, and ${this.#options.least} is needed`);
+      this.#fail(`the snapshot ends at entry ${position.index}, but entry ${this.#options.least} is needed`);
     } else if (isDisplaced(header.configuration, this.#options.self)) {
       // Installing it would silence this node for good, although a later entry may have added it again.
-      this.#fail(`at its entry ${position.index}, this node's id belongs to another store`);
+      this.#fail(`in the snapshot at entry ${position.index}, this node's id belongs to another store`);
     } else if (this.#options.isOvertaken(position.index)) {
-      this.#fail("this node caught up without it");
+      this.#fail("this node caught up without the snapshot");
     } else this.#awaitNext(taken);
   }
 
   #add(rows: readonly StateRow[], taken: () => void): void {
     this.builder.add(rows, (failure) => {
-      if (this.#isOver) return;
+      if (this.#isDone) return;
       if (failure !== undefined) this.#fail(failure.message);
       else this.#awaitNext(taken);
     });
@@ -316,17 +321,17 @@ export class SnapshotTransfer implements SnapshotSink {
   }
 
   ended(failure: Error | undefined): void {
-    if (this.#isOver) return;
+    if (this.#isDone) return;
     this.#awaitedSince = undefined;
     const header = this.#header;
     if (failure !== undefined) this.#fail(failure.message);
-    else if (!this.#decoder.isComplete || header === undefined) this.#fail("it broke off before its end");
+    else if (!this.#decoder.isComplete || header === undefined) this.#fail("the snapshot is incomplete");
     else {
-      this.builder.finish((unfinished) => {
-        if (this.#isOver) return;
-        if (unfinished !== undefined) this.#fail(unfinished.message);
+      this.builder.finish((finishFailure) => {
+        if (this.#isDone) return;
+        if (finishFailure !== undefined) this.#fail(finishFailure.message);
         else {
-          this.#isOver = true;
+          this.#isDone = true;
           this.#options.built({ header, builder: this.builder });
         }
       });
@@ -334,7 +339,7 @@ export class SnapshotTransfer implements SnapshotSink {
   }
 
   endIfStalled(now: number): void {
-    if (this.isSilent(now, LIMITS.snapshotStallMs)) this.#fail("the sender was silent for too long");
+    if (this.isSilent(now, LIMITS.snapshotStallMs)) this.#fail("timed out waiting for the sender");
   }
 
   /** Whether the sender has sent nothing for this long. */
@@ -347,8 +352,8 @@ export class SnapshotTransfer implements SnapshotSink {
   }
 
   #fail(reason: string): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isDone) return;
+    this.#isDone = true;
     this.#fetch?.cancel();
     this.#options.failed(reason);
   }

@@ -7,7 +7,7 @@ import type { StorageFailure } from "../../storage/log-store.js";
 import type { SnapshotHeader } from "../../storage/snapshot/header.js";
 import { SnapshotEncoder } from "../../storage/snapshot/stream.js";
 import type { StateView } from "../../storage/state-store.js";
-import type { SnapshotAnswer, SnapshotSource } from "../../transport/transport.js";
+import type { SnapshotResponse, SnapshotSource } from "../../transport/transport.js";
 import type { ReplicaContext } from "../lifecycle.js";
 import type { Membership } from "../membership/membership.js";
 import { DEFAULTS, LIMITS } from "../options.js";
@@ -28,7 +28,7 @@ interface Pin {
   until: number;
 }
 
-/** Hands out consistent copies of this node's state, to peers that are behind and for backups. */
+/** Serves consistent snapshots of this node's state, to lagging peers and for backups. */
 export class SnapshotServer {
   readonly #context: ReplicaContext;
   readonly #membership: Pick<Membership, "core" | "level">;
@@ -50,14 +50,14 @@ export class SnapshotServer {
   }
 
   /**
-   * Opens a copy of the state that reaches at least to `least`; `done` once, perhaps at once.
-   * @param peer undefined: for a backup, which needs no log behind it
+   * Opens a snapshot that includes the entry at `least`. `done` is called once, possibly synchronously.
+   * @param peer undefined for a backup, which needs no log entries after it
    */
-  open(peer: NodeId | undefined, least: LogIndex, done: (answer: SnapshotAnswer) => void): void {
+  open(peer: NodeId | undefined, least: LogIndex, done: (response: SnapshotResponse) => void): void {
     const kind = peer === undefined ? "backup" : "peer";
-    // Don't evict another transfer for a request that would be refused anyway.
-    if (this.#isVoter(peer) && this.#inability(least) === undefined) this.#makeRoom();
-    const refusal = this.#levelRefusal(peer) ?? this.#refusal(kind, least);
+    // Don't evict another transfer for a request that would be rejected anyway.
+    if (this.#isVoter(peer) && this.#unavailableReason(least) === undefined) this.#makeRoom();
+    const refusal = this.#levelRejection(peer) ?? this.#rejection(kind, least);
     if (refusal !== undefined) {
       done({ refusal });
       return;
@@ -67,7 +67,7 @@ export class SnapshotServer {
       this.#applier.checkpoint(() => {
         this.#preparing[kind]--;
         // The state may have been replaced, or the node asked to stop, while this waited for its checkpoint.
-        const reason = this.#refusal(kind, least);
+        const reason = this.#rejection(kind, least);
         if (reason === undefined) done({ source: this.#openSource(peer) });
         else done({ refusal: reason });
       }),
@@ -75,11 +75,11 @@ export class SnapshotServer {
   }
 
   /** A peer whose level is unknown finds the required one in the snapshot's header. */
-  #levelRefusal(peer: NodeId | undefined): string | undefined {
+  #levelRejection(peer: NodeId | undefined): string | undefined {
     const { level } = this.#membership;
     const known = peer === undefined ? undefined : level.reportedBy(peer);
-    if (known === undefined || known >= level.inForce) return undefined;
-    return levelTooOldMessage(`node ${peer}`, known, level.inForce);
+    if (known === undefined || known >= level.current) return undefined;
+    return levelTooOldMessage(`node ${peer}`, known, level.current);
   }
 
   #isVoter(peer: NodeId | undefined): boolean {
@@ -92,26 +92,27 @@ export class SnapshotServer {
     const open = [...this.#open].filter(([, peer]) => peer !== undefined);
     if (open.length + this.#preparing.peer < LIMITS.snapshotsServedMax) return;
     const [source] = open.findLast(([, peer]) => !this.#isVoter(peer)) ?? [];
-    source?.end("a voter needs one more urgently");
+    source?.end("the transfer was cancelled to serve a voter first");
   }
 
-  #inability(least: LogIndex): string | undefined {
+  #unavailableReason(least: LogIndex): string | undefined {
     const { lifecycle, gate } = this.#context;
     const applier = this.#applier;
     if (lifecycle.isStopping) return "this node is shutting down";
     if (gate.distrust !== "") return "this node's state may be wrong";
-    if (this.#membership.core === undefined || applier.clusterId === "") return "this node has no state of a cluster";
+    if (this.#membership.core === undefined || applier.clusterId === "")
+      return "this node is not a member of a cluster yet";
     if (applier.appliedIndex >= least) return undefined;
-    return `this node has applied entries up to ${applier.appliedIndex}, and ${least} is asked for`;
+    return `this node has only applied entries up to ${applier.appliedIndex}, but entry ${least} was requested`;
   }
 
-  #refusal(kind: "peer" | "backup", least: LogIndex): string | undefined {
-    const inability = this.#inability(least);
-    if (inability !== undefined) return inability;
+  #rejection(kind: "peer" | "backup", least: LogIndex): string | undefined {
+    const unavailable = this.#unavailableReason(least);
+    if (unavailable !== undefined) return unavailable;
     const { snapshotsServedMax } = LIMITS;
     const open = [...this.#open.values()].filter((peer) => (peer === undefined) === (kind === "backup")).length;
     if (open + this.#preparing[kind] < snapshotsServedMax) return undefined;
-    return `${snapshotsServedMax} ${kind === "backup" ? "backups" : "snapshots"} are read from this node already`;
+    return `this node is already sending ${snapshotsServedMax} ${kind === "backup" ? "backups" : "snapshots"}`;
   }
 
   #openSource(peer: NodeId | undefined): SnapshotSource {
@@ -119,7 +120,10 @@ export class SnapshotServer {
     const { nodeId, version } = this.#context.options;
     const { position, configuration, level } = this.#applier.checkpointed;
     const currentTerm = this.#membership.core?.term;
-    invariant(configuration !== undefined && currentTerm !== undefined, "a member has applied its membership");
+    invariant(
+      configuration !== undefined && currentTerm !== undefined,
+      "a member must have applied a configuration before it serves a snapshot",
+    );
     const { clusterId } = configuration;
     const source = new CheckpointSource({
       header: { clusterId, position, currentTerm, configuration, time: clock.wall(), nodeId, version, level },
@@ -128,7 +132,7 @@ export class SnapshotServer {
         peer !== undefined && logSupports(this.#membership.level.reportedBy(peer) ?? level, "snapshotPieces"),
       rateLimiter: this.#rateLimiter,
       clock,
-      over: (ended, failure) => this.#ended(ended, failure),
+      ended: (closed, failure) => this.#ended(closed, failure),
       // If this node kept leading, no peer that needs a snapshot could catch up.
       unreadable: (failure) => this.#context.lifecycle.fail(failure),
     });
@@ -147,7 +151,7 @@ export class SnapshotServer {
       this.#pins = [...others, { peer, index, until: now + LIMITS.snapshotPinMs }];
     }
     const { bytes, startedAt } = source;
-    observer.snapshotMoved({ direction: "sent", peer, index, bytes, durationMs: now - startedAt, failure });
+    observer.snapshotTransferred({ direction: "sent", peer, index, bytes, durationMs: now - startedAt, failure });
   }
 
   /** The lowest index that a snapshot's receiver still needs. */
@@ -161,7 +165,7 @@ export class SnapshotServer {
   expire(now: number): void {
     if (this.#context.gate.rejectsReads) this.stop("this node's state may be wrong");
     for (const source of [...this.#open.keys()]) {
-      if (source.isStalled(now)) source.end("the receiver did not ask for the next part in time");
+      if (source.isStalled(now)) source.end("the receiver did not request the next chunk in time");
     }
     const { core } = this.#membership;
     for (const pin of this.#pins) {
@@ -188,7 +192,7 @@ export class SnapshotServer {
   }
 }
 
-type Answer = (failure: Error | undefined, chunk: Uint8Array | undefined) => void;
+type ChunkCallback = (failure: Error | undefined, chunk: Uint8Array | undefined) => void;
 
 interface CheckpointSourceOptions {
   readonly header: SnapshotHeader;
@@ -197,13 +201,13 @@ interface CheckpointSourceOptions {
   readonly splitsChunks: boolean;
   readonly rateLimiter: ByteRateLimiter;
   readonly clock: Clock;
-  /** Called once; without a failure when all of it was taken. */
-  readonly over: (source: CheckpointSource, failure: string | undefined) => void;
+  /** Called once. There is no failure if the receiver read the whole snapshot. */
+  readonly ended: (source: CheckpointSource, failure: string | undefined) => void;
   /** This node's own state is damaged. */
   readonly unreadable: (failure: StorageFailure) => void;
 }
 
-/** A checkpoint's rows as a snapshot: chunk by chunk, as fast as they are taken and no faster than the limit. */
+/** Streams a checkpoint's rows as snapshot chunks, paced by the receiver and by the rate limit. */
 class CheckpointSource implements SnapshotSource {
   readonly header: SnapshotHeader;
   readonly startedAt: number;
@@ -214,16 +218,16 @@ class CheckpointSource implements SnapshotSource {
   #pieces: Uint8Array[] = [];
   #bytes = 0;
   /** The pending request for a chunk. */
-  #asking: Answer | undefined;
-  /** When the last chunk was handed out: monotonic ms. */
-  #handedOutAt: number;
-  #isOver = false;
+  #pendingRead: ChunkCallback | undefined;
+  /** When the last chunk was sent, in monotonic ms. */
+  #sentAt: number;
+  #isDone = false;
 
   constructor(options: CheckpointSourceOptions) {
     this.#options = options;
     this.header = options.header;
     this.startedAt = options.clock.monotonic();
-    this.#handedOutAt = this.startedAt;
+    this.#sentAt = this.startedAt;
   }
 
   /** The bytes sent so far. */
@@ -231,39 +235,39 @@ class CheckpointSource implements SnapshotSource {
     return this.#bytes;
   }
 
-  next(done: Answer): void {
-    if (this.#isOver) {
-      done(new Error("the snapshot is not sent any more"), undefined);
+  next(done: ChunkCallback): void {
+    if (this.#isDone) {
+      done(new Error("the snapshot transfer has ended"), undefined);
       return;
     }
-    this.#asking = done;
+    this.#pendingRead = done;
     if (this.#sendPiece()) return;
     switch (this.#stage) {
       case "header":
         this.#stage = "rows";
-        this.#handOut(this.#encoder.header(this.header));
+        this.#sendChunk(this.#encoder.header(this.header));
         return;
       case "rows":
         this.#options.view.next(LIMITS.snapshotChunkBytes, (failure, rows) => {
-          if (this.#isOver) return;
+          if (this.#isDone) return;
           if (failure !== undefined) {
             this.end(failure.message);
             this.#options.unreadable(failure);
-          } else if (rows.length > 0) this.#handOut(this.#encoder.rows(rows));
+          } else if (rows.length > 0) this.#sendChunk(this.#encoder.rows(rows));
           else {
             this.#stage = "ended";
-            this.#handOut(this.#encoder.end());
+            this.#sendChunk(this.#encoder.end());
           }
         });
         return;
       case "ended":
-        // Record success first: the receiver closes the source when it is answered, which would look like an abort.
+        // Record success first: the receiver closes the source in its callback, which would look like an abort.
         this.#finish(undefined);
-        this.#answer(undefined, undefined);
+        this.#respond(undefined, undefined);
     }
   }
 
-  #handOut(chunk: Uint8Array): void {
+  #sendChunk(chunk: Uint8Array): void {
     this.#pieces = this.#options.splitsChunks ? splitChunk(chunk) : [chunk];
     this.#sendPiece();
   }
@@ -273,40 +277,40 @@ class CheckpointSource implements SnapshotSource {
     const piece = this.#pieces.shift();
     if (piece === undefined) return false;
     this.#options.rateLimiter.spend(piece.length, () => {
-      if (this.#isOver) return;
+      if (this.#isDone) return;
       this.#bytes += piece.length;
-      this.#answer(undefined, piece);
+      this.#respond(undefined, piece);
     });
     return true;
   }
 
-  #answer(failure: Error | undefined, chunk: Uint8Array | undefined): void {
-    const asking = this.#asking;
-    this.#asking = undefined;
-    this.#handedOutAt = this.#options.clock.monotonic();
-    asking?.(failure, chunk);
+  #respond(failure: Error | undefined, chunk: Uint8Array | undefined): void {
+    const pendingRead = this.#pendingRead;
+    this.#pendingRead = undefined;
+    this.#sentAt = this.#options.clock.monotonic();
+    pendingRead?.(failure, chunk);
   }
 
   /** Whether the receiver has stopped asking for chunks. */
   isStalled(now: number): boolean {
-    return this.#asking === undefined && now - this.#handedOutAt >= LIMITS.snapshotStallMs;
+    return this.#pendingRead === undefined && now - this.#sentAt >= LIMITS.snapshotStallMs;
   }
 
   close(): void {
-    this.#finish("the receiver gave it up");
+    this.#finish("the receiver cancelled the transfer");
   }
 
   /** Ends the transfer from this side. A pending request gets the reason. */
   end(reason: string): void {
-    if (this.#isOver) return;
+    if (this.#isDone) return;
     this.#finish(reason);
-    this.#answer(new Error(reason), undefined);
+    this.#respond(new Error(reason), undefined);
   }
 
   #finish(failure: string | undefined): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isDone) return;
+    this.#isDone = true;
     this.#options.view.close();
-    this.#options.over(this, failure);
+    this.#options.ended(this, failure);
   }
 }

@@ -3,7 +3,7 @@ import type { RaftCore } from "../../core/raft.js";
 import type { LogCut, LogIndex } from "../../core/types.js";
 import type { ReplicaContext } from "../lifecycle.js";
 import type { Membership } from "../membership/membership.js";
-import type { SnapshotsOfLog, Storage } from "../storage/storage.js";
+import type { SnapshotLogHooks, Storage } from "../storage/storage.js";
 import { type BuiltSnapshot, type InstallDone, SnapshotFetcher } from "./fetcher.js";
 import { SnapshotServer } from "./server.js";
 
@@ -22,7 +22,7 @@ interface Install {
  * state's new generation. Nothing is applied and no checkpoint is in flight from before that write until the store holds
  * the new state, so a crash leaves the old state with the old log, or the new one with the new.
  */
-export class Snapshots implements SnapshotsOfLog {
+export class Snapshots implements SnapshotLogHooks {
   readonly server: SnapshotServer;
   readonly fetcher: SnapshotFetcher;
   readonly #context: ReplicaContext;
@@ -30,7 +30,7 @@ export class Snapshots implements SnapshotsOfLog {
   readonly #storage: Storage;
   readonly #users: readonly StateUser[];
   /** The install that waits for its write. */
-  #awaited: Install | undefined;
+  #pendingInstall: Install | undefined;
 
   constructor(context: ReplicaContext, membership: Membership, storage: Storage, users: readonly StateUser[]) {
     this.#context = context;
@@ -50,7 +50,7 @@ export class Snapshots implements SnapshotsOfLog {
       done("overtaken");
       return;
     }
-    this.#awaited = { snapshot, done };
+    this.#pendingInstall = { snapshot, done };
     this.#context.scheduler.wake();
   }
 
@@ -65,9 +65,9 @@ export class Snapshots implements SnapshotsOfLog {
 
   /** Adopts the snapshot if the log's new base refers to it. */
   baseWritten({ stateGeneration }: LogCut): void {
-    const awaited = this.#awaited;
+    const awaited = this.#pendingInstall;
     if (awaited === undefined || stateGeneration !== awaited.snapshot.builder.generation) return;
-    this.#awaited = undefined;
+    this.#pendingInstall = undefined;
     // A node that failed meanwhile starts on the new state.
     if (!this.#context.lifecycle.isStopped) this.#adopt(awaited);
   }
@@ -80,8 +80,11 @@ export class Snapshots implements SnapshotsOfLog {
     ports.state.adopt(snapshot.builder);
     replicated.reload();
     const { index, term } = replicated.applied;
-    invariant(index === position.index && term === position.term, "a snapshot holds the state that its header names");
-    invariant(index >= before, "lastApplied never goes back");
+    invariant(
+      index === position.index && term === position.term,
+      "a snapshot's applied position must match its header",
+    );
+    invariant(index >= before, "lastApplied must not decrease");
     applier.replaced();
     this.#membership.applied();
     for (const user of this.#users) user.stateReplaced();

@@ -24,8 +24,8 @@ export interface AppliedEntry {
 /** Observes the state at certain entries. */
 export interface ApplyObserver {
   /**
-   * The entry was applied; called after each.
-   * @returns whether a checkpoint is wanted that holds exactly what is applied now
+   * Called after each entry is applied.
+   * @returns whether to checkpoint at exactly this entry
    */
   applied(entry: AppliedEntry): boolean;
   /** The state store holds exactly the state at `index`, with no checkpoint in flight. */
@@ -39,7 +39,7 @@ export interface ApplyObserver {
 type Observer = Pick<ReplicaObserver, "entryApplied" | "checkpointWritten">;
 
 /** A partly applied entry. */
-interface EntryUnderWay extends AppliedEntry {
+interface PartialEntry extends AppliedEntry {
   readonly steps: Generator<void, number, void>;
 }
 
@@ -59,25 +59,25 @@ interface ApplierOptions {
 export class Applier {
   readonly #options: ApplierOptions;
   readonly #msPerTurnMax: number;
-  #underWay: EntryUnderWay | undefined;
+  #partialEntry: PartialEntry | undefined;
   /** Set after an exception in the middle of an entry. Apply never resumes then. */
   #isBroken = false;
   /** How many queries in progress need fully applied entries. */
   #readers = 0;
   #checkpointAt: number;
   #checkpointed: Checkpointed;
-  /** Called in order when no checkpoint is in flight; each may begin one. */
-  readonly #whenQuiet: (() => void)[] = [];
-  /** A checkpoint is about to be taken right here: nothing is applied before it has begun. */
+  /** Called in order once no checkpoint is in flight. Each may start a new one. */
+  readonly #afterCheckpoint: (() => void)[] = [];
+  /** A checkpoint is due at the current index, so apply is paused until it has started. */
   #atBoundary = false;
-  /** The state is about to be replaced: nothing is applied, and no checkpoint begins. */
+  /** A snapshot is about to replace the state, so apply and checkpoints are paused. */
   #isHeld = false;
 
   constructor(options: ApplierOptions) {
     this.#options = options;
     this.#msPerTurnMax = options.msPerTurnMax ?? LIMITS.applyMsPerTurnMax;
     this.#checkpointAt = options.clock.monotonic();
-    this.#checkpointed = this.#whatIsApplied();
+    this.#checkpointed = this.#appliedState();
   }
 
   get appliedIndex(): LogIndex {
@@ -93,18 +93,18 @@ export class Applier {
     return this.#options.replicated.configuration?.clusterId ?? "";
   }
 
-  #whatIsApplied(): Checkpointed {
+  #appliedState(): Checkpointed {
     const { applied: position, configuration, level } = this.#options.replicated;
     return { position, configuration, level };
   }
 
   /**
-   * Applies up to `index`, as far as the turn has time for it: a long entry takes several. Every entry is durable here: apply
-   * never passes the node's own log. Returns whether more is left for the next turn.
+   * Applies entries up to `index` within the turn's time budget; a long entry takes several turns. Apply never passes
+   * the node's own durable log. Returns whether work is left for the next turn.
    */
   applyUpTo(index: LogIndex, entries: EntryCache, own: OwnOutcomes): boolean {
     const until = this.#options.clock.monotonic() + this.#msPerTurnMax;
-    if (this.#underWay !== undefined) {
+    if (this.#partialEntry !== undefined) {
       if (!this.#continueEntry(until)) return true;
       // This turn may end in the middle of the next one, too.
       this.checkpointIfDue();
@@ -113,7 +113,7 @@ export class Applier {
       const first = this.appliedIndex + 1;
       for (const entry of entries.range(first, Math.min(index, first + LIMITS.applyEntriesPerReadMax - 1))) {
         const { time: previousTime } = this.#options.replicated;
-        this.#underWay = { index: entry.index, previousTime, steps: this.#options.replicated.applying(entry, own) };
+        this.#partialEntry = { index: entry.index, previousTime, steps: this.#options.replicated.applying(entry, own) };
         if (!this.#continueEntry(until)) return true;
         if (this.#atBoundary) break;
         if (this.#options.clock.monotonic() >= until) return this.appliedIndex < index;
@@ -124,8 +124,8 @@ export class Applier {
 
   /** Continues the partly applied entry, if any. Returns whether the state is complete. */
   #continueEntry(until: number): boolean {
-    if (this.#underWay === undefined) return true;
-    const { steps, ...entry } = this.#underWay;
+    if (this.#partialEntry === undefined) return true;
+    const { steps, ...entry } = this.#partialEntry;
     this.#isBroken = true;
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) {
@@ -134,7 +134,7 @@ export class Applier {
       return false;
     }
     this.#isBroken = false;
-    this.#underWay = undefined;
+    this.#partialEntry = undefined;
     this.#options.observer.entryApplied({ index: entry.index, commands: step.value });
     if (this.#options.applyObserver.applied(entry)) this.#checkpointHere();
     return true;
@@ -152,7 +152,7 @@ export class Applier {
   }
 
   /** While `read` runs, no turn ends with an entry that is only partly applied. */
-  async reading<Answer>(read: () => Promise<Answer>): Promise<Answer> {
+  async reading<Result>(read: () => Promise<Result>): Promise<Result> {
     this.#finish();
     this.#readers++;
     try {
@@ -169,7 +169,7 @@ export class Applier {
   #checkpointHere(): void {
     const { appliedIndex } = this;
     this.#atBoundary = true;
-    this.#onceQuiet(() => {
+    this.#whenNoCheckpoint(() => {
       this.#atBoundary = false;
       this.#begin(() => {
         if (this.#checkpointed.position.index === appliedIndex)
@@ -179,13 +179,13 @@ export class Applier {
     });
   }
 
-  /** Writes a checkpoint if one is due: everything that apply depends on, in one synced batch. */
+  /** Writes a checkpoint if one is due, as one synced batch. */
   checkpointIfDue(): void {
     const due =
       this.#options.applyObserver.isUnsaved ||
       this.#options.state.overlayBytes >= LIMITS.checkpointBytes ||
       this.#options.clock.monotonic() - this.#checkpointAt >= LIMITS.checkpointIntervalMs;
-    const isFree = this.#underWay === undefined && !this.#isHeld && !this.#options.state.checkpointing;
+    const isFree = this.#partialEntry === undefined && !this.#isHeld && !this.#options.state.checkpointing;
     if (due && isFree) this.#begin(() => {});
   }
 
@@ -194,45 +194,45 @@ export class Applier {
    * checkpoint is in flight.
    */
   checkpoint(done: () => void): void {
-    this.#onceQuiet(() => this.#begin(done));
+    this.#whenNoCheckpoint(() => this.#begin(done));
   }
 
   /** Pauses apply and checkpoints, and calls `ready` once no checkpoint is in flight. */
   hold(ready: () => void): void {
-    invariant(!this.#isHeld, "the state is replaced by one snapshot at a time");
+    invariant(!this.#isHeld, "only one snapshot may be installed at a time");
     if (!this.#finish()) return;
     this.#isHeld = true;
-    if (this.#options.state.checkpointing) this.#whenQuiet.unshift(ready);
+    if (this.#options.state.checkpointing) this.#afterCheckpoint.unshift(ready);
     else ready();
   }
 
   /** Adopts the state store's new content as applied and durable. */
   replaced(): void {
-    invariant(this.#isHeld, "nothing was applied while the state was replaced");
-    this.#checkpointed = this.#whatIsApplied();
+    invariant(this.#isHeld, "apply must be paused while a snapshot is installed");
+    this.#checkpointed = this.#appliedState();
     this.#checkpointAt = this.#options.clock.monotonic();
   }
 
   /** Resumes after `hold`. */
   release(): void {
     this.#isHeld = false;
-    this.#goOn();
+    this.#runWaiting();
     this.#options.resumed();
   }
 
-  #onceQuiet(begin: () => void): void {
-    this.#whenQuiet.push(begin);
-    this.#goOn();
+  #whenNoCheckpoint(begin: () => void): void {
+    this.#afterCheckpoint.push(begin);
+    this.#runWaiting();
   }
 
-  #goOn(): void {
-    while (this.#whenQuiet.length > 0 && this.#finish() && !this.#isHeld && !this.#options.state.checkpointing) {
-      this.#whenQuiet.shift()?.();
+  #runWaiting(): void {
+    while (this.#afterCheckpoint.length > 0 && this.#finish() && !this.#isHeld && !this.#options.state.checkpointing) {
+      this.#afterCheckpoint.shift()?.();
     }
   }
 
   #begin(done: () => void): void {
-    const taken = this.#whatIsApplied();
+    const taken = this.#appliedState();
     if (taken.position.index === this.#checkpointed.position.index && !this.#options.applyObserver.isUnsaved) {
       done();
       return;
@@ -250,8 +250,8 @@ export class Applier {
       this.#checkpointAt = this.#options.clock.monotonic();
       this.#options.observer.checkpointWritten({ bytes, durationMs: this.#checkpointAt - startedAt });
       done();
-      if (this.#isHeld) this.#whenQuiet.shift()?.();
-      else this.#goOn();
+      if (this.#isHeld) this.#afterCheckpoint.shift()?.();
+      else this.#runWaiting();
     });
   }
 }

@@ -7,8 +7,8 @@ import { LIMITS } from "../options.js";
 import type { ReplicaObserver } from "../ports.js";
 
 /**
- * Recent entries in memory, consecutive; older ones are read from the log. Entries that are not
- * durable yet are here and nowhere else, so only durable and applied ones may leave.
+ * Caches a consecutive range of recent entries; older ones are read from the log. Entries that aren't durable yet exist
+ * only here, so an entry is evicted only once it is durable and applied.
  */
 export class EntryCache {
   readonly #log: LogStore;
@@ -24,17 +24,17 @@ export class EntryCache {
     this.#bytesMax = options.bytesMax;
   }
 
-  /** Adds an entry that joined the log. It replaces the one at its index and everything after. */
+  /** Adds a newly appended entry. It replaces any entry at its index, and all later ones. */
   add(entry: Entry): void {
-    const place = entry.index - this.#first;
-    invariant(place <= this.#entries.length, () => `entry ${entry.index} follows the cached ones`);
-    if (place < 0) {
-      // A divergent tail that began before the cache: all of the cache is gone with it.
+    const offset = entry.index - this.#first;
+    invariant(offset <= this.#entries.length, () => `entry ${entry.index} must not leave a gap in the entry cache`);
+    if (offset < 0) {
+      // The divergent tail began before the cache, so the whole cache is obsolete.
       this.#entries = [];
       this.#bytes = 0;
       this.#first = entry.index;
     } else {
-      for (const removed of this.#entries.splice(place)) this.#bytes -= entrySize(removed);
+      for (const removed of this.#entries.splice(offset)) this.#bytes -= entrySize(removed);
     }
     this.#entries.push(entry);
     this.#bytes += entrySize(entry);
@@ -45,7 +45,7 @@ export class EntryCache {
    * log and go too.
    */
   snapshotInstalled(index: LogIndex, { keepsTail }: { readonly keepsTail: boolean }): void {
-    // Cached entries that begin later, or go on behind it, stay in their place.
+    // The cache stays valid if it reaches past the snapshot.
     if (keepsTail && this.#first + this.#entries.length > index) return;
     this.#entries = [];
     this.#bytes = 0;
@@ -57,7 +57,7 @@ export class EntryCache {
     if (first > last) return [];
     if (first >= this.#first) {
       const entries = this.#entries.slice(first - this.#first, last + 1 - this.#first);
-      invariant(entries.length === last + 1 - first, () => `entries ${first} to ${last} are in the cache`);
+      invariant(entries.length === last + 1 - first, () => `entries ${first} to ${last} must be in the cache`);
       return entries;
     }
     const stored = this.#log.read(first, Math.min(last, this.#first - 1));
@@ -68,7 +68,7 @@ export class EntryCache {
   trim(index: LogIndex): void {
     if (this.#bytes <= this.#bytesMax) return;
     let count = 0;
-    // Down to three quarters at once, so that shifting the array is rare.
+    // Evict down to three quarters of the limit, so that the array is rarely shifted.
     const target = this.#bytesMax * 0.75;
     for (const entry of this.#entries) {
       if (entry.index > index || this.#bytes <= target) break;
@@ -100,22 +100,22 @@ export interface LogPins {
 export class Compaction {
   readonly #options: CompactionOptions;
   /** The checkpoint for which the target was last computed. */
-  #lookedAt: LogIndex = 0;
+  #checkedAt: LogIndex = 0;
   /** The index to compact to, over several writes. */
   #target: LogIndex = 0;
-  /** The cut that is not durable yet: at most one. */
+  /** The compaction whose write is still pending. There is at most one. */
   #outstanding: { readonly from: LogIndex } | undefined;
 
   constructor(options: CompactionOptions) {
     this.#options = options;
   }
 
-  /** @param checkpointIndex what is durable in the state store: no entry above it is ever cut */
-  cutIfDue(core: RaftCore, checkpointIndex: LogIndex, now: number, pins: LogPins): void {
+  /** @param checkpointIndex the last durable checkpoint; later entries are never removed */
+  compactIfDue(core: RaftCore, checkpointIndex: LogIndex, now: number, pins: LogPins): void {
     if (this.#outstanding !== undefined) return;
-    if (checkpointIndex !== this.#lookedAt) {
-      this.#lookedAt = checkpointIndex;
-      this.#target = Math.max(this.#target, this.#wanted(core, checkpointIndex, pins));
+    if (checkpointIndex !== this.#checkedAt) {
+      this.#checkedAt = checkpointIndex;
+      this.#target = Math.max(this.#target, this.#targetIndex(core, checkpointIndex, pins));
     }
     const from = core.baseIndex;
     if (this.#target <= from) return;
@@ -132,7 +132,7 @@ export class Compaction {
     this.#options.observer.logCut({ baseIndex, entries: baseIndex - cut.from });
   }
 
-  #wanted(core: RaftCore, checkpointIndex: LogIndex, pins: LogPins): LogIndex {
+  #targetIndex(core: RaftCore, checkpointIndex: LogIndex, pins: LogPins): LogIndex {
     const base = core.baseIndex;
     if (checkpointIndex <= base) return base;
     const { log } = core.state;
@@ -150,9 +150,10 @@ export class Compaction {
   }
 }
 
-const WAY_OUT =
-  "so this node must not take part. Way out: `folio repair --rejoin` sets its directory aside and lets it come back as a new " +
-  "member; for a node that is alone, `folio restore` makes a new cluster from a backup";
+const RECOVERY_ADVICE =
+  "so this node must not participate in the cluster. To recover, run `folio " +
+  "repair --rejoin`, which moves the data directory aside and rejoins as a new " +
+  "member. For a single node, run `folio restore` with a backup";
 
 /**
  * Checks the log and the state against each other. A log that ends before the checkpoint has lost acknowledged entries.
@@ -162,8 +163,8 @@ const WAY_OUT =
 export function assertLogHoldsState({ base, terms }: LogRecovery, applied: Position): void {
   if (applied.index < base.index) {
     throw contradiction(
-      `the log begins behind entry ${base.index}, but the state is of entry ${applied.index} of term ${applied.term}: the ` +
-        "state that the log continues from is lost",
+      `the log starts after entry ${base.index}, but the state only reaches entry ` +
+        `${applied.index} of term ${applied.term}: part of the state is lost`,
     );
   }
   const term = applied.index === base.index ? base.term : terms[applied.index - base.index - 1];
@@ -176,5 +177,5 @@ export function assertLogHoldsState({ base, terms }: LogRecovery, applied: Posit
 }
 
 function contradiction(finding: string): StorageFailure {
-  return new StorageFailure("DAMAGED", `${finding}, ${WAY_OUT}`);
+  return new StorageFailure("DAMAGED", `${finding}, ${RECOVERY_ADVICE}`);
 }

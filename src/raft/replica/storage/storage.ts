@@ -10,21 +10,19 @@ import { Applier, type ApplyObserver } from "./applier.js";
 import { Compaction, EntryCache, type LogPins } from "./log.js";
 
 /** Messages that a leader sends only to the member's own store, not to another process with its id. */
-const MEANT_FOR_THE_MEMBER: ReadonlySet<RaftMessage["type"]> = new Set([
-  "appendRequest",
-  "installSnapshot",
-  "timeoutNow",
-]);
+const MEMBER_ONLY_TYPES: ReadonlySet<RaftMessage["type"]> = new Set(["appendRequest", "installSnapshot", "timeoutNow"]);
 
 /** How snapshots take part in the log's writes. */
-export interface SnapshotsOfLog extends LogPins {
+export interface SnapshotLogHooks extends LogPins {
   /** The log's new base is durable. */
   baseWritten(base: LogCut): void;
 }
 
 type Members = Pick<Membership, "core" | "maySendTo">;
 
-/** Carries the core's effects out: messages with their entries filled in, one write at a time, apply and checkpoints. */
+/**
+ * Carries out the core's effects: sends messages with their entries, writes the log, applies entries and checkpoints.
+ */
 export class Storage {
   readonly applier: Applier;
   readonly entries: EntryCache;
@@ -83,9 +81,9 @@ export class Storage {
     return effects;
   }
 
-  /** Answers always go to the sender, which may be a member that this node doesn't know of yet. */
+  /** Replies always go to the sender, which may be a member that this node doesn't know of yet. */
   #sendable(peer: NodeId, messages: readonly RaftMessage[]): readonly RaftMessage[] {
-    return this.#membership.maySendTo(peer) ? messages : messages.filter(({ type }) => !MEANT_FOR_THE_MEMBER.has(type));
+    return this.#membership.maySendTo(peer) ? messages : messages.filter(({ type }) => !MEMBER_ONLY_TYPES.has(type));
   }
 
   #withEntries(message: OutgoingMessage): RaftMessage {
@@ -95,13 +93,13 @@ export class Storage {
   }
 
   /** Compacts the log if that is due, and begins the next write unless one is in flight. */
-  write(core: RaftCore, now: number, snapshots: SnapshotsOfLog): void {
-    this.#compaction.cutIfDue(core, this.applier.checkpointed.position.index, now, snapshots);
+  write(core: RaftCore, now: number, snapshots: SnapshotLogHooks): void {
+    this.#compaction.compactIfDue(core, this.applier.checkpointed.position.index, now, snapshots);
     this.#beginWrite(core, snapshots);
     if (this.#membership.core === undefined) this.#retired = core;
   }
 
-  #beginWrite(core: RaftCore, snapshots: SnapshotsOfLog): void {
+  #beginWrite(core: RaftCore, snapshots: SnapshotLogHooks): void {
     const write = this.isWriting ? undefined : core.takeWrite();
     if (write === undefined) return;
     const { ports, lifecycle } = this.#context;
@@ -114,7 +112,7 @@ export class Storage {
     });
   }
 
-  #persisted(core: RaftCore, { ticket, log }: Write, startedAt: number, snapshots: SnapshotsOfLog): void {
+  #persisted(core: RaftCore, { ticket, log }: Write, startedAt: number, snapshots: SnapshotLogHooks): void {
     const { ports, lifecycle, scheduler } = this.#context;
     const now = ports.clock.monotonic();
     core.persisted(ticket, now);
@@ -135,7 +133,7 @@ export class Storage {
     const { appliedIndex } = this.applier;
     invariant(
       appliedIndex <= core.commitIndex && appliedIndex <= core.durableIndex,
-      "what is applied has committed, and is durable here",
+      "applied entries must be committed and locally durable",
     );
     this.entries.trim(appliedIndex);
     if (hasMore) this.#context.scheduler.wake();

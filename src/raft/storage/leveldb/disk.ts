@@ -34,7 +34,7 @@ const TABLE_BYTES = 8 * 1024 * 1024;
 
 type Database = Level<string, Buffer>;
 
-/** Rows in a LevelDB of their own. Every write is synced. */
+/** A disk backed by its own LevelDB database. Every write is synced. */
 export class LevelDisk implements Disk {
   readonly location: string;
   readonly #level: Database;
@@ -57,7 +57,7 @@ export class LevelDisk implements Disk {
     try {
       await makeDirectory(directory);
       claim = await claimForProcess(directory);
-      if (claim === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} is open in this process already.`);
+      if (claim === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} is already open in this process.`);
       if (await databaseExists(directory)) await verifyLevel(directory);
       const level = await openLevel(options);
       await removeOldClaims(directory);
@@ -79,20 +79,20 @@ export class LevelDisk implements Disk {
 
   write(operations: Iterable<DiskOperation>, done: (error: Error | undefined) => void): void {
     // `withBriefSnapshot` relies on this: no write begins while another is in flight.
-    invariant(!this.#isWriting, "at most one write of a disk is in flight");
+    invariant(!this.#isWriting, "at most one disk write may be in flight");
     this.#isWriting = true;
     const settle = (error: Error | undefined) => {
       this.#isWriting = false;
       done(error);
     };
-    this.#follow(this.#commit(operations)).then(
+    this.#track(this.#commit(operations)).then(
       () => settle(undefined),
       (reason) => settle(asError(reason)),
     );
   }
 
   scan(range: DiskRange, done: (error: Error | undefined, rows: readonly DiskRow[]) => void): void {
-    this.#follow(this.#collect(range)).then(
+    this.#track(this.#collect(range)).then(
       (rows) => done(undefined, rows),
       (reason) => done(asError(reason), []),
     );
@@ -101,7 +101,7 @@ export class LevelDisk implements Disk {
   openView(range: Pick<DiskRange, "gte" | "lt">): DiskView {
     this.#openViews += 1;
     return new LevelView(this.#iterator({ ...range, reverse: false }), {
-      follow: (work) => this.#follow(work),
+      track: (work) => this.#track(work),
       closed: () => {
         this.#openViews -= 1;
         if (this.#openViews === 0) this.#onLastViewClosed?.();
@@ -125,7 +125,7 @@ export class LevelDisk implements Disk {
 
   defer(callback: () => void): void {
     // What the callback throws is an unhandled rejection: it ends the process, as a broken invariant must.
-    void this.#follow(nextTurn()).then(callback);
+    void this.#track(nextTurn()).then(callback);
   }
 
   /** The rows of a range in chunks, as of the moment of the first call. */
@@ -197,7 +197,7 @@ export class LevelDisk implements Disk {
     );
   }
 
-  #follow<Result>(work: Promise<Result>): Promise<Result> {
+  #track<Result>(work: Promise<Result>): Promise<Result> {
     const forget = () => this.#pending.delete(work);
     this.#pending.add(work);
     work.then(forget, forget);
@@ -234,7 +234,7 @@ export async function databaseExists(directory: string): Promise<boolean> {
   const names = await namesIn(directory);
   if (names.includes("CURRENT")) return true;
   const remains = names.find((name) => /\.(ldb|sst|log)$/.test(name));
-  if (remains !== undefined) throw damaged(directory, `LevelDB's file CURRENT is missing, though ${remains} is there`);
+  if (remains !== undefined) throw damaged(directory, `LevelDB's file CURRENT is missing, but ${remains} exists`);
   return false;
 }
 
@@ -262,7 +262,7 @@ function openFailure(directory: string, error: Error): StorageFailure {
   if (error instanceof StorageFailure) return error;
   const code = codeOf(error.cause);
   if (code === "LEVEL_CORRUPTION") return damaged(directory, "LevelDB cannot open its files", error);
-  const why = code === "LEVEL_LOCKED" ? "another process has it open" : asError(error.cause ?? error).message;
+  const why = code === "LEVEL_LOCKED" ? "it is locked by another process" : asError(error.cause ?? error).message;
   return new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: ${why}.`, { cause: error });
 }
 

@@ -82,13 +82,13 @@ export class LevelStateGenerations implements StateGenerations {
   }
 
   /** The other generations that have a directory, complete or not. */
-  async others(inForce: number): Promise<number[]> {
+  async others(current: number): Promise<number[]> {
     const all = await generationsAt(this.#options.directory);
-    return all.filter((generation) => generation !== inForce);
+    return all.filter((generation) => generation !== current);
   }
 
-  async removeOthers(inForce: number): Promise<void> {
-    for (const generation of await this.others(inForce)) await this.#remove(generation);
+  async removeOthers(current: number): Promise<void> {
+    for (const generation of await this.others(current)) await this.#remove(generation);
   }
 
   async #create(generation: number): Promise<LevelDisk> {
@@ -102,7 +102,7 @@ export class LevelStateGenerations implements StateGenerations {
       await rm(directory, { recursive: true, force: true });
     } catch (error) {
       const why = asError(error).message;
-      this.#options.notice(`${directory}, a state that is not in use any more, could not be removed: ${why}`);
+      this.#options.notice(`Could not remove the obsolete state directory ${directory}: ${why}`);
     }
   }
 }
@@ -110,5 +110,5 @@ export class LevelStateGenerations implements StateGenerations {
 function asStorageFailure(reason: unknown, directory: string): StorageFailure {
   if (reason instanceof StorageFailure) return reason;
   const error = asError(reason);
-  return new StorageFailure("OPEN_FAILED", `${directory} cannot be made: ${error.message}`, { cause: error });
+  return new StorageFailure("OPEN_FAILED", `${directory} cannot be created: ${error.message}`, { cause: error });
 }

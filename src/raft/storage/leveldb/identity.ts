@@ -1,6 +1,6 @@
 import type { DiskOperation } from "../disk.js";
 import { StorageFailure } from "../log-store.js";
-import { creationOf, type ExpectedIdentity, readStoreId, refuseUnclaimed } from "../store-identity.js";
+import { type ExpectedIdentity, newIdentityRow, readStoreId, rejectUnclaimed } from "../store-identity.js";
 import type { LevelDisk } from "./disk.js";
 
 /**
@@ -15,9 +15,9 @@ export async function claimLevelDisk(
 ): Promise<string> {
   const known = readStoreId(disk, expected);
   if (known !== undefined) return known;
-  refuseUnclaimed(disk, await disk.isEmpty());
+  rejectUnclaimed(disk, await disk.isEmpty());
   const storeId = freshId();
-  await writeWhileOpening(disk, [creationOf({ ...expected, storeId })]);
+  await writeWhileOpening(disk, [newIdentityRow({ ...expected, storeId })]);
   return storeId;
 }
 

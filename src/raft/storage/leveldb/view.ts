@@ -11,7 +11,7 @@ const CHUNK_ROWS = 4096;
 /** The disk that a view belongs to. */
 export interface LevelViewOwner {
   /** Keeps the database open until the work has ended. */
-  follow<Result>(work: Promise<Result>): Promise<Result>;
+  track<Result>(work: Promise<Result>): Promise<Result>;
   /** Called once. */
   closed(): void;
 }
@@ -32,10 +32,10 @@ export class LevelView implements DiskView {
   }
 
   next(bytesMax: number, done: (error: Error | undefined, rows: readonly DiskRow[]) => void): void {
-    invariant(!this.#isClosed, "a closed view is not read");
-    invariant(!this.#isReading, "a view is read once at a time");
+    invariant(!this.#isClosed, "a view must not be read after it is closed");
+    invariant(!this.#isReading, "a view allows only one read at a time");
     this.#isReading = true;
-    this.#owner.follow(this.#read(bytesMax)).then(
+    this.#owner.track(this.#read(bytesMax)).then(
       (rows) => {
         this.#isReading = false;
         done(undefined, rows);
@@ -51,7 +51,7 @@ export class LevelView implements DiskView {
     if (this.#isClosed) return;
     this.#isClosed = true;
     // Closing waits for any read in flight, and can only fail through a bug in the binding.
-    void this.#owner.follow(this.#iterator.close()).then(() => this.#owner.closed());
+    void this.#owner.track(this.#iterator.close()).then(() => this.#owner.closed());
   }
 
   async #read(bytesMax: number): Promise<readonly DiskRow[]> {

@@ -12,18 +12,17 @@ export interface LinkedPosition extends Position {
 
 /** Where the log begins, and which state it continues. */
 export interface LogBase extends LinkedPosition {
-  /** The configuration in force at the position; undefined before the cluster is created. */
+  /** The configuration at this position; undefined before the cluster is created. */
   readonly configuration: Configuration | undefined;
-  /** The generation of the state that is in force. Writing this record is what switches generations. */
+  /** The current state generation. Writing this record is what switches generations. */
   readonly stateGeneration: number;
   /** The checksum of the stored base record; 0 before the cluster is created. Every head repeats it. */
   readonly checksum: number;
 }
 
 /**
- * Where the log ends, and the hard state. Rewritten with *every* write: whatever batch LevelDB may
- * have lost from the middle of its write-ahead log, the newest head that survived still tells the
- * term, the vote, and what the log must look like.
+ * The end of the log, and the hard state. It is rewritten with *every* write, so even if LevelDB loses a batch from the
+ * middle of its write-ahead log, the newest head still has the term, the vote and the expected end of the log.
  */
 export interface LogHead {
   readonly hardState: HardState;
@@ -87,16 +86,16 @@ function baseBytes(at: LinkedPosition, configuration: Configuration, stateGenera
 
 /** @throws StorageFailure DAMAGED, or OPEN_FAILED if a newer version wrote it */
 export function readBase(disk: Disk): LogBase {
-  const body = readSealed(disk, BASE_KEY, "The base of the log");
+  const body = readSealed(disk, BASE_KEY, "The log's base record");
   if (body === undefined) return NO_BASE;
   const fixedBytes = body.readUInt8(0) === 1 ? POSITION_BYTES : BASE_BYTES;
-  if (body.length < fixedBytes) throw damaged(disk.location, "The base of the log has an unknown form");
+  if (body.length < fixedBytes) throw damaged(disk.location, "The log's base record has an unknown format");
   const stateGeneration = fixedBytes === BASE_BYTES ? body.readUIntBE(POSITION_BYTES, WORD_BYTES) : 0;
   try {
     const configuration = decodeConfiguration(body.subarray(fixedBytes));
     return { ...readPosition(body), configuration, stateGeneration, checksum: crc32(body) };
   } catch (error) {
-    throw damaged(disk.location, "The base of the log holds no configuration that can be read", error);
+    throw damaged(disk.location, "The log's base record contains an unreadable configuration", error);
   }
 }
 
@@ -116,7 +115,7 @@ export function readHead(disk: Disk): LogHead | undefined {
   if (body === undefined) return undefined;
   const isFirstVersion = body.readUInt8(0) === 1;
   if (body.length !== HEAD_BYTES + (isFirstVersion ? 0 : 4))
-    throw damaged(disk.location, `${what} has an unknown form`);
+    throw damaged(disk.location, `${what} has an unknown format`);
   const term = body.readUIntBE(POSITION_BYTES, WORD_BYTES);
   const vote = body.readUIntBE(POSITION_BYTES + WORD_BYTES, WORD_BYTES);
   return {
@@ -131,10 +130,10 @@ function readSealed(disk: Disk, key: string, what: string): Buffer | undefined {
   if (row === undefined) return undefined;
   if (!hasValidChecksum(key, row)) throw damaged(disk.location, `${what} fails its checksum`);
   const body = rowValue(row);
-  if (body.length < POSITION_BYTES) throw damaged(disk.location, `${what} has an unknown form`);
+  if (body.length < POSITION_BYTES) throw damaged(disk.location, `${what} has an unknown format`);
   const version = body.readUInt8(0);
-  if (version > VERSION) throw writtenByNewerVersion(disk.location, `${what} is of version ${version}`, VERSION);
-  if (version === 0) throw damaged(disk.location, `${what} has an unknown form`);
+  if (version > VERSION) throw writtenByNewerVersion(disk.location, `${what} has format version ${version}`, VERSION);
+  if (version === 0) throw damaged(disk.location, `${what} has an unknown format`);
   return body;
 }
 

@@ -7,13 +7,13 @@ import { damaged } from "../corruption.js";
 /**
  * One entry as it is stored:
  *
- *   0 checksum  CRC-32 of everything behind it
+ *   0 checksum  CRC-32 of everything after it
  *   4 link      checksum of the record before this one; of the first, the base's link
  *   8 version
  *   9 kind
  *  10 term      48 bits, big-endian
  *  16 index     48 bits, big-endian
- *  22 body      a command's payload as it came; a configuration as folio.log.v1.Configuration
+ *  22 body      a command's payload, unchanged; a configuration as folio.log.v1.Configuration
  *
  * Because the checksum covers the link, records that verify one by one and link to each other are
  * the log that was written, in its order and without a hole.
@@ -45,7 +45,10 @@ export function checksumOf(record: Buffer): number {
 /** @param link checksum of the record before this one. */
 export function encodeRecord(entry: Entry, link: number): Buffer {
   const body = bodyBytes(entry.body);
-  invariant(body.length <= BODY_BYTES_MAX, () => `entry ${entry.index} of ${body.length} bytes is within the limit`);
+  invariant(
+    body.length <= BODY_BYTES_MAX,
+    () => `entry ${entry.index} (${body.length} bytes) must not exceed the size limit`,
+  );
   const record = Buffer.allocUnsafe(AT.body + body.length);
   record.writeUInt32BE(link, AT.link);
   record.writeUInt8(VERSION, AT.version);
@@ -69,17 +72,17 @@ export interface CheckedRecord extends Position {
  * @param index where the record was found.
  * @throws StorageFailure DAMAGED if it is not the record that was written there.
  */
-export function checkRecord(record: Buffer, index: LogIndex, place: string): CheckedRecord {
-  if (record.length < AT.body) throw damaged(place, `Log entry ${index} is cut short (${record.length} bytes)`);
+export function checkRecord(record: Buffer, index: LogIndex, location: string): CheckedRecord {
+  if (record.length < AT.body) throw damaged(location, `Log entry ${index} is truncated (${record.length} bytes)`);
   const checksum = checksumOf(record);
-  if (crc32(record.subarray(AT.link)) !== checksum) throw damaged(place, `Log entry ${index} fails its checksum`);
+  if (crc32(record.subarray(AT.link)) !== checksum) throw damaged(location, `Log entry ${index} fails its checksum`);
   const version = record.readUInt8(AT.version);
   const kind = KINDS[record.readUInt8(AT.kind)];
   if (version !== VERSION || kind === undefined) {
-    throw damaged(place, `Log entry ${index} is of a version or kind that this version of Folio cannot read`);
+    throw damaged(location, `Log entry ${index} has a format version or type that this version of Folio cannot read`);
   }
   const storedIndex = record.readUIntBE(AT.index, WORD_BYTES);
-  if (storedIndex !== index) throw damaged(place, `Log entry ${index} is really entry ${storedIndex}`);
+  if (storedIndex !== index) throw damaged(location, `Log entry ${index} contains the wrong index, ${storedIndex}`);
   return {
     index,
     term: record.readUIntBE(AT.term, WORD_BYTES),
@@ -91,7 +94,7 @@ export function checkRecord(record: Buffer, index: LogIndex, place: string): Che
 }
 
 /** @throws StorageFailure DAMAGED if a configuration cannot be decoded. */
-export function entryOf(record: CheckedRecord, place: string): Entry {
+export function decodeEntry(record: CheckedRecord, location: string): Entry {
   const { index, term } = record;
   switch (record.kind) {
     case "noop":
@@ -102,7 +105,7 @@ export function entryOf(record: CheckedRecord, place: string): Entry {
       try {
         return { index, term, body: { kind: "configuration", configuration: decodeConfiguration(record.body) } };
       } catch (error) {
-        throw damaged(place, `Log entry ${index} holds no configuration that can be read`, error);
+        throw damaged(location, `Log entry ${index} contains an unreadable configuration`, error);
       }
   }
 }

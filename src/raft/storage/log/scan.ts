@@ -3,7 +3,7 @@ import { damaged } from "../corruption.js";
 import type { Disk, DiskRow } from "../disk.js";
 import type { LogRecovery } from "../log-store.js";
 import { type LinkedPosition, type LogBase, type LogHead, readBase, readHead } from "./metadata.js";
-import { checkRecord, entryOf, recordKey } from "./record.js";
+import { checkRecord, decodeEntry, recordKey } from "./record.js";
 
 export interface ScannedLog {
   readonly recovery: LogRecovery;
@@ -35,7 +35,7 @@ export class LogScan {
     this.#tail = this.#base;
     const expected = this.#head?.baseChecksum;
     if (expected !== undefined && expected !== this.#base.checksum) {
-      throw damaged(disk.location, "The base of the log is missing, or another one than the log's last write knew");
+      throw damaged(disk.location, "The log's base record is missing or does not match the last write");
     }
   }
 
@@ -45,17 +45,18 @@ export class LogScan {
   }
 
   #takeRecord(key: string, value: Buffer): void {
-    const { location: place } = this.#disk;
+    const { location } = this.#disk;
     const index = this.#tail.index + 1;
-    if (key !== recordKey(index)) throw damaged(place, `Log entry ${index} is missing, though the row ${key} is there`);
-    const record = checkRecord(value, index, place);
+    if (key !== recordKey(index))
+      throw damaged(location, `Log entry ${index} is missing, but the later row ${key} exists`);
+    const record = checkRecord(value, index, location);
     if (record.link !== this.#tail.link) {
-      throw damaged(place, `Log entry ${index} does not continue the entry ${index - 1} before it (broken link)`);
+      throw damaged(location, `Log entry ${index} does not link to entry ${index - 1} (broken checksum chain)`);
     }
     if (record.term < this.#tail.term)
-      throw damaged(place, `Log entry ${index} is of an older term than the one before`);
+      throw damaged(location, `Log entry ${index} has a lower term than the previous entry`);
     if (record.kind === "configuration") {
-      const { body } = entryOf(record, place);
+      const { body } = decodeEntry(record, location);
       if (body.kind === "configuration") this.#configurations.push({ index, configuration: body.configuration });
     }
     this.#terms.push(record.term);
@@ -81,26 +82,26 @@ export class LogScan {
   }
 
   #checkEnd(): void {
-    const { location: place } = this.#disk;
+    const { location } = this.#disk;
     const tail = this.#tail;
     if (this.#head === undefined) {
       if (tail.index === 0 && tail.link === 0 && this.#base.checksum === 0) return;
-      throw damaged(place, `The hard state (term and vote) is missing, though the log reaches entry ${tail.index}`);
+      throw damaged(location, `The hard state (term and vote) is missing, but the log reaches entry ${tail.index}`);
     }
     const { tail: expected, hardState } = this.#head;
     if (tail.index !== expected.index) {
       throw damaged(
-        place,
-        `The log ends at entry ${tail.index}, though its last write ended at entry ${expected.index}`,
+        location,
+        `The log ends at entry ${tail.index}, but its last write ended at entry ${expected.index}`,
       );
     }
     if (tail.link !== expected.link) {
-      throw damaged(place, `The log ends with another entry ${tail.index} than its last write did`);
+      throw damaged(location, `The last log entry, ${tail.index}, does not match the last write`);
     }
     if (tail.term > hardState.term) {
       throw damaged(
-        place,
-        `Log entry ${tail.index} is of term ${tail.term}, later than the stored term ${hardState.term}`,
+        location,
+        `Log entry ${tail.index} has term ${tail.term}, which is above the stored term ${hardState.term}`,
       );
     }
   }

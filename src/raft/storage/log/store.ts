@@ -12,7 +12,7 @@ import {
   putHead,
   unlinkedBase,
 } from "./metadata.js";
-import { type CheckedRecord, checkRecord, checksumOf, encodeRecord, entryOf, recordKey } from "./record.js";
+import { type CheckedRecord, checkRecord, checksumOf, decodeEntry, encodeRecord, recordKey } from "./record.js";
 import type { ScannedLog } from "./scan.js";
 
 /** The log's base and head after a write. */
@@ -51,7 +51,7 @@ export class DiskLogStore implements LogStore {
 
   write(write: LogWrite, done: (failure: StorageFailure | undefined) => void): void {
     this.#checkWritable();
-    if (this.#refusedAfterFailure(done)) return;
+    if (this.#failsAfterEarlierFailure(done)) return;
     const { hardState: before, base: baseBefore, tail } = this.#durable;
     const hardState = write.hardState ?? before;
     checkHardState(before, hardState);
@@ -59,38 +59,41 @@ export class DiskLogStore implements LogStore {
     const base = write.base === undefined ? baseBefore : this.#newBase(write.base, kept);
     // The last stored entry that is kept. The new entries follow it.
     const start = write.base?.keepsTail === false || kept.index <= base.index ? base : kept;
-    const { operations, last } = this.#appended(write.entries, start);
-    invariant(last.term <= hardState.term, () => `no entry is of a later term than the stored ${hardState.term}`);
+    const { operations, last } = this.#encodeEntries(write.entries, start);
+    invariant(last.term <= hardState.term, () => `an entry's term must not exceed the stored term ${hardState.term}`);
     if (write.base !== undefined) operations.push(putBase({ ...base, configuration: write.base.configuration }));
     this.#readable = { after: base.index, last: start.index };
     const removed = removals({ after: baseBefore.index, last: tail.index }, { after: base.index, last: last.index });
     this.#commit(operations, removed, { hardState, base, tail: last }, done);
   }
 
-  found(configuration: Configuration, done: (failure: StorageFailure | undefined) => void): void {
+  bootstrap(configuration: Configuration, done: (failure: StorageFailure | undefined) => void): void {
     this.#checkWritable();
-    if (this.#refusedAfterFailure(done)) return;
+    if (this.#failsAfterEarlierFailure(done)) return;
     const { hardState, base: before, tail } = this.#durable;
-    invariant(tail.index === 0 && before.configuration === undefined, "a log is founded once, before any entry exists");
+    invariant(
+      tail.index === 0 && before.configuration === undefined,
+      "a log must be bootstrapped only once, while it is empty",
+    );
     const base = initialBase(configuration);
     this.#commit([putBase({ ...base, configuration })], [], { hardState, base, tail: base }, done);
   }
 
   read(first: LogIndex, last: LogIndex): Entry[] {
-    invariant(!this.#closed, "a closed log is not read");
+    invariant(!this.#closed, "the log must not be read after it is closed");
     const readable = this.#readable;
     invariant(
       first > readable.after && first <= last && last <= readable.last,
-      () => `entries ${first} to ${last} lie between ${readable.after + 1} and ${readable.last}`,
+      () => `entries ${first} to ${last} must be within ${readable.after + 1} to ${readable.last}`,
     );
     const entries: Entry[] = [];
     let before: CheckedRecord | undefined;
     for (let index = first; index <= last; index++) {
       const record = this.#readRecord(index);
       if (before !== undefined && record.link !== before.checksum) {
-        throw damaged(this.#disk.location, `Log entry ${index} does not continue the entry ${index - 1} before it`);
+        throw damaged(this.#disk.location, `Log entry ${index} does not link to entry ${index - 1}`);
       }
-      entries.push(entryOf(record, this.#disk.location));
+      entries.push(decodeEntry(record, this.#disk.location));
       before = record;
     }
     return entries;
@@ -102,12 +105,12 @@ export class DiskLogStore implements LogStore {
   }
 
   #checkWritable(): void {
-    invariant(!this.#closed, "a closed log is not written");
-    invariant(!this.#writing, "at most one write of the log is in flight");
+    invariant(!this.#closed, "the log must not be written after it is closed");
+    invariant(!this.#writing, "at most one log write may be in flight");
   }
 
   /** After a failed write the disk's content is unknown, so no later write may succeed. */
-  #refusedAfterFailure(done: (failure: StorageFailure) => void): boolean {
+  #failsAfterEarlierFailure(done: (failure: StorageFailure) => void): boolean {
     const failure = this.#failure;
     if (failure === undefined) return false;
     this.#writing = true;
@@ -127,7 +130,7 @@ export class DiskLogStore implements LogStore {
   ): void {
     const head = putHead({ ...outcome, baseChecksum: outcome.base.checksum });
     this.#writing = true;
-    this.#disk.write(joined(changes, removed, head), (error) => {
+    this.#disk.write(batchOperations(changes, removed, head), (error) => {
       this.#writing = false;
       if (error === undefined) {
         this.#durable = outcome;
@@ -143,19 +146,19 @@ export class DiskLogStore implements LogStore {
   #positionAfterTruncation(from: LogIndex | undefined): LinkedPosition {
     const { tail } = this.#durable;
     if (from === undefined) return tail;
-    invariant(from <= tail.index, () => `entry ${from} to truncate from is in the log, which ends at ${tail.index}`);
+    invariant(from <= tail.index, () => `the truncation index ${from} must be in the log, which ends at ${tail.index}`);
     return this.#positionBefore(from);
   }
 
-  #appended(
+  #encodeEntries(
     entries: readonly Entry[],
     start: LinkedPosition,
   ): { readonly operations: DiskOperation[]; readonly last: LinkedPosition } {
     const operations: DiskOperation[] = [];
     let last = start;
     for (const entry of entries) {
-      invariant(entry.index === last.index + 1, () => `entry ${entry.index} to write follows entry ${last.index}`);
-      invariant(entry.term >= last.term, () => `terms never go back in the log (entry ${entry.index})`);
+      invariant(entry.index === last.index + 1, () => `entry ${entry.index} must directly follow entry ${last.index}`);
+      invariant(entry.term >= last.term, () => `terms must not decrease within the log (entry ${entry.index})`);
       const value = encodeRecord(entry, last.link);
       operations.push({ type: "put", key: recordKey(entry.index), value });
       last = { index: entry.index, term: entry.term, link: checksumOf(value) };
@@ -169,15 +172,15 @@ export class DiskLogStore implements LogStore {
    */
   #newBase({ position, configuration, keepsTail, stateGeneration }: LogCut, kept: LinkedPosition): LogBase {
     const { base } = this.#durable;
-    invariant(position.index >= base.index, () => `the log's base never goes back from ${base.index}`);
+    invariant(position.index >= base.index, () => `the log's base must not drop below ${base.index}`);
     invariant(
       stateGeneration === undefined || stateGeneration > base.stateGeneration,
-      () => `a state of a later generation than ${base.stateGeneration} is installed`,
+      () => `the installed state's generation must be above ${base.stateGeneration}`,
     );
     const generation = stateGeneration ?? base.stateGeneration;
     if (!keepsTail || position.index > kept.index) return unlinkedBase(position, configuration, generation);
     const { index, term, link } = this.#positionBefore(position.index + 1);
-    invariant(term === position.term, () => `the entry ${index} that the log is cut at is of term ${position.term}`);
+    invariant(term === position.term, () => `entry ${index}, the log's new base, must have term ${position.term}`);
     return linkedBase({ index, term, link }, configuration, generation);
   }
 
@@ -186,7 +189,7 @@ export class DiskLogStore implements LogStore {
     const { base, tail } = this.#durable;
     invariant(
       index > base.index && index <= tail.index + 1,
-      () => `entry ${index - 1} is in the log (${base.index + 1} to ${tail.index})`,
+      () => `entry ${index - 1} must be in the log (${base.index + 1} to ${tail.index})`,
     );
     if (index === base.index + 1) return base;
     if (index === tail.index + 1) return tail;
@@ -203,16 +206,16 @@ export class DiskLogStore implements LogStore {
 
 /** Deletes the entries that are in `before` but not in `after`, at both ends. */
 function* removals(before: EntryRange, after: EntryRange): Generator<DiskOperation> {
-  yield* removalOf({ after: before.after, last: Math.min(before.last, after.after) });
-  yield* removalOf({ after: Math.max(before.after, after.after, after.last), last: before.last });
+  yield* deleteRange({ after: before.after, last: Math.min(before.last, after.after) });
+  yield* deleteRange({ after: Math.max(before.after, after.after, after.last), last: before.last });
 }
 
-function* removalOf({ after, last }: EntryRange): Generator<DiskOperation> {
+function* deleteRange({ after, last }: EntryRange): Generator<DiskOperation> {
   for (let index = after + 1; index <= last; index++) yield { type: "delete", key: recordKey(index) };
 }
 
 /** A generator, so that the many removals of a cut are handed to the disk over several turns. */
-function* joined(
+function* batchOperations(
   changes: Iterable<DiskOperation>,
   removed: Iterable<DiskOperation>,
   head: DiskOperation,
@@ -227,9 +230,9 @@ function* joined(
  * disk.
  */
 function checkHardState(before: HardState, after: HardState): void {
-  invariant(after.term >= before.term, () => `the stored term never goes back from ${before.term} to ${after.term}`);
+  invariant(after.term >= before.term, () => `the stored term must not decrease from ${before.term} to ${after.term}`);
   invariant(
     after.term > before.term || before.votedFor === undefined || after.votedFor === before.votedFor,
-    () => `the vote in term ${before.term} stays with node ${before.votedFor}`,
+    () => `the vote for node ${before.votedFor} in term ${before.term} must not change`,
   );
 }

@@ -9,7 +9,7 @@ import {
   withBriefSnapshot,
 } from "../disk.js";
 import { endOfPage } from "../state/page.js";
-import { creationOf, type ExpectedIdentity, readStoreId, refuseUnclaimed } from "../store-identity.js";
+import { type ExpectedIdentity, newIdentityRow, readStoreId, rejectUnclaimed } from "../store-identity.js";
 
 /** Calls back later, never synchronously: in a simulator, when the simulated disk has done its work. */
 export type Defer = (callback: () => void) => void;
@@ -33,8 +33,8 @@ export class MemoryDisk {
   #writeError: Error | undefined;
   #fateOfFailedWrites: "durable" | "lost" = "lost";
 
-  constructor(place = "memory") {
-    this.location = place;
+  constructor(location = "memory") {
+    this.location = location;
   }
 
   get size(): number {
@@ -42,7 +42,7 @@ export class MemoryDisk {
   }
 
   attach(defer: Defer): AttachedMemoryDisk {
-    invariant(this.#attached === undefined, "one store at a time has a disk open");
+    invariant(this.#attached === undefined, "a disk may be open in only one store at a time");
     this.#attached = new AttachedMemoryDisk(this, defer);
     return this.#attached;
   }
@@ -100,8 +100,8 @@ export class MemoryDisk {
 
   rows({ gte, lt }: Pick<DiskRange, "gte" | "lt">): DiskRow[] {
     const rows: DiskRow[] = [];
-    for (let place = lowerBound(this.#keys, gte); place < this.#keys.length; place++) {
-      const key = this.#keys[place] as string;
+    for (let index = lowerBound(this.#keys, gte); index < this.#keys.length; index++) {
+      const key = this.#keys[index] as string;
       if (key >= lt) break;
       rows.push([key, this.#rows.get(key) as Buffer]);
     }
@@ -130,7 +130,7 @@ export class AttachedMemoryDisk implements Disk {
   #inFlight: DiskOperation[] | undefined;
   /** Deferred calls that have not happened yet. */
   #outstanding = 0;
-  #whenQuiet: (() => void)[] = [];
+  #whenIdle: (() => void)[] = [];
   #openViews = 0;
   #retired: (() => void) | undefined;
 
@@ -145,7 +145,7 @@ export class AttachedMemoryDisk implements Disk {
   }
 
   write(operations: Iterable<DiskOperation>, done: (error: Error | undefined) => void): void {
-    invariant(this.#inFlight === undefined, "at most one write of a disk is in flight");
+    invariant(this.#inFlight === undefined, "at most one disk write may be in flight");
     const taken = [...operations];
     this.#inFlight = taken;
     this.defer(() => {
@@ -186,7 +186,7 @@ export class AttachedMemoryDisk implements Disk {
       this.#outstanding -= 1;
       callback();
       if (this.#outstanding > 0) return;
-      this.#notifyQuiet();
+      this.#notifyIdle();
       this.#retireIfUnused();
     });
   }
@@ -209,7 +209,7 @@ export class AttachedMemoryDisk implements Disk {
   async close(): Promise<void> {
     if (this.#outstanding > 0)
       await new Promise<void>((resolve) => {
-        this.#whenQuiet.push(resolve);
+        this.#whenIdle.push(resolve);
       });
     if (!this.#abandoned) this.#disk.detach();
   }
@@ -217,11 +217,11 @@ export class AttachedMemoryDisk implements Disk {
   abandon(inFlight: "durable" | "lost"): void {
     this.#abandoned = true;
     if (inFlight === "durable" && this.#inFlight !== undefined) this.#disk.apply(this.#inFlight);
-    this.#notifyQuiet();
+    this.#notifyIdle();
   }
 
-  #notifyQuiet(): void {
-    for (const resolve of this.#whenQuiet.splice(0)) resolve();
+  #notifyIdle(): void {
+    for (const resolve of this.#whenIdle.splice(0)) resolve();
   }
 }
 
@@ -241,8 +241,8 @@ class MemoryView implements DiskView {
   }
 
   next(bytesMax: number, done: (error: Error | undefined, rows: readonly DiskRow[]) => void): void {
-    invariant(!this.#isClosed, "a closed view is not read");
-    invariant(!this.#isReading, "a view is read once at a time");
+    invariant(!this.#isClosed, "a view must not be read after it is closed");
+    invariant(!this.#isReading, "a view allows only one read at a time");
     this.#isReading = true;
     const start = this.#nextRow;
     this.#nextRow = endOfPage(this.#rows, start, bytesMax);
@@ -276,8 +276,8 @@ function lowerBound(keys: readonly string[], key: string): number {
 export function claimMemoryDisk(disk: MemoryDisk, expected: ExpectedIdentity, freshId: () => string): string {
   const known = readStoreId(disk, expected);
   if (known !== undefined) return known;
-  refuseUnclaimed(disk, disk.size === 0);
+  rejectUnclaimed(disk, disk.size === 0);
   const storeId = freshId();
-  disk.apply([creationOf({ ...expected, storeId })]);
+  disk.apply([newIdentityRow({ ...expected, storeId })]);
   return storeId;
 }

@@ -24,7 +24,7 @@ export interface MemoryStateStoreOptions {
 }
 
 /**
- * Opens the state on disks in memory, at once, and removes every generation but the one in force.
+ * Opens the state on in-memory disks, synchronously, and removes all other generations.
  * @throws StorageFailure FOREIGN or DAMAGED
  */
 export function openMemoryStateStore({
@@ -35,8 +35,8 @@ export function openMemoryStateStore({
   defer = setImmediate,
 }: MemoryStateStoreOptions): StateStore {
   const disks = medium instanceof MemoryStateDisks ? medium : MemoryStateDisks.over(medium);
-  const mayBeMade = generation === 0 && disks.generations.length === 0;
-  const disk = disks.disk(generation) ?? (mayBeMade ? disks.replace(0) : undefined);
+  const mayCreate = generation === 0 && disks.generations.length === 0;
+  const disk = disks.disk(generation) ?? (mayCreate ? disks.replace(0) : undefined);
   if (disk === undefined) throw missingGeneration("memory", generation);
   const opened = disks.open({ nodeId, storeId, defer });
   const attached = opened.claimed(disk);
@@ -63,14 +63,14 @@ function repairStaleRows(disk: MemoryDisk, trail: CheckpointMarkers): void {
  * the leftovers of a build.
  */
 export class MemoryStateDisks {
-  readonly #place: string;
+  readonly #location: string;
   readonly #disks = new Map<number, MemoryDisk>();
   #opened: OpenedStateDisks | undefined;
   #writeError: Error | undefined;
   #fateOfFailedWrites: "durable" | "lost" = "lost";
 
-  constructor(place = "memory") {
-    this.#place = place;
+  constructor(location = "memory") {
+    this.#location = location;
   }
 
   /** Uses an existing disk as generation 0. */
@@ -91,7 +91,7 @@ export class MemoryStateDisks {
 
   /** Creates a generation's disk, replacing any existing one. */
   replace(generation: number): MemoryDisk {
-    const disk = new MemoryDisk(generation === 0 ? this.#place : `${this.#place}-${generation}`);
+    const disk = new MemoryDisk(generation === 0 ? this.#location : `${this.#location}-${generation}`);
     disk.failWrites(this.#writeError, this.#fateOfFailedWrites);
     this.#disks.set(generation, disk);
     return disk;
@@ -158,7 +158,7 @@ class OpenedStateDisks implements StateGenerations {
   }
 
   #later(callback: () => void): void {
-    invariant(!this.#isAbandoned, "a process that died does nothing");
+    invariant(!this.#isAbandoned, "a crashed process must not use its disks");
     this.#owner.defer(() => {
       if (!this.#isAbandoned) callback();
     });

@@ -12,7 +12,7 @@ const TITLE = Buffer.from(`${SNAPSHOT_TITLE}${FORMAT}\n`);
 const ANY_TITLE = /^folio snapshot (\d+)\n/;
 const LENGTH_BYTES = 4;
 
-/** A longer chunk was never written: the largest row is one entry's journal block. */
+/** No valid chunk is longer: the largest row is one entry's journal block. */
 const CHUNK_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Turns a snapshot's chunks into the bytes of a file. */
@@ -53,29 +53,29 @@ export async function* readSnapshotFile(bytes: AsyncIterable<Uint8Array>): Async
 async function requireNothingMore(pieces: Pieces): Promise<void> {
   const more = await pieces.take(TITLE.length);
   if (more.length === 0) return;
-  const what = ANY_TITLE.test(more.toString("latin1")) ? "another one" : "something that does not belong to it";
-  throw new SnapshotDamaged(`The file holds a whole snapshot and ${what} behind it: it must hold one and nothing else`);
+  const what = ANY_TITLE.test(more.toString("latin1")) ? "a second snapshot" : "unexpected data";
+  throw new SnapshotDamaged(`The file contains ${what} after the end of the snapshot`);
 }
 
 async function nextChunk(pieces: Pieces): Promise<Uint8Array | undefined> {
   const length = await pieces.take(LENGTH_BYTES);
   if (length.length === 0) return undefined;
-  if (length.length < LENGTH_BYTES) throw new SnapshotDamaged("The file is cut off between two chunks");
+  if (length.length < LENGTH_BYTES) throw new SnapshotDamaged("The file is truncated between two chunks");
   const size = length.readUInt32BE();
   if (size > CHUNK_BYTES_MAX) {
-    throw new SnapshotDamaged(`A chunk of ${size} bytes was never written: its length is damaged`);
+    throw new SnapshotDamaged(`A chunk has an invalid length of ${size} bytes`);
   }
   const chunk = await pieces.take(size);
-  if (chunk.length < size) throw new SnapshotDamaged("The file is cut off in the middle of a chunk");
+  if (chunk.length < size) throw new SnapshotDamaged("The file is truncated in the middle of a chunk");
   return chunk;
 }
 
 function checkTitle(title: Buffer): void {
   if (title.equals(TITLE)) return;
   const format = ANY_TITLE.exec(title.toString("latin1"))?.[1];
-  if (format === undefined) throw new SnapshotDamaged("The file is no snapshot of Folio, or its first line is damaged");
+  if (format === undefined) throw new SnapshotDamaged("The file is not a Folio snapshot, or its first line is damaged");
   throw new SnapshotDamaged(
-    `The file is of format ${format}, and this version of Folio reads format ${FORMAT}: use the version that wrote it`,
+    `The file has format ${format}, but this version of Folio reads format ${FORMAT}. Use the version that wrote it`,
   );
 }
 

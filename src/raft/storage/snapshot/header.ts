@@ -54,55 +54,56 @@ export function encodeHeader({ position, configuration, ...rest }: SnapshotHeade
 
 /** @throws SnapshotDamaged */
 export function decodeHeader(body: Buffer): SnapshotHeader {
-  const fields = parsed(body);
-  const format = numberOf(fields, "format");
+  const fields = parseFields(body);
+  const format = readNumber(fields, "format");
   if (format < FORMAT || format > LEVELLED_FORMAT) {
     throw new SnapshotDamaged(
-      `The snapshot is of format ${format}, and this version of Folio reads formats up to ${LEVELLED_FORMAT}: use the version that wrote it`,
+      `The snapshot has format ${format}, but this version of Folio reads formats ` +
+        `up to ${LEVELLED_FORMAT}. Use the version that wrote it`,
     );
   }
   return {
-    clusterId: textOf(fields, "clusterId"),
-    position: { index: numberOf(fields, "index"), term: numberOf(fields, "term") },
-    configuration: configurationOf(textOf(fields, "configuration")),
-    currentTerm: numberOf(fields, "currentTerm"),
-    time: numberOf(fields, "time"),
-    nodeId: numberOf(fields, "nodeId"),
-    version: textOf(fields, "version"),
-    level: format === FORMAT ? 1 : numberOf(fields, "level"),
+    clusterId: readString(fields, "clusterId"),
+    position: { index: readNumber(fields, "index"), term: readNumber(fields, "term") },
+    configuration: parseConfiguration(readString(fields, "configuration")),
+    currentTerm: readNumber(fields, "currentTerm"),
+    time: readNumber(fields, "time"),
+    nodeId: readNumber(fields, "nodeId"),
+    version: readString(fields, "version"),
+    level: format === FORMAT ? 1 : readNumber(fields, "level"),
     ...(fields["mayBeStale"] === true ? { mayBeStale: true } : {}),
   };
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function parsed(body: Buffer): Fields {
+function parseFields(body: Buffer): Fields {
   try {
     const value: unknown = JSON.parse(body.toString());
     if (typeof value === "object" && value !== null) return { ...value };
   } catch (error) {
-    throw new SnapshotDamaged("The header of the snapshot cannot be read", { cause: error });
+    throw new SnapshotDamaged("The snapshot header cannot be read", { cause: error });
   }
-  throw new SnapshotDamaged("The header of the snapshot is no list of fields");
+  throw new SnapshotDamaged("The snapshot header is not a JSON object");
 }
 
-function numberOf(fields: Fields, name: string): number {
+function readNumber(fields: Fields, name: string): number {
   const value = fields[name];
   if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
-  throw new SnapshotDamaged(`The header of the snapshot has no number ${name}`);
+  throw new SnapshotDamaged(`The snapshot header's ${name} is missing or not a non-negative integer`);
 }
 
-function textOf(fields: Fields, name: string): string {
+function readString(fields: Fields, name: string): string {
   const value = fields[name];
   if (typeof value === "string") return value;
-  throw new SnapshotDamaged(`The header of the snapshot has no text ${name}`);
+  throw new SnapshotDamaged(`The snapshot header's ${name} is missing or not a string`);
 }
 
-function configurationOf(text: string): Configuration {
+function parseConfiguration(text: string): Configuration {
   try {
     return decodeConfiguration(Buffer.from(text, "base64"));
   } catch (error) {
-    throw new SnapshotDamaged("The header of the snapshot holds no configuration that can be read", { cause: error });
+    throw new SnapshotDamaged("The snapshot header contains an unreadable configuration", { cause: error });
   }
 }
 

@@ -8,14 +8,14 @@ import { decodeHeader, encodeHeader, SnapshotDamaged, type SnapshotHeader } from
 /**
  * A snapshot, on its way to another node or in a backup, is a sequence of chunks:
  *
- *   0 checksum  CRC-32 of everything behind it
+ *   0 checksum  CRC-32 of everything after it
  *   4 number    of the chunk, counted from 0
  *   8 kind      0 header, 1 rows, 2 end
  *   9 body      header: JSON; rows: key and value with their lengths before them;
  *               end: how many rows and bytes came before, and their SHA-256
  *
- * All numbers are big-endian. Chunks that verify, in their order, from a header to an end whose
- * figures fit, are the snapshot that was taken.
+ * All numbers are big-endian. Chunks that verify, in their order, from a header to a final chunk
+ * whose totals match, are the snapshot that was taken.
  */
 const AT = { checksum: 0, number: 4, kind: 8, body: 9 } as const;
 const KIND = { header: 0, rows: 1, end: 2 } as const;
@@ -37,13 +37,13 @@ export class SnapshotEncoder {
   #isEnded = false;
 
   header(header: SnapshotHeader): Uint8Array {
-    invariant(this.#number === 0, "a snapshot begins with its header");
+    invariant(this.#number === 0, "a snapshot must begin with exactly one header");
     return this.#chunk(KIND.header, encodeHeader(header));
   }
 
-  /** @param rows in the order of their keys, as a view hands them out: a page of about 256 KiB, or one larger row. */
+  /** @param rows in key order: a page of about 256 KiB, or one larger row */
   rows(rows: readonly StateRow[]): Uint8Array {
-    invariant(this.#number > 0, "a snapshot begins with its header");
+    invariant(this.#number > 0, "a snapshot must begin with exactly one header");
     let length = 0;
     for (const { key, value } of rows) length += ROW_FRAME_BYTES + key.length + value.length;
     const body = Buffer.allocUnsafe(length);
@@ -60,7 +60,7 @@ export class SnapshotEncoder {
   }
 
   end(): Uint8Array {
-    invariant(this.#number > 0, "a snapshot begins with its header");
+    invariant(this.#number > 0, "a snapshot must begin with exactly one header");
     const body = Buffer.allocUnsafe(END_AT.length);
     body.writeUIntBE(this.#rows, END_AT.rows, 6);
     body.writeUIntBE(this.#bytes, END_AT.bytes, 6);
@@ -71,7 +71,7 @@ export class SnapshotEncoder {
   }
 
   #chunk(kind: number, body: Uint8Array): Uint8Array {
-    invariant(!this.#isEnded, "nothing follows the end of a snapshot");
+    invariant(!this.#isEnded, "no chunk may follow the end of a snapshot");
     const chunk = Buffer.allocUnsafe(AT.body + body.length);
     chunk.writeUInt32BE(this.#number, AT.number);
     chunk.writeUInt8(kind, AT.kind);
@@ -101,10 +101,10 @@ export class SnapshotDecoder {
   /** @throws SnapshotDamaged */
   take(bytes: Uint8Array): SnapshotPart {
     const chunk = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    if (this.#isComplete) throw new SnapshotDamaged("Something follows the end of the snapshot");
+    if (this.#isComplete) throw new SnapshotDamaged("Unexpected data after the end of the snapshot");
     const kind = this.#checkedKind(chunk);
     const body = chunk.subarray(AT.body);
-    const part = this.#partOf(kind, body);
+    const part = this.#decodePart(kind, body);
     this.#number += 1;
     this.#bytes += chunk.length;
     this.#hash.update(chunk);
@@ -114,39 +114,39 @@ export class SnapshotDecoder {
   /** @throws SnapshotDamaged if the final chunk is missing. */
   finish(): void {
     if (this.#isComplete) return;
-    throw new SnapshotDamaged(`The snapshot is cut off: it ends after ${this.#number} chunks, ${this.#bytes} bytes`);
+    throw new SnapshotDamaged(`The snapshot is truncated: it ends after ${this.#number} chunks, ${this.#bytes} bytes`);
   }
 
   #checkedKind(chunk: Buffer): number {
-    if (chunk.length < AT.body) throw new SnapshotDamaged(`Chunk ${this.#number} of the snapshot is cut short`);
+    if (chunk.length < AT.body) throw new SnapshotDamaged(`Chunk ${this.#number} of the snapshot is truncated`);
     if (crc32(chunk.subarray(AT.number)) !== chunk.readUInt32BE(AT.checksum)) {
       throw new SnapshotDamaged(`Chunk ${this.#number} of the snapshot fails its checksum`);
     }
     const number = chunk.readUInt32BE(AT.number);
     if (number !== this.#number) {
-      throw new SnapshotDamaged(`Chunk ${this.#number} of the snapshot is missing: chunk ${number} is in its place`);
+      throw new SnapshotDamaged(`Chunk ${this.#number} of the snapshot is missing: found chunk ${number} instead`);
     }
     const kind = chunk.readUInt8(AT.kind);
     if ((number === 0) !== (kind === KIND.header)) {
-      throw new SnapshotDamaged(`Chunk ${number} of the snapshot is not of the kind that belongs there`);
+      throw new SnapshotDamaged(`Chunk ${number} of the snapshot has an unexpected type`);
     }
     return kind;
   }
 
-  #partOf(kind: number, body: Buffer): SnapshotPart {
+  #decodePart(kind: number, body: Buffer): SnapshotPart {
     switch (kind) {
       case KIND.header:
         return { kind: "header", header: decodeHeader(body) };
       case KIND.rows:
-        return { kind: "rows", rows: this.#rowsOf(body) };
+        return { kind: "rows", rows: this.#decodeRows(body) };
       case KIND.end:
-        return this.#endOf(body);
+        return this.#decodeEnd(body);
       default:
-        throw new SnapshotDamaged(`Chunk ${this.#number} of the snapshot is of a kind that this version cannot read`);
+        throw new SnapshotDamaged(`Chunk ${this.#number} of the snapshot has a type that this version cannot read`);
     }
   }
 
-  #rowsOf(body: Buffer): StateRow[] {
+  #decodeRows(body: Buffer): StateRow[] {
     const rows: StateRow[] = [];
     let at = 0;
     while (at < body.length) {
@@ -156,7 +156,7 @@ export class SnapshotDecoder {
       if (valueEnd > body.length) throw this.#misframed();
       const key = body.toString("latin1", at + ROW_FRAME_BYTES, keyEnd);
       if (!isStateKey(key))
-        throw new SnapshotDamaged(`The snapshot has a row under ${JSON.stringify(key)}, which is no key`);
+        throw new SnapshotDamaged(`The snapshot has a row with the invalid key ${JSON.stringify(key)}`);
       if (key <= this.#lastKey) {
         throw new SnapshotDamaged(`The rows of the snapshot are out of order: ${key} after ${this.#lastKey}`);
       }
@@ -168,24 +168,24 @@ export class SnapshotDecoder {
     return rows;
   }
 
-  #endOf(body: Buffer): SnapshotPart {
-    if (body.length !== END_AT.length) throw new SnapshotDamaged("The end of the snapshot has an unknown form");
+  #decodeEnd(body: Buffer): SnapshotPart {
+    if (body.length !== END_AT.length) throw new SnapshotDamaged("The snapshot's final chunk has an unknown format");
     const rows = body.readUIntBE(END_AT.rows, 6);
     const bytes = body.readUIntBE(END_AT.bytes, 6);
     if (rows !== this.#rows || bytes !== this.#bytes) {
       throw new SnapshotDamaged(
-        `The snapshot has ${this.#rows} rows in ${this.#bytes} bytes, though it was taken with ${rows} in ${bytes}`,
+        `The snapshot has ${this.#rows} rows in ${this.#bytes} bytes; expected ${rows} rows in ${bytes} bytes`,
       );
     }
     if (!body.subarray(END_AT.hash).equals(this.#hash.copy().digest())) {
-      throw new SnapshotDamaged("The snapshot is not the one that was taken: its SHA-256 is another");
+      throw new SnapshotDamaged("The snapshot's SHA-256 does not match its contents");
     }
     this.#isComplete = true;
     return { kind: "end", rows, bytes };
   }
 
   #misframed(): SnapshotDamaged {
-    return new SnapshotDamaged(`The rows in chunk ${this.#number} of the snapshot are cut short`);
+    return new SnapshotDamaged(`The rows in chunk ${this.#number} of the snapshot are truncated`);
   }
 }
 

@@ -18,11 +18,9 @@ const REMOVED_PER_CHECKPOINT_MAX = 64;
 const NUMBER_DIGITS = 16;
 
 /**
- * Numbered markers, one in the batch of every checkpoint. LevelDB drops the damaged part of a
- * write-ahead log silently and goes on behind it; a checkpoint lost that way leaves a hole in the
- * numbers, which `resume` finds. Markers that no such loss can reach any more are removed.
- *
- * The newest one also tells whether `get` can be believed (stale-row-repair.ts).
+ * Numbered markers, one in each checkpoint's batch. LevelDB silently skips a damaged part of a write-ahead log, so a
+ * checkpoint lost that way leaves a gap in the numbers, which `resume` detects. Markers are removed once they are
+ * safely in a table. The newest one also records whether `get` is reliable (stale-row-repair.ts).
  */
 export class CheckpointMarkers {
   /** Markers oldest to newest exist; none if newest is 0. */
@@ -46,7 +44,7 @@ export class CheckpointMarkers {
    * @param rows every row of MARKER_RANGE, ascending.
    * @throws StorageFailure DAMAGED if a checkpoint is missing.
    */
-  static resume(rows: readonly DiskRow[], place: string): CheckpointMarkers {
+  static resume(rows: readonly DiskRow[], location: string): CheckpointMarkers {
     const first = rows[0];
     const last = rows.at(-1);
     if (first === undefined || last === undefined) return new CheckpointMarkers(1, 0, false);
@@ -54,10 +52,13 @@ export class CheckpointMarkers {
     let expected = oldest;
     for (const [key, row] of rows) {
       if (key !== markerKey(expected)) {
-        throw damaged(place, `State checkpoint ${expected} was lost, though checkpoint ${numberOf(key)} is there`);
+        throw damaged(
+          location,
+          `State checkpoint ${expected} was lost, but the later checkpoint ${numberOf(key)} exists`,
+        );
       }
       if (!hasValidChecksum(key, row))
-        throw damaged(place, `The marker of state checkpoint ${expected} fails its checksum`);
+        throw damaged(location, `The marker of state checkpoint ${expected} fails its checksum`);
       expected += 1;
     }
     return new CheckpointMarkers(oldest, expected - 1, !rowValue(last[1]).equals(RELIABLE));

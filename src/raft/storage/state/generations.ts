@@ -36,16 +36,19 @@ export function assertBuilt(disk: Pick<Disk, "location" | "get">, generation: nu
   const row = disk.get(BUILT_KEY);
   if (row === undefined) {
     if (generation === 0) return;
-    throw damaged(disk.location, `The state of generation ${generation}, which the log names, was never finished`);
+    throw damaged(disk.location, `State generation ${generation}, which the log refers to, is incomplete`);
   }
   const match = hasValidChecksum(BUILT_KEY, row) ? BUILT_TEXT.exec(rowValue(row).toString("latin1")) : null;
-  if (match === null) throw damaged(disk.location, "The record that the state was built whole is damaged");
+  if (match === null) throw damaged(disk.location, "The state's completion record is damaged");
   if (Number(match[1]) !== generation) {
-    throw damaged(disk.location, `The state is of generation ${match[1]}, but the log names ${generation}`);
+    throw damaged(
+      disk.location,
+      `The state has generation ${match[1]}, but the log refers to generation ${generation}`,
+    );
   }
 }
 
 /** The failure for a generation that the log names but that doesn't exist. */
-export function missingGeneration(place: string, generation: number): StorageFailure {
-  return damaged(place, `The state of generation ${generation}, which the log names, is missing`);
+export function missingGeneration(location: string, generation: number): StorageFailure {
+  return damaged(location, `State generation ${generation}, which the log refers to, is missing`);
 }

@@ -13,7 +13,7 @@ const FIRST_KEYS = 1 << FIRST_KEYS_BITS;
 
 /** Each key has a note of four numbers: its hash, its offset, its length, and the length of the row that follows it. */
 const NOTES = 4;
-const [PLACE, KEY_LENGTH, ROW_LENGTH] = [1, 2, 3];
+const [OFFSET, KEY_LENGTH, ROW_LENGTH] = [1, 2, 3];
 /** The row length that marks a deleted key. */
 const DELETED = -1;
 
@@ -25,8 +25,8 @@ const FACTORS = new Int32Array(new Uint8Array(randomBytes(FACTORS_COUNT * Int32A
 /** A 32-bit hash whose high bits are the best mixed. */
 export function hashKey(key: string): number {
   let sum = 0;
-  for (let place = 0; place < key.length; place++) {
-    sum = (sum + Math.imul(FACTORS[place % FACTORS_COUNT] as number, key.charCodeAt(place))) | 0;
+  for (let index = 0; index < key.length; index++) {
+    sum = (sum + Math.imul(FACTORS[index % FACTORS_COUNT] as number, key.charCodeAt(index))) | 0;
   }
   return sum;
 }
@@ -51,7 +51,7 @@ export class Overlay {
   /** Where the next key's notes begin. */
   #end = 0;
   #bytes = 0;
-  /** `#end` and `#bytes` at the savepoint. `undo` has three numbers for each older row replaced since: note, place, length. */
+  /** `#end` and `#bytes` at the savepoint. `undo` has three numbers for each older row replaced since: note, offset, length. */
   #saved = { end: 0, bytes: 0, undo: [] as number[] };
 
   /** @param hashOf a 32-bit hash of a key */
@@ -76,8 +76,8 @@ export class Overlay {
 
   put(key: string, value: Uint8Array): void {
     const note = this.#note(key, value.length + CHECKSUM_BYTES);
-    const place = this.#notes[note + PLACE] as number;
-    this.#blockAt(place).set(value, (place % BLOCK_BYTES) + key.length);
+    const offset = this.#notes[note + OFFSET] as number;
+    this.#blockAt(offset).set(value, (offset % BLOCK_BYTES) + key.length);
     this.#bytes += value.length;
   }
 
@@ -93,8 +93,8 @@ export class Overlay {
   rollBack(): void {
     const { end, bytes, undo } = this.#saved;
     while (undo.length > 0) {
-      const [note, place, rowLength] = undo.splice(-3) as [number, number, number];
-      this.#notes[note + PLACE] = place;
+      const [note, offset, rowLength] = undo.splice(-3) as [number, number, number];
+      this.#notes[note + OFFSET] = offset;
       this.#notes[note + ROW_LENGTH] = rowLength;
     }
     this.#end = end;
@@ -134,10 +134,10 @@ export class Overlay {
       if (this.#end === this.#notes.length) this.#grow();
     } else {
       const before = this.#notes[note + ROW_LENGTH] as number;
-      if (note < this.#saved.end) this.#saved.undo.push(note, this.#notes[note + PLACE] as number, before);
+      if (note < this.#saved.end) this.#saved.undo.push(note, this.#notes[note + OFFSET] as number, before);
       if (before !== DELETED) this.#bytes -= before - CHECKSUM_BYTES;
     }
-    this.#notes[note + PLACE] = this.#append(key, Math.max(0, rowLength));
+    this.#notes[note + OFFSET] = this.#append(key, Math.max(0, rowLength));
     this.#notes[note + ROW_LENGTH] = rowLength;
     return note;
   }
@@ -180,35 +180,35 @@ export class Overlay {
     const last = this.#blocks.length - 1;
     const block = this.#blocks[last] as Buffer;
     const begin = this.#free;
-    for (let place = 0; place < key.length; place++) block[begin + place] = key.charCodeAt(place);
+    for (let offset = 0; offset < key.length; offset++) block[begin + offset] = key.charCodeAt(offset);
     this.#free += length;
     return last * BLOCK_BYTES + begin;
   }
 
-  #blockAt(place: number): Buffer {
-    return this.#blocks[place >> BLOCK_BITS] as Buffer;
+  #blockAt(offset: number): Buffer {
+    return this.#blocks[offset >> BLOCK_BITS] as Buffer;
   }
 
   #keyAt(note: number): string {
-    const place = this.#notes[note + PLACE] as number;
-    const begin = place % BLOCK_BYTES;
-    return this.#blockAt(place).toString("latin1", begin, begin + (this.#notes[note + KEY_LENGTH] as number));
+    const offset = this.#notes[note + OFFSET] as number;
+    const begin = offset % BLOCK_BYTES;
+    return this.#blockAt(offset).toString("latin1", begin, begin + (this.#notes[note + KEY_LENGTH] as number));
   }
 
   #changeAt(note: number): Change {
     const length = this.#notes[note + ROW_LENGTH] as number;
     if (length === DELETED) return "deleted";
-    const place = this.#notes[note + PLACE] as number;
-    const begin = (place % BLOCK_BYTES) + (this.#notes[note + KEY_LENGTH] as number);
-    return this.#blockAt(place).subarray(begin, begin + length);
+    const offset = this.#notes[note + OFFSET] as number;
+    const begin = (offset % BLOCK_BYTES) + (this.#notes[note + KEY_LENGTH] as number);
+    return this.#blockAt(offset).subarray(begin, begin + length);
   }
 
   /** Compares a noted key with a text in disk order; negative if the key comes first. */
   #compare(note: number, text: string): number {
-    const place = this.#notes[note + PLACE] as number;
+    const offset = this.#notes[note + OFFSET] as number;
     const length = this.#notes[note + KEY_LENGTH] as number;
-    const block = this.#blockAt(place);
-    const begin = place % BLOCK_BYTES;
+    const block = this.#blockAt(offset);
+    const begin = offset % BLOCK_BYTES;
     for (let at = 0; at < length && at < text.length; at++) {
       const difference = (block[begin + at] as number) - text.charCodeAt(at);
       if (difference !== 0) return difference;
@@ -224,8 +224,8 @@ const [SPACE, EXCLAMATION, TILDE] = [0x20, 0x21, 0x7e];
 
 /** Checks for printable ASCII. It runs for every put, and a regular expression would take five times as long. */
 export function isStateKey(key: string): boolean {
-  for (let place = 0; place < key.length; place++) {
-    const code = key.charCodeAt(place);
+  for (let offset = 0; offset < key.length; offset++) {
+    const code = key.charCodeAt(offset);
     if (code < SPACE || code > TILDE) return false;
   }
   return key.charCodeAt(0) > EXCLAMATION;

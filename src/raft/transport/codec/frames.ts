@@ -70,8 +70,8 @@ const FRAME_NESTING: Nesting = {
 const VARINT_BYTES_MAX = 10;
 
 /**
- * Rejects what the generated decoder would accept in silence: it stops at field 0 or at the end of a group, and lets a value run
- * past the end of its message. Either could turn a damaged append into a shorter, valid one.
+ * Rejects input that the generated decoder would silently accept: it stops at field 0 or at the end of a group, and
+ * lets a value run past the end of its message. Either could turn a damaged append into a shorter, valid one.
  * @returns the bytes as a plain Uint8Array, whose views are cheaper to make than a Buffer's
  */
 function checked(bytes: Uint8Array, nesting: Nesting): Uint8Array {
@@ -93,15 +93,16 @@ function checkFields(reader: BinaryReader, end: number, nesting: Nesting): void 
     const tag = readTagOrLength(reader);
     const type = tag & 7;
     if (tag < 8) throw new MalformedFrame("a field has number 0");
-    if (type === WireType.StartGroup || type === WireType.EndGroup) throw new MalformedFrame("a field is a group");
+    if (type === WireType.StartGroup || type === WireType.EndGroup)
+      throw new MalformedFrame("protobuf groups are not supported");
     if (type === WireType.LengthDelimited) {
       const valueEnd = readTagOrLength(reader) + reader.pos;
       const nested = nesting[tag >>> 3];
       if (nested !== undefined) checkFields(reader, valueEnd, nested);
       reader.pos = valueEnd;
     } else if (reader.skip(type).byteLength > VARINT_BYTES_MAX) {
-      throw new MalformedFrame("a number is longer than ten bytes");
+      throw new MalformedFrame("a varint is longer than ten bytes");
     }
   }
-  if (reader.pos > end) throw new MalformedFrame("a value passes the end of its message");
+  if (reader.pos > end) throw new MalformedFrame("a value extends past the end of its message");
 }

@@ -63,8 +63,8 @@ function changeFromWire(change: WireRequest["change"]): ChangeMembersRequest {
       for (const id of [nodeId, leastId]) if (id !== 0) checkNodeId(id);
       checkText("store_id", storeId);
       checkText("address", address);
-      const wishes = { ...(level === 0 ? {} : { level }), ...(leastId === 0 ? {} : { leastId }) };
-      return { kind: "add", nodeId, storeId, address, ...wishes, ...(replaces ? { replaces } : {}) };
+      const optional = { ...(level === 0 ? {} : { level }), ...(leastId === 0 ? {} : { leastId }) };
+      return { kind: "add", nodeId, storeId, address, ...optional, ...(replaces ? { replaces } : {}) };
     }
     case "promote":
     case "trust":
@@ -87,18 +87,18 @@ function changeFromWire(change: WireRequest["change"]): ChangeMembersRequest {
       return { kind: "transfer", nodeId: nodeId === 0 ? undefined : nodeId };
     }
     default:
-      throw new MalformedFrame("the change of membership is of a kind that this version does not know");
+      throw new MalformedFrame("unknown type of membership change");
   }
 }
 
 function checkNodeId(nodeId: NodeId): void {
   if (nodeId >= 1 && nodeId <= NODE_ID_MAX) return;
-  throw new MalformedFrame(`node_id must be from 1 to ${NODE_ID_MAX}, and not ${nodeId}`);
+  throw new MalformedFrame(`node_id must be between 1 and ${NODE_ID_MAX}, got ${nodeId}`);
 }
 
 function checkText(name: string, text: string): void {
   if (text !== "" && Buffer.byteLength(text) <= TEXT_BYTES_MAX) return;
-  throw new MalformedFrame(`${name} must be given, in at most ${TEXT_BYTES_MAX} bytes`);
+  throw new MalformedFrame(`${name} is required and must be at most ${TEXT_BYTES_MAX} bytes`);
 }
 
 export function encodeChangeReply({ leaderId, configuration, ...reply }: ChangeMembersReply): Buffer {

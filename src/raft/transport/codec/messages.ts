@@ -142,7 +142,7 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
 const NO_PAYLOAD = new Uint8Array(0);
 
 function entryToWire({ index, term, body }: Entry, offset: number, entries: readonly Entry[]): WireEntry {
-  invariant(index - offset === entries[0]?.index, "the entries of an append are consecutive");
+  invariant(index - offset === entries[0]?.index, "the entries of an append request must be consecutive");
   if (body.kind === "command") return { term, kind: WireKind.KIND_COMMAND, payload: body.payload };
   if (body.kind === "noop") return { term, kind: WireKind.KIND_NOOP, payload: NO_PAYLOAD };
   return { term, kind: WireKind.KIND_CONFIGURATION, payload: encodeConfiguration(body.configuration) };
@@ -153,7 +153,7 @@ function entryFromWire({ term, kind, payload }: WireEntry, index: number): Entry
   if (kind === WireKind.KIND_COMMAND) return { index, term, body: { kind: "command", payload: ownPayload(payload) } };
   if (kind === WireKind.KIND_NOOP) return { index, term, body: { kind: "noop" } };
   if (kind !== WireKind.KIND_CONFIGURATION) {
-    throw new MalformedFrame(`an entry is of kind ${kind}, which this version cannot store`);
+    throw new MalformedFrame(`an entry has the unknown type ${kind}`);
   }
   return { index, term, body: { kind: "configuration", configuration: decodeConfiguration(payload) } };
 }
@@ -212,5 +212,5 @@ const ROLE_TO_WIRE: Record<RoleName, WireRole> = {
 
 function roleFromWire(role: WireRole): RoleName {
   for (const [name, wire] of Object.entries(ROLE_TO_WIRE)) if (wire === role) return name as RoleName;
-  throw new MalformedFrame(`a status names role ${role}, which this version does not know`);
+  throw new MalformedFrame(`a status message has the unknown role ${role}`);
 }

@@ -16,7 +16,7 @@ const STOPPING = { code: status.UNAVAILABLE, details: "the node is stopping" };
  */
 export class AdminHandlers {
   readonly #events: () => TransportEvents | undefined;
-  readonly #changesUnderway = new Set<sendUnaryData<Buffer>>();
+  readonly #pendingChanges = new Set<sendUnaryData<Buffer>>();
 
   /** @param events undefined while the transport does not run */
   constructor(events: () => TransportEvents | undefined) {
@@ -24,27 +24,27 @@ export class AdminHandlers {
   }
 
   readonly changeMembers: handleUnaryCall<Buffer, Buffer> = ({ request: bytes }, callback) => {
-    const request = decodeOrRefuse(bytes, callback);
+    const request = decodeOrReject(bytes, callback);
     if (request === undefined) return;
-    if (this.#changesUnderway.size >= CHANGES_MAX) {
-      const details = `${CHANGES_MAX} changes of membership are waiting already`;
+    if (this.#pendingChanges.size >= CHANGES_MAX) {
+      const details = `${CHANGES_MAX} membership changes are already pending`;
       callback({ code: status.RESOURCE_EXHAUSTED, details });
       return;
     }
-    const answer: sendUnaryData<Buffer> = (error, reply) => {
-      if (this.#changesUnderway.delete(answer)) callback(error, reply);
+    const respond: sendUnaryData<Buffer> = (error, reply) => {
+      if (this.#pendingChanges.delete(respond)) callback(error, reply);
     };
-    this.#changesUnderway.add(answer);
+    this.#pendingChanges.add(respond);
     queueMicrotask(() => {
       const events = this.#events();
-      if (events === undefined) answer(NOT_RUNNING);
-      else events.membersChangeRequested(request, (reply) => answer(null, encodeChangeReply(reply)));
+      if (events === undefined) respond(NOT_RUNNING);
+      else events.membersChangeRequested(request, (reply) => respond(null, encodeChangeReply(reply)));
     });
   };
 
   /** Fails all pending calls. */
   end(): void {
-    for (const answer of [...this.#changesUnderway]) answer(STOPPING);
+    for (const respond of [...this.#pendingChanges]) respond(STOPPING);
   }
 
   readonly describe: handleUnaryCall<Buffer, Buffer> = (_call, callback) => {
@@ -56,7 +56,7 @@ export class AdminHandlers {
   };
 }
 
-function decodeOrRefuse(bytes: Buffer, callback: sendUnaryData<Buffer>): ChangeMembersRequest | undefined {
+function decodeOrReject(bytes: Buffer, callback: sendUnaryData<Buffer>): ChangeMembersRequest | undefined {
   try {
     return decodeChangeRequest(bytes);
   } catch (error) {

@@ -16,8 +16,11 @@ type AdminMethod = (typeof PEER_SERVICE)["changeMembers" | "describe"];
 /** The errors of grpc-js that mean that the request never left this node. */
 const NEVER_SENT = /^(No connection established|Name resolution failed)/;
 /** The statuses with which the other node says that it did nothing. */
-const REFUSALS: ReadonlySet<status> = new Set([
-  ...[status.INVALID_ARGUMENT, status.FAILED_PRECONDITION, status.RESOURCE_EXHAUSTED, status.ABORTED],
+const REJECTIONS: ReadonlySet<status> = new Set([
+  status.INVALID_ARGUMENT,
+  status.FAILED_PRECONDITION,
+  status.RESOURCE_EXHAUSTED,
+  status.ABORTED,
 ]);
 
 /** Calls nodes by address. Each call has its own channel, so names are resolved every time. */
@@ -29,30 +32,30 @@ export class PeerClient implements PeerCalls {
   }
 
   async changeMembers(address: string, request: ChangeMembersRequest, deadlineMs: number): Promise<ChangeMembersReply> {
-    const call = { address, deadlineMs, question: PEER_SERVICE.changeMembers, bytes: encodeChangeRequest(request) };
-    return this.#ask(call, decodeChangeReply);
+    const call = { address, deadlineMs, method: PEER_SERVICE.changeMembers, bytes: encodeChangeRequest(request) };
+    return this.#call(call, decodeChangeReply);
   }
 
   async describe(address: string, deadlineMs: number): Promise<Description> {
-    const call = { address, deadlineMs, question: PEER_SERVICE.describe, bytes: Buffer.alloc(0) };
-    return this.#ask(call, decodeDescription);
+    const call = { address, deadlineMs, method: PEER_SERVICE.describe, bytes: Buffer.alloc(0) };
+    return this.#call(call, decodeDescription);
   }
 
-  #ask<Answer>(
+  #call<Reply>(
     call: {
       readonly address: string;
       readonly deadlineMs: number;
-      readonly question: AdminMethod;
+      readonly method: AdminMethod;
       readonly bytes: Buffer;
     },
-    decode: (bytes: Uint8Array) => Answer,
-  ): Promise<Answer> {
-    const { address, deadlineMs, question, bytes } = call;
-    const { path, requestSerialize, responseDeserialize } = question;
-    return new Promise<Answer>((resolve, reject) => {
+    decode: (bytes: Uint8Array) => Reply,
+  ): Promise<Reply> {
+    const { address, deadlineMs, method, bytes } = call;
+    const { path, requestSerialize, responseDeserialize } = method;
+    return new Promise<Reply>((resolve, reject) => {
       const client = this.#security.open(address, DIALLER_OPTIONS);
       const options = { deadline: Date.now() + deadlineMs };
-      const answered = (error: ServiceError | null, reply?: Buffer): void => {
+      const onReply = (error: ServiceError | null, reply?: Buffer): void => {
         client.close();
         this.#security.tried(address, !isNeverSent(error));
         if (error !== null || reply === undefined) {
@@ -63,10 +66,12 @@ export class PeerClient implements PeerCalls {
           resolve(decode(reply));
         } catch (unreadable) {
           const details = unreadable instanceof Error ? unreadable.message : String(unreadable);
-          reject(new PeerCallFailure("unanswered", `${address} answered what this version cannot read: ${details}`));
+          reject(
+            new PeerCallFailure("unanswered", `${address} sent a response that this version cannot read: ${details}`),
+          );
         }
       };
-      client.makeUnaryRequest(path, requestSerialize, responseDeserialize, bytes, new Metadata(), options, answered);
+      client.makeUnaryRequest(path, requestSerialize, responseDeserialize, bytes, new Metadata(), options, onReply);
     });
   }
 }
@@ -76,19 +81,19 @@ function isNeverSent(error: ServiceError | null): boolean {
 }
 
 function toCallFailure(address: string, deadlineMs: number, error: ServiceError | null): PeerCallFailure {
-  const details = error?.details ?? "no answer";
+  const details = error?.details ?? "no response";
   if (error?.code === status.DEADLINE_EXCEEDED) {
-    return new PeerCallFailure("unanswered", `${address} did not answer within ${deadlineMs} ms`);
+    return new PeerCallFailure("unanswered", `${address} did not respond within ${deadlineMs} ms`);
   }
   if (isNeverSent(error)) {
     return new PeerCallFailure("unreachable", `${address} cannot be reached: ${describeConnectionError(details)}`);
   }
   if (error?.code === status.UNIMPLEMENTED) {
-    const what = "what listens there does not know the question: no peer port, or that of an older version";
-    return new PeerCallFailure("refused", `${address} refused: ${what}`);
+    const what = "the method is not implemented, so this is not a peer port or the node runs an older version";
+    return new PeerCallFailure("refused", `${address} rejected the request: ${what}`);
   }
-  if (error !== null && REFUSALS.has(error.code)) {
-    return new PeerCallFailure("refused", `${address} refused: ${details}`);
+  if (error !== null && REJECTIONS.has(error.code)) {
+    return new PeerCallFailure("refused", `${address} rejected the request: ${details}`);
   }
-  return new PeerCallFailure("unanswered", `${address} was lost before it answered: ${details}`);
+  return new PeerCallFailure("unanswered", `${address} disconnected before it responded: ${details}`);
 }

@@ -1,10 +1,10 @@
 const KNOWN: readonly (readonly [RegExp, string])[] = [
-  [/ECONNREFUSED/, "nothing listens there (ECONNREFUSED)"],
-  [/EHOSTUNREACH|ENETUNREACH/, "there is no way to that address"],
-  [/ETIMEDOUT/, "it does not answer (ETIMEDOUT)"],
-  [/^Name resolution failed/, "its name cannot be resolved"],
+  [/ECONNREFUSED/, "connection refused (ECONNREFUSED)"],
+  [/EHOSTUNREACH|ENETUNREACH/, "no route to host"],
+  [/ETIMEDOUT/, "connection timed out (ETIMEDOUT)"],
+  [/^Name resolution failed/, "the host name cannot be resolved"],
   // An HTTP/1 server causes this error.
-  [/Protocol error/, "what listens there is no peer port; is it the REST port?"],
+  [/Protocol error/, "this is not a peer port; is it the REST port?"],
 ];
 
 /** Turns a connection error of grpc-js into a few plain words. */

@@ -6,7 +6,7 @@ import type { PeerSecurity } from "./tls.js";
 /** An attempt is abandoned after this long, because a new one gets through sooner than TCP's retries. */
 const CONNECT_TIMEOUT_MS = 2_000;
 /**
- * If both sides dialled, the peer's stream arrives within this many refusals. More mean that another process uses this node's
+ * If both sides dialled, the peer's stream arrives within this many rejections. More mean that another process uses this node's
  * id.
  */
 const SIMULTANEOUS_DIALS_MAX = 2;
@@ -29,21 +29,21 @@ export interface PeerDiallerOptions {
   /** Checked before each retry. */
   readonly wanted: () => boolean;
   readonly connected: (outbound: OutboundCall) => void;
-  /** Not called if both sides dialled and the peer refuses because its own stream won. */
+  /** Not called if both sides dialled and the peer rejects the stream because its own stream won. */
   readonly failed: (reason: string) => void;
 }
 
 /**
- * Opens streams to one peer. Every attempt has a channel of its own, so that gRPC's caches of names and its own backoff
- * stay out of the way. It dials on request, and retries until it connects.
+ * Opens streams to one peer. Each attempt gets its own channel, which bypasses gRPC's DNS cache and backoff. It dials
+ * on request, and retries until it connects.
  */
 export class PeerDialler {
   readonly #options: PeerDiallerOptions;
   #state: "idle" | "waiting" | "dialling" | "stopped" = "idle";
   #timer: NodeJS.Timeout | undefined;
   #abandon: (() => void) | undefined;
-  /** Consecutive refusals because a stream already exists. */
-  #refusals = 0;
+  /** Consecutive rejections because a stream already exists. */
+  #rejections = 0;
 
   constructor(options: PeerDiallerOptions) {
     this.#options = options;
@@ -105,11 +105,11 @@ export class PeerDialler {
     const fail = (reason: string): void => {
       if (giveUp()) this.#options.failed(reason);
     };
-    this.#abandon = () => fail("given up");
-    this.#timer = setTimeout(() => fail(`no answer within ${CONNECT_TIMEOUT_MS} ms`), CONNECT_TIMEOUT_MS);
+    this.#abandon = () => fail("connection attempt cancelled");
+    this.#timer = setTimeout(() => fail(`no response within ${CONNECT_TIMEOUT_MS} ms`), CONNECT_TIMEOUT_MS);
     // This only reports a call that fails to connect. After that, its PeerStream watches it.
     call.on("error", (error: ServiceError) => {
-      const isSimultaneousDial = error.code === status.ALREADY_EXISTS && ++this.#refusals <= SIMULTANEOUS_DIALS_MAX;
+      const isSimultaneousDial = error.code === status.ALREADY_EXISTS && ++this.#rejections <= SIMULTANEOUS_DIALS_MAX;
       if (isSimultaneousDial) giveUp();
       else fail(error.message);
     });
@@ -119,15 +119,15 @@ export class PeerDialler {
       if (!settle()) return;
       security.tried(address, true);
       this.#state = "idle";
-      this.#refusals = 0;
+      this.#rejections = 0;
       this.#options.connected({ call, hangUp });
     });
   }
 
   #checkIdentity(metadata: Metadata): string | undefined {
     const { address, peer } = this.#options;
-    const answerer = identityOf(metadata);
-    return answerer === peer ? undefined : `${address} answers as node ${answerer ?? "without a name"}`;
+    const responder = identityOf(metadata);
+    return responder === peer ? undefined : `${address} identifies itself as node ${responder ?? "(no id)"}`;
   }
 }
 

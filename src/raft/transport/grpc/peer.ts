@@ -16,12 +16,12 @@ const SILENT_TICKS_MAX = 4;
  * After this many ticks without a stream, the node with the lower id dials too. The other may not know this node yet,
  * or may have its old address.
  */
-const PATIENCE_TICKS = 4;
+const DIAL_DELAY_TICKS = 4;
 /**
  * The wait before the first stream is shorter: this node has just started, so peers that couldn't reach it may have a
  * long backoff by now.
  */
-const FIRST_PATIENCE_TICKS = 1;
+const FIRST_DIAL_DELAY_TICKS = 1;
 const BUFFER_LIMIT_BYTES = 32 * 1024 * 1024;
 const REPLACED = "replaced by a newer stream";
 
@@ -53,13 +53,13 @@ export class PeerLink {
   /** This node opened the stream. */
   #isOutbound = false;
   #ticksWithoutStream = 0;
-  #patienceTicks = FIRST_PATIENCE_TICKS;
+  #dialDelayTicks = FIRST_DIAL_DELAY_TICKS;
   /** The stream that `connected` was called for. */
   #announced: PeerStream | undefined;
   #dialler: PeerDialler | undefined;
   #openedAtMs = 0;
-  readonly #taken = new DuplicateIdDetector();
-  /** Why no stream came up: reported once, until the reason changes. */
+  readonly #duplicates = new DuplicateIdDetector();
+  /** Why the last dial failed. Each reason is logged once, until it changes. */
   #lastFailure: string | undefined;
 
   constructor(options: PeerLinkOptions) {
@@ -105,7 +105,7 @@ export class PeerLink {
       security,
       address,
       backoff: this.#backoff,
-      wanted: () => this.#wanting,
+      wanted: () => this.#shouldDial,
       connected: (outbound) => this.#dialled(outbound),
       failed: (reason) => this.#onFailure(address, reason),
     });
@@ -113,13 +113,14 @@ export class PeerLink {
 
   /** Dials if it is this node's turn and there is no healthy stream. */
   dial(): void {
-    if (this.#wanting) this.#dialler?.dial();
+    if (this.#shouldDial) this.#dialler?.dial();
   }
 
   /** Accepts a stream that the peer opened. It replaces any older one, which the peer must have abandoned. */
   accept(call: FrameCall, endCall: (end: StreamEnd) => void): void {
-    const isTaken = this.isHealthy && !this.#isOutbound;
-    if (isTaken && this.#taken.taken(performance.now() - this.#openedAtMs)) this.#reportDuplicate(this.peer, "here");
+    const isReplacing = this.isHealthy && !this.#isOutbound;
+    if (isReplacing && this.#duplicates.replaced(performance.now() - this.#openedAtMs))
+      this.#reportDuplicate(this.peer, "here");
     this.#isOutbound = false;
     this.#open(call, endCall);
   }
@@ -151,7 +152,7 @@ export class PeerLink {
       },
     });
     this.#stream = stream;
-    this.#patienceTicks = PATIENCE_TICKS;
+    this.#dialDelayTicks = DIAL_DELAY_TICKS;
     this.#openedAtMs = performance.now();
     this.#lastFailure = undefined;
     counters.streamsOpened += 1;
@@ -159,7 +160,7 @@ export class PeerLink {
     queueMicrotask(() => this.#announce());
   }
 
-  /** Sends on the stream that `connected` announced: an answer is only valid on the stream of its request. */
+  /** Sends on the stream that `connected` announced: a reply is only valid on the stream of its request. */
   send(messages: readonly PeerMessage[]): void {
     if (this.#stream === undefined || this.#stream !== this.#announced) this.#options.counters.framesDropped += 1;
     else this.#stream.send(messages);
@@ -174,7 +175,7 @@ export class PeerLink {
   /** Ends the stream and redials immediately. */
   hangUp(end: StreamEnd): void {
     this.#closeStream(end);
-    this.#ticksWithoutStream = this.#patienceTicks;
+    this.#ticksWithoutStream = this.#dialDelayTicks;
     this.dial();
   }
 
@@ -184,8 +185,8 @@ export class PeerLink {
     this.#closeStream(end);
   }
 
-  get #wanting(): boolean {
-    if (this.#stream === undefined) return !this.#yields || this.#ticksWithoutStream >= this.#patienceTicks;
+  get #shouldDial(): boolean {
+    if (this.#stream === undefined) return !this.#yields || this.#ticksWithoutStream >= this.#dialDelayTicks;
     return !this.isHealthy && (!this.#yields || this.#isOutbound);
   }
 
@@ -200,7 +201,7 @@ export class PeerLink {
     const { peer, notice, ended } = this.#options;
     this.#stream = undefined;
     const livedMs = performance.now() - this.#openedAtMs;
-    if (end.details.endsWith(REPLACED) && this.#taken.taken(livedMs))
+    if (end.details.endsWith(REPLACED) && this.#duplicates.replaced(livedMs))
       this.#reportDuplicate(this.#options.self, `at node ${peer}`);
     const level = end.code === status.INVALID_ARGUMENT ? "warn" : "info";
     notice(level, `the stream to node ${peer} ended`, { peer, reason: end.details });
@@ -230,17 +231,19 @@ export class PeerLink {
   }
 
   #reportDuplicate(id: NodeId, where: string): void {
-    const message = `two processes call themselves node ${id}, and take turns ${where}: stop one, or give it a NODE_ID of its own`;
+    const message =
+      `two processes are running as node ${id} and keep replacing each other's ` +
+      `connection ${where}: stop one, or give it its own NODE_ID`;
     this.#options.notice("warn", message, { peer: this.peer });
   }
 
   #onFailure(address: string, reason: string): void {
     const { peer, notice } = this.#options;
     // gRPC ends some reasons with the time of day.
-    const timeless = reason.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, "");
-    if (this.#lastFailure === timeless) return;
-    this.#lastFailure = timeless;
-    notice("warn", `node ${peer} cannot be reached at ${address}; trying on`, {
+    const withoutTime = reason.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, "");
+    if (this.#lastFailure === withoutTime) return;
+    this.#lastFailure = withoutTime;
+    notice("warn", `node ${peer} cannot be reached at ${address}; retrying`, {
       peer,
       reason: describeConnectionError(reason),
     });
@@ -248,7 +251,7 @@ export class PeerLink {
 }
 
 /** The replacements in a row that indicate a duplicate. One or two are normal when both sides dial. */
-const TAKEN_MAX = 3;
+const REPLACEMENTS_MAX = 3;
 /** A stream that lasted this long shows that only one process uses the id. */
 const UNDISPUTED_MS = 10_000;
 
@@ -260,8 +263,8 @@ class DuplicateIdDetector {
    * Records that a stream was replaced by one that another process opened.
    * @returns true once per conflict, when it should be reported
    */
-  taken(afterMs: number): boolean {
+  replaced(afterMs: number): boolean {
     this.#inARow = afterMs < UNDISPUTED_MS ? this.#inARow + 1 : 1;
-    return this.#inARow === TAKEN_MAX;
+    return this.#inARow === REPLACEMENTS_MAX;
   }
 }

@@ -13,8 +13,8 @@ export type InboundCall = ServerDuplexStream<Buffer, Buffer>;
 export type SnapshotCall = ServerWritableStream<Buffer, Buffer>;
 
 export interface PeerListenerEvents {
-  /** Checks an identified node's request for a stream. @returns the status to refuse it with, if any */
-  readonly refuse: (from: NodeId, storeId: string | undefined) => StreamEnd | undefined;
+  /** Checks an identified node's request for a stream. @returns the status to reject it with, if any */
+  readonly checkCaller: (from: NodeId, storeId: string | undefined) => StreamEnd | undefined;
   readonly accepted: (from: NodeId, call: InboundCall) => void;
   /** An identified node requests a snapshot that includes the entry at `least`. */
   readonly snapshotWanted: (from: NodeId, least: LogIndex, call: SnapshotCall) => void;
@@ -42,8 +42,8 @@ export class PeerListener {
       exchange: (call: InboundCall) => {
         const from = authenticate(self, call);
         if (typeof from !== "number") return endInbound(call, from);
-        const refusal = events.refuse(from, readStoreId(call.metadata));
-        if (refusal !== undefined) return endInbound(call, refusal);
+        const rejection = events.checkCaller(from, readStoreId(call.metadata));
+        if (rejection !== undefined) return endInbound(call, rejection);
         // Sending this node's id tells the caller that the stream is up.
         call.sendMetadata(identify(self));
         events.accepted(from, call);
@@ -117,14 +117,14 @@ interface SecuredPort {
   readonly end: () => void;
 }
 
-/** The calling node's id, or the status to refuse it with. */
+/** The calling node's id, or the status to reject it with. */
 function authenticate(self: NodeId, call: InboundCall | SnapshotCall): NodeId | StreamEnd {
   const from = identityOf(call.metadata);
   if (from === undefined) {
-    return { code: status.UNAUTHENTICATED, details: "folio-node-id must say who is calling, as a positive integer" };
+    return { code: status.UNAUTHENTICATED, details: "folio-node-id must be the caller's node id, a positive integer" };
   }
   if (from === self) {
-    return { code: status.INVALID_ARGUMENT, details: `folio-node-id is ${from}, which is this node itself` };
+    return { code: status.INVALID_ARGUMENT, details: `folio-node-id is ${from}, which is this node's own id` };
   }
   // Undefined for a connection that was accepted without TLS.
   const certificate = call.getAuthContext().sslPeerCertificate;

@@ -18,7 +18,7 @@ export interface GrpcSnapshotFetchOptions {
   /** How long to wait for the connection, and for each chunk. */
   readonly idleMs: number;
   /** Called when the fetch ends without `cancel`, before the sink is told. */
-  readonly over: (fetch: GrpcSnapshotFetch) => void;
+  readonly onDone: (fetch: GrpcSnapshotFetch) => void;
 }
 
 /**
@@ -34,8 +34,8 @@ export class GrpcSnapshotFetch implements SnapshotFetch {
   #isHeld = false;
   /** The sender has ended the stream. */
   #isEnded = false;
-  #isOver = false;
-  #isAnswered = false;
+  #isDone = false;
+  #hasResponded = false;
 
   constructor(options: GrpcSnapshotFetchOptions) {
     this.#options = options;
@@ -50,7 +50,7 @@ export class GrpcSnapshotFetch implements SnapshotFetch {
       identify(self),
     );
     this.#call.on("error", (error: Error) => this.#end(error.message));
-    this.#call.on("metadata", (metadata: Metadata) => this.#checkAnswerer(metadata));
+    this.#call.on("metadata", (metadata: Metadata) => this.#checkResponder(metadata));
     this.#call.on("data", (bytes: Buffer) => this.#read(bytes));
     // "end" follows an error, or an orderly close by the sender.
     this.#call.on("end", () => this.#finish());
@@ -58,45 +58,45 @@ export class GrpcSnapshotFetch implements SnapshotFetch {
   }
 
   cancel(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isDone) return;
+    this.#isDone = true;
     clearTimeout(this.#idle);
     this.#call.cancel();
     this.#client.close();
   }
 
-  #checkAnswerer(metadata: Metadata): void {
-    const answerer = identityOf(metadata);
+  #checkResponder(metadata: Metadata): void {
+    const responder = identityOf(metadata);
     const { from, address, security } = this.#options;
-    this.#isAnswered = true;
+    this.#hasResponded = true;
     security.tried(address, true);
-    if (answerer !== from) this.#end(`${address} answers as node ${answerer ?? "without a name"}`);
+    if (responder !== from) this.#end(`${address} identifies itself as node ${responder ?? "(no id)"}`);
   }
 
   #await(): void {
     const { idleMs } = this.#options;
-    this.#idle = setTimeout(() => this.#end(`nothing came for ${idleMs} ms`), idleMs);
+    this.#idle = setTimeout(() => this.#end(`no data received for ${idleMs} ms`), idleMs);
   }
 
   #read(bytes: Buffer): void {
-    if (this.#isOver) return;
+    if (this.#isDone) return;
     this.#call.pause();
     clearTimeout(this.#idle);
     const chunk = this.#decode(bytes);
     if (chunk === undefined) return;
     this.#isHeld = true;
     queueMicrotask(() => {
-      if (!this.#isOver) this.#options.sink.chunk(chunk, this.#takenOnce());
+      if (!this.#isDone) this.#options.sink.chunk(chunk, this.#takenOnce());
     });
   }
 
   #takenOnce(): () => void {
     let isTaken = false;
     return () => {
-      invariant(!isTaken, "a chunk is taken once");
+      invariant(!isTaken, "a chunk must be acknowledged only once");
       isTaken = true;
       this.#isHeld = false;
-      if (this.#isOver) return;
+      if (this.#isDone) return;
       if (this.#isEnded) {
         this.#end(undefined);
         return;
@@ -122,11 +122,11 @@ export class GrpcSnapshotFetch implements SnapshotFetch {
   }
 
   #end(reason: string | undefined): void {
-    if (this.#isOver) return;
+    if (this.#isDone) return;
     this.cancel();
-    const { from, address, security, sink, over } = this.#options;
-    if (!this.#isAnswered) security.tried(address, false);
-    over(this);
+    const { from, address, security, sink, onDone } = this.#options;
+    if (!this.#hasResponded) security.tried(address, false);
+    onDone(this);
     queueMicrotask(() => sink.ended(reason === undefined ? undefined : snapshotFailure(from, reason)));
   }
 }

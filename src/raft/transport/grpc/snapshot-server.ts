@@ -2,7 +2,7 @@ import { status } from "@grpc/grpc-js";
 import { invariant } from "../../../lib/assert.js";
 import { encodeChunk } from "../codec/frames.js";
 import { SNAPSHOTS_SERVED_MAX, TOO_MANY_SNAPSHOTS } from "../snapshot-limits.js";
-import type { SnapshotAnswer, SnapshotSource } from "../transport.js";
+import type { SnapshotResponse, SnapshotSource } from "../transport.js";
 import { endInbound, type SnapshotCall } from "./server.js";
 import type { StreamEnd } from "./stream.js";
 
@@ -17,15 +17,15 @@ export class ServedSnapshots {
   }
 
   /** @param request called later. If the receiver has left by the time it responds, its source is still closed */
-  serve(call: SnapshotCall, request: (done: (answer: SnapshotAnswer) => void) => void): void {
+  serve(call: SnapshotCall, request: (done: (response: SnapshotResponse) => void) => void): void {
     if (this.#open.size >= SNAPSHOTS_SERVED_MAX) {
       endInbound(call, { code: status.RESOURCE_EXHAUSTED, details: TOO_MANY_SNAPSHOTS });
       return;
     }
-    const served = new ServedSnapshot({ call, stallMs: this.#stallMs, over: () => this.#open.delete(served) });
+    const served = new ServedSnapshot({ call, stallMs: this.#stallMs, onDone: () => this.#open.delete(served) });
     this.#open.add(served);
     // Not from within grpc-js, which would swallow what it throws.
-    queueMicrotask(() => request((answer) => served.answered(answer)));
+    queueMicrotask(() => request((response) => served.onResponse(response)));
   }
 
   endAll(end: StreamEnd): void {
@@ -37,45 +37,45 @@ export class ServedSnapshots {
 class ServedSnapshot {
   readonly #call: SnapshotCall;
   readonly #stallMs: number;
-  readonly #over: () => void;
+  readonly #onDone: () => void;
   #source: SnapshotSource | undefined;
   #stalled: NodeJS.Timeout | undefined;
-  #isOver = false;
+  #isDone = false;
 
-  constructor(options: { readonly call: SnapshotCall; readonly stallMs: number; readonly over: () => void }) {
+  constructor(options: { readonly call: SnapshotCall; readonly stallMs: number; readonly onDone: () => void }) {
     this.#call = options.call;
     this.#stallMs = options.stallMs;
-    this.#over = options.over;
+    this.#onDone = options.onDone;
     this.#call.on("cancelled", () => this.#finish());
     this.#call.on("close", () => this.#finish());
   }
 
-  answered(answer: SnapshotAnswer): void {
-    invariant(this.#source === undefined, "a request for a snapshot is answered once");
-    if ("refusal" in answer) {
-      this.end({ code: status.FAILED_PRECONDITION, details: answer.refusal });
+  onResponse(response: SnapshotResponse): void {
+    invariant(this.#source === undefined, "a snapshot request must get only one response");
+    if ("refusal" in response) {
+      this.end({ code: status.FAILED_PRECONDITION, details: response.refusal });
       return;
     }
-    this.#source = answer.source;
+    this.#source = response.source;
     // The caller left while the snapshot was being prepared.
-    if (this.#isOver) answer.source.close();
-    else this.#ask(answer.source);
+    if (this.#isDone) response.source.close();
+    else this.#readNext(response.source);
   }
 
   /** Aborts the transfer and tells the receiver why. */
   end(end: StreamEnd): void {
-    if (this.#isOver) return;
+    if (this.#isDone) return;
     endInbound(this.#call, end);
     this.#finish();
   }
 
-  #ask(source: SnapshotSource): void {
-    if (this.#isOver) return;
-    let isAnswered = false;
+  #readNext(source: SnapshotSource): void {
+    if (this.#isDone) return;
+    let hasResponded = false;
     source.next((failure, chunk) => {
-      invariant(!isAnswered, "a source answers once each time it is asked");
-      isAnswered = true;
-      if (this.#isOver) return;
+      invariant(!hasResponded, "a snapshot source must respond only once per read");
+      hasResponded = true;
+      if (this.#isDone) return;
       if (failure !== undefined) this.end({ code: status.ABORTED, details: failure.message });
       else if (chunk !== undefined) this.#write(source, chunk);
       else {
@@ -87,20 +87,20 @@ class ServedSnapshot {
 
   /** A write completes when the receiver's flow-control window admits it, so unread data stays in the source. */
   #write(source: SnapshotSource, chunk: Uint8Array): void {
-    const details = `the receiver took nothing for ${this.#stallMs} ms`;
+    const details = `the receiver read nothing for ${this.#stallMs} ms`;
     this.#stalled = setTimeout(() => this.end({ code: status.DEADLINE_EXCEEDED, details }), this.#stallMs);
     this.#call.write(encodeChunk(chunk), (error: Error | null | undefined) => {
       clearTimeout(this.#stalled);
       // A failed write also ends the call, and that is where it is noticed.
-      if (!error) queueMicrotask(() => this.#ask(source));
+      if (!error) queueMicrotask(() => this.#readNext(source));
     });
   }
 
   #finish(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isDone) return;
+    this.#isDone = true;
     clearTimeout(this.#stalled);
-    this.#over();
+    this.#onDone();
     this.#source?.close();
   }
 }

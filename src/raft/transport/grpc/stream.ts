@@ -43,7 +43,7 @@ export class PeerStream {
   readonly #waiting: Buffer[] = [];
   #unsentBytes = 0;
   #writing = false;
-  #over = false;
+  #isClosed = false;
   #sentSinceTick = false;
   #silentTicks = 0;
 
@@ -84,8 +84,8 @@ export class PeerStream {
 
   /** Ends the stream from this side; no event follows. */
   close(end: StreamEnd): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#waiting.length = 0;
     this.#options.endCall(end);
   }
@@ -94,7 +94,7 @@ export class PeerStream {
     const { bufferLimitBytes, counters } = this.#options;
     const size = frame.byteLength;
     if (size > MESSAGE_LIMIT_BYTES) this.#options.events.oversize(size);
-    if (this.#over || size > MESSAGE_LIMIT_BYTES || this.#unsentBytes + size > bufferLimitBytes) {
+    if (this.#isClosed || size > MESSAGE_LIMIT_BYTES || this.#unsentBytes + size > bufferLimitBytes) {
       counters.framesDropped += 1;
       return;
     }
@@ -114,7 +114,7 @@ export class PeerStream {
   #writeNext(): void {
     const first = this.#waiting[0];
     this.#writing = first !== undefined;
-    if (first === undefined || this.#over) return;
+    if (first === undefined || this.#isClosed) return;
     let count = 1;
     let size = first.byteLength;
     for (let next = this.#waiting[count]; next !== undefined; next = this.#waiting[count]) {
@@ -134,7 +134,7 @@ export class PeerStream {
   }
 
   #read(bytes: Buffer): void {
-    if (this.#over) return;
+    if (this.#isClosed) return;
     const { counters, ends, events } = this.#options;
     this.#silentTicks = 0;
     counters.framesReceived += 1;
@@ -159,7 +159,7 @@ export class PeerStream {
 
   /** Ends the stream because of an error or the peer, and closes this side's half and its connection. */
   #end(details: string, code = status.CANCELLED): void {
-    if (this.#over) return;
+    if (this.#isClosed) return;
     const end = { code, details };
     this.close(end);
     this.#options.events.ended(end);

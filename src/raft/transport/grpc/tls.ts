@@ -18,7 +18,7 @@ export interface PeerSecurity {
   /** Reports whether a channel from `open` connected. */
   tried(address: string, isUp: boolean): void;
   /** Secures incoming connections before handing them on. @returns undefined without TLS */
-  port(handOn: (socket: Socket) => void): TlsAcceptor | undefined;
+  port(onSecured: (socket: Socket) => void): TlsAcceptor | undefined;
   /** Called when the set of trusted authorities changes. */
   onAuthorities(listener: () => void): void;
 }
@@ -47,16 +47,16 @@ export class SecurePeers implements PeerSecurity {
   constructor(options: { readonly certificates: CertificateSource; readonly isChangingOver: boolean }) {
     this.#certificates = options.certificates;
     this.#isChangingOver = options.isChangingOver;
-    this.#context = contextOf(options.certificates.current);
+    this.#context = createContext(options.certificates.current);
     options.certificates.onChange((current) => {
-      this.#context = contextOf(current);
+      this.#context = createContext(current);
     });
   }
 
   open(address: string, options: ChannelOptions, peer?: NodeId): Client {
     if (this.#plain.has(address)) return PLAIN_PEERS.open(address, options);
     const security = credentials.createFromSecureContext(this.#context, {
-      checkServerIdentity: (_host, certificate) => strangerAt(address, peer, certificate),
+      checkServerIdentity: (_host, certificate) => checkPeerCertificate(address, peer, certificate),
     });
     // Certificates name node ids instead of addresses, because addresses change.
     const name = { "grpc.ssl_target_name_override": peer === undefined ? ANY_NODE : nodeName(peer) };
@@ -69,7 +69,7 @@ export class SecurePeers implements PeerSecurity {
     if (!this.#plain.delete(address)) this.#plain.add(address);
   }
 
-  port(handOn: (socket: Socket) => void): TlsAcceptor {
+  port(onSecured: (socket: Socket) => void): TlsAcceptor {
     return new TlsAcceptor(
       {
         certificates: this.#certificates,
@@ -78,7 +78,7 @@ export class SecurePeers implements PeerSecurity {
         admits: (socket) => holderOf(socket.getPeerCertificate()) !== undefined,
         allowsPlain: this.#isChangingOver,
       },
-      handOn,
+      onSecured,
     );
   }
 
@@ -100,13 +100,17 @@ export async function loadPeerSecurity(folder: string | undefined): Promise<Peer
   return new SecurePeers({ certificates: { current, onChange: () => undefined }, isChangingOver: false });
 }
 
-function contextOf({ cert, key, ca }: Certificates): SecureContext {
+function createContext({ cert, key, ca }: Certificates): SecureContext {
   return createSecureContext({ cert, key, ca, minVersion: MIN_VERSION });
 }
 
-function strangerAt(address: string, peer: NodeId | undefined, certificate: PeerCertificate): Error | undefined {
+function checkPeerCertificate(
+  address: string,
+  peer: NodeId | undefined,
+  certificate: PeerCertificate,
+): Error | undefined {
   const holder = holderOf(certificate);
   if (peer === undefined ? holder !== undefined : belongsToNode(certificate, peer)) return undefined;
   const expected = peer === undefined ? "" : `; expected node ${peer}'s, with the DNS name ${nodeName(peer)}`;
-  return new Error(`the certificate at ${address} is ${holder ?? "no node's"}${expected}`);
+  return new Error(`the certificate at ${address} is ${holder ?? "not a node certificate"}${expected}`);
 }

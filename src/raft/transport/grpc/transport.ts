@@ -68,7 +68,7 @@ export class GrpcTransport implements Transport {
     this.#port = options.port ?? 0;
     this.#served = new ServedSnapshots(options.snapshotStallMs ?? SNAPSHOT_STALL_MS);
     const events = {
-      refuse: (from: NodeId, storeId: string | undefined) => this.#refuse(from, storeId),
+      checkCaller: (from: NodeId, storeId: string | undefined) => this.#checkCaller(from, storeId),
       accepted: (from: NodeId, call: InboundCall) => this.#link(from).accept(call, (end) => endInbound(call, end)),
       snapshotWanted: (from: NodeId, least: LogIndex, call: SnapshotCall) => this.#serve(from, least, call),
     };
@@ -94,7 +94,7 @@ export class GrpcTransport implements Transport {
 
   /** @throws Error with a sentence that names the address, when it cannot be listened on */
   async start(events: TransportEvents): Promise<void> {
-    invariant(this.#state === "new", "a transport is started once");
+    invariant(this.#state === "new", "a transport must be started only once");
     this.#state = "starting";
     this.#events = events;
     const { host, port } = this.#options;
@@ -113,7 +113,7 @@ export class GrpcTransport implements Transport {
     for (const link of [...this.#links.values()]) {
       if (!link.known || next.has(link.peer)) continue;
       this.#links.delete(link.peer);
-      link.close({ code: status.CANCELLED, details: `node ${nodeId} does not count this node among its peers` });
+      link.close({ code: status.CANCELLED, details: `node ${nodeId} does not list this node as a peer` });
     }
     for (const [peer, address] of next) {
       const link = this.#link(peer);
@@ -133,10 +133,10 @@ export class GrpcTransport implements Transport {
   fetchSnapshot(from: NodeId, least: LogIndex, sink: SnapshotSink): SnapshotFetch {
     const { nodeId: self, snapshotIdleMs: idleMs = SNAPSHOT_IDLE_MS } = this.#options;
     const address = this.#addresses.get(from);
-    if (address === undefined || this.#state !== "running") return this.#fetchNothing(from, sink);
-    const over = (ended: SnapshotFetch) => this.#fetches.delete(ended);
+    if (address === undefined || this.#state !== "running") return this.#failFetch(from, sink);
+    const onDone = (ended: SnapshotFetch) => this.#fetches.delete(ended);
     const security = this.#security;
-    const fetch = new GrpcSnapshotFetch({ self, from, address, security, least, sink, idleMs, over });
+    const fetch = new GrpcSnapshotFetch({ self, from, address, security, least, sink, idleMs, onDone });
     this.#fetches.add(fetch);
     return fetch;
   }
@@ -158,15 +158,15 @@ export class GrpcTransport implements Transport {
 
   /** Reconnects, to drop peers whose authority is no longer trusted. */
   #redialAll(): void {
-    const end = { code: status.UNAUTHENTICATED, details: "the authorities of this cluster have changed" };
+    const end = { code: status.UNAUTHENTICATED, details: "the cluster's certificate authorities have changed" };
     for (const link of this.#links.values()) link.hangUp(end);
   }
 
-  #fetchNothing(from: NodeId, sink: SnapshotSink): SnapshotFetch {
+  #failFetch(from: NodeId, sink: SnapshotSink): SnapshotFetch {
     let isCancelled = false;
     queueMicrotask(() => {
       if (isCancelled || this.#state === "stopped") return;
-      sink.ended(snapshotFailure(from, "it is no peer, so its address is not known"));
+      sink.ended(snapshotFailure(from, "it is not a peer, so its address is unknown"));
     });
     return {
       cancel: () => {
@@ -204,22 +204,27 @@ export class GrpcTransport implements Transport {
     return link;
   }
 
-  #refuse(from: NodeId, storeId: string | undefined): StreamEnd | undefined {
+  #checkCaller(from: NodeId, storeId: string | undefined): StreamEnd | undefined {
     if (this.#state === "stopped") return { code: status.UNAVAILABLE, details: "this node is stopping" };
     const link = this.#links.get(from);
-    if (storeId !== undefined && link?.isHealthy === true && this.#events?.isTwin?.(from, storeId) === true) {
-      const details = `two processes call themselves node ${from}, and the other one is the member: stop this one, or give it its own NODE_ID`;
+    if (storeId !== undefined && link?.isHealthy === true && this.#events?.isDuplicate?.(from, storeId) === true) {
+      const details =
+        `two processes are running as node ${from}, and the other one is the ` +
+        "member: stop this one, or give it its own NODE_ID";
       return { code: status.FAILED_PRECONDITION, details };
     }
     // Both sides dialled at once, and this node's stream wins.
     if (from < this.#options.nodeId && link?.holdsOwnStream === true) {
-      return { code: status.ALREADY_EXISTS, details: "a stream between the two is up" };
+      return { code: status.ALREADY_EXISTS, details: "these two nodes are already connected" };
     }
     if (link !== undefined) return undefined;
     let strangers = 0;
     for (const link of this.#links.values()) if (!link.known) strangers += 1;
     if (strangers < STRANGERS_MAX) return undefined;
-    return { code: status.RESOURCE_EXHAUSTED, details: `${STRANGERS_MAX} nodes that are no peers are connected` };
+    return {
+      code: status.RESOURCE_EXHAUSTED,
+      details: `the limit of ${STRANGERS_MAX} connections from unknown nodes has been reached`,
+    };
   }
 
   #onTick(): void {

@@ -1,10 +1,10 @@
 import { invariant } from "../../../lib/assert.js";
-import type { SnapshotAnswer, SnapshotFetch, SnapshotSink, SnapshotSource } from "../transport.js";
+import type { SnapshotFetch, SnapshotResponse, SnapshotSink, SnapshotSource } from "../transport.js";
 
 export interface MemorySnapshotOptions {
   readonly sink: SnapshotSink;
   /** Requests the snapshot from the sending node. */
-  readonly request: (done: (answer: SnapshotAnswer) => void) => void;
+  readonly request: (done: (response: SnapshotResponse) => void) => void;
   /** Turns the sender's refusal or failure into the receiver's error. */
   readonly failure: (reason: string) => Error;
   /** Calls back later at the sending node. Where the network loses that, it calls `cut`. */
@@ -32,8 +32,8 @@ export class MemorySnapshot implements SnapshotFetch {
   #source: SnapshotSource | undefined;
   #isSinkDone = false;
   #isSourceDone = false;
-  #isOver = false;
-  #stopClock: (() => void) | undefined;
+  #isDone = false;
+  #cancelTimer: (() => void) | undefined;
 
   constructor(options: MemorySnapshotOptions) {
     this.#options = options;
@@ -41,7 +41,7 @@ export class MemorySnapshot implements SnapshotFetch {
     options.toSource(() => {
       if (this.#isSourceDone) return;
       this.#isRequested = true;
-      options.request((answer) => this.#answered(answer));
+      options.request((response) => this.#onResponse(response));
     });
   }
 
@@ -68,24 +68,24 @@ export class MemorySnapshot implements SnapshotFetch {
     this.#endSource();
   }
 
-  #answered(answer: SnapshotAnswer): void {
-    invariant(this.#source === undefined, "a request for a snapshot is answered once");
-    if ("refusal" in answer) {
-      this.#reportFailure(answer.refusal);
+  #onResponse(response: SnapshotResponse): void {
+    invariant(this.#source === undefined, "a snapshot request must get only one response");
+    if ("refusal" in response) {
+      this.#reportFailure(response.refusal);
       return;
     }
-    this.#source = answer.source;
+    this.#source = response.source;
     // Cut or cancelled while the sender was preparing the snapshot.
-    if (this.#isSourceDone) answer.source.close();
-    else this.#ask(answer.source);
+    if (this.#isSourceDone) response.source.close();
+    else this.#readNext(response.source);
   }
 
-  #ask(source: SnapshotSource): void {
+  #readNext(source: SnapshotSource): void {
     if (this.#isSourceDone) return;
-    let isAnswered = false;
+    let hasResponded = false;
     source.next((failure, chunk) => {
-      invariant(!isAnswered, "a source answers once each time it is asked");
-      isAnswered = true;
+      invariant(!hasResponded, "a snapshot source must respond only once per read");
+      hasResponded = true;
       if (this.#isSourceDone) return;
       if (failure !== undefined) {
         this.#reportFailure(failure.message);
@@ -108,21 +108,21 @@ export class MemorySnapshot implements SnapshotFetch {
       this.#end(undefined);
       return;
     }
-    this.#stopClock?.();
+    this.#cancelTimer?.();
     let isTaken = false;
     this.#options.sink.chunk(chunk, () => {
-      invariant(!isTaken, "a chunk is taken once");
+      invariant(!isTaken, "a chunk must be acknowledged only once");
       isTaken = true;
       if (this.#isSinkDone) return;
       this.#await();
-      this.#options.toSource(() => this.#ask(source));
+      this.#options.toSource(() => this.#readNext(source));
     });
   }
 
   #await(): void {
-    this.#stopClock = this.#options.awaiting?.(() => {
+    this.#cancelTimer = this.#options.awaiting?.(() => {
       this.#options.toSource(() => this.#endSource());
-      this.#end(this.#options.failure("no chunk came for too long"));
+      this.#end(this.#options.failure("timed out waiting for the next chunk"));
     });
   }
 
@@ -134,7 +134,7 @@ export class MemorySnapshot implements SnapshotFetch {
 
   #endSink(): void {
     this.#isSinkDone = true;
-    this.#stopClock?.();
+    this.#cancelTimer?.();
     this.#checkOver();
   }
 
@@ -146,8 +146,8 @@ export class MemorySnapshot implements SnapshotFetch {
   }
 
   #checkOver(): void {
-    if (this.#isOver || !this.#isSinkDone || !this.#isSourceDone) return;
-    this.#isOver = true;
+    if (this.#isDone || !this.#isSinkDone || !this.#isSourceDone) return;
+    this.#isDone = true;
     this.#options.over();
   }
 }

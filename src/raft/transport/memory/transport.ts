@@ -15,8 +15,8 @@ import {
 } from "../transport.js";
 import { MemorySnapshot } from "./snapshot-transfer.js";
 
-/** After so long without a stream the node with the lower id dials, too. */
-const PATIENCE_MS = 2000;
+/** After this long without a stream, the node with the lower id dials too. */
+const DIAL_DELAY_MS = 2000;
 
 /** One thing that is about to happen at `to`. */
 export interface NetworkEvent {
@@ -28,8 +28,8 @@ export interface NetworkEvent {
 
 export interface MemoryNetworkOptions {
   /**
-   * Calls back later, never at once, and after a delay of its own choosing: a simulator decides
-   * when everything happens. Frames of one stream arrive in order whatever the delays are.
+   * Calls back later, never synchronously, so that a simulator decides when everything happens. Frames of one stream
+   * arrive in order whatever the delays are.
    */
   readonly defer: (callback: () => void, event: NetworkEvent) => void;
   /** A node's wall clock, ms. */
@@ -56,8 +56,8 @@ interface Frame {
 /** A live stream between two nodes. */
 interface Stream {
   open: boolean;
-  /** Frames on their way, by the node they go to. */
-  readonly underway: Map<NodeId, Frame[]>;
+  /** Frames in flight, by destination. */
+  readonly inFlight: Map<NodeId, Frame[]>;
 }
 
 /** One node's side of its link to another. */
@@ -131,21 +131,21 @@ export class MemoryNetwork {
   }
 
   /** Partitions two nodes, ending their stream, transfers and calls. */
-  cut(one: NodeId, other: NodeId): void {
-    this.#cut.add(pairOf(one, other));
-    this.#disconnect(one, other);
-    this.#snapshots.cut((sender, receiver) => pairOf(sender, receiver) === pairOf(one, other));
-    this.#calls.cut((caller, called) => pairOf(caller, called) === pairOf(one, other));
+  cut(a: NodeId, b: NodeId): void {
+    this.#cut.add(pairOf(a, b));
+    this.#disconnect(a, b);
+    this.#snapshots.cut((sender, receiver) => pairOf(sender, receiver) === pairOf(a, b));
+    this.#calls.cut((caller, called) => pairOf(caller, called) === pairOf(a, b));
   }
 
-  heal(one: NodeId, other: NodeId): void {
-    this.#cut.delete(pairOf(one, other));
+  heal(a: NodeId, b: NodeId): void {
+    this.#cut.delete(pairOf(a, b));
     this.#connectWanted();
   }
 
   async #start(endpoint: Endpoint, events: TransportEvents): Promise<void> {
-    invariant(endpoint.events === undefined, "a transport is started once");
-    if (this.#endpoints.has(endpoint.id)) throw new Error(`node ${endpoint.id} is on the network already`);
+    invariant(endpoint.events === undefined, "a transport must be started only once");
+    if (this.#endpoints.has(endpoint.id)) throw new Error(`node ${endpoint.id} is already on the network`);
     endpoint.events = events;
     this.#endpoints.set(endpoint.id, endpoint);
     this.#connectWanted();
@@ -165,7 +165,7 @@ export class MemoryNetwork {
     const stream = side?.announced;
     // A stream is up for its sender once `connected` said so.
     if (stream === undefined || stream !== side?.stream || messages.length === 0) return;
-    stream.underway.get(to)?.push({ messages, clock: this.#options.wall(endpoint.id) });
+    stream.inFlight.get(to)?.push({ messages, clock: this.#options.wall(endpoint.id) });
     this.#options.defer(() => this.#arrive(stream, endpoint.id, to), { kind: "frame", from: endpoint.id, to });
   }
 
@@ -205,7 +205,7 @@ export class MemoryNetwork {
     const pair = pairOf(id, dialler.id);
     if (this.#options.timer === undefined || this.#waiting.has(pair) || sideOf(dialler, id).stream !== undefined)
       return;
-    const cancel = this.#options.timer(PATIENCE_MS, () => {
+    const cancel = this.#options.timer(DIAL_DELAY_MS, () => {
       this.#waiting.delete(pair);
       // The node may have restarted meanwhile.
       const now = this.#endpoints.get(dialler.id);
@@ -218,30 +218,30 @@ export class MemoryNetwork {
     const pair = pairOf(dialler.id, acceptor.id);
     this.#waiting.get(pair)?.();
     this.#waiting.delete(pair);
-    const underway = new Map<NodeId, Frame[]>([
+    const inFlight = new Map<NodeId, Frame[]>([
       [dialler.id, []],
       [acceptor.id, []],
     ]);
-    const stream: Stream = { open: true, underway };
+    const stream: Stream = { open: true, inFlight };
     sideOf(dialler, acceptor.id).stream = stream;
     sideOf(acceptor, dialler.id).stream = stream;
     this.#announceLater(dialler, acceptor.id);
     this.#announceLater(acceptor, dialler.id);
   }
 
-  #disconnect(one: NodeId, other: NodeId): void {
-    const first = this.#endpoints.get(one);
-    const second = this.#endpoints.get(other);
+  #disconnect(a: NodeId, b: NodeId): void {
+    const first = this.#endpoints.get(a);
+    const second = this.#endpoints.get(b);
     if (first === undefined || second === undefined) return;
-    const side = sideOf(first, other);
+    const side = sideOf(first, b);
     if (side.stream === undefined) return;
     side.stream.open = false;
     side.stream = undefined;
-    sideOf(second, one).stream = undefined;
-    this.#announceLater(first, other);
-    this.#announceLater(second, one);
+    sideOf(second, a).stream = undefined;
+    this.#announceLater(first, b);
+    this.#announceLater(second, a);
     // Redials, as a dialler would after its backoff. A stranger's stream is accepted.
-    this.#options.defer(() => this.#connectWanted(), { kind: "stream", from: one, to: other });
+    this.#options.defer(() => this.#connectWanted(), { kind: "stream", from: a, to: b });
   }
 
   #announceLater(endpoint: Endpoint, peer: NodeId): void {
@@ -263,7 +263,7 @@ export class MemoryNetwork {
 
   #arrive(stream: Stream, from: NodeId, to: NodeId): void {
     const endpoint = this.#endpoints.get(to);
-    const frame = stream.underway.get(to)?.shift();
+    const frame = stream.inFlight.get(to)?.shift();
     if (!stream.open || endpoint === undefined || frame === undefined) return;
     // The first frame may overtake the stream's `connected` event.
     this.#announce(endpoint, from);
@@ -274,8 +274,8 @@ export class MemoryNetwork {
   }
 }
 
-function pairOf(one: NodeId, other: NodeId): string {
-  return one < other ? `${one}-${other}` : `${other}-${one}`;
+function pairOf(a: NodeId, b: NodeId): string {
+  return a < b ? `${a}-${b}` : `${b}-${a}`;
 }
 
 function sideOf(endpoint: Endpoint, peer: NodeId): Side {
@@ -302,7 +302,7 @@ export interface MemoryCallsOptions {
   readonly timer: ((delayMs: number, callback: () => void) => () => void) | undefined;
 }
 
-/** A call that has reached its node and waits for the answer. */
+/** A call that has reached its node and waits for the reply. */
 interface Waiting {
   readonly caller: NodeId;
   readonly called: NodeId;
@@ -334,24 +334,24 @@ class MemoryCalls {
     for (const { caller, called, lost } of [...this.#waiting]) if (isCut(caller, called)) lost();
   }
 
-  #call<Answer>(
+  #call<Reply>(
     { caller, address, deadlineMs }: { readonly caller: NodeId; readonly address: string; readonly deadlineMs: number },
-    ask: (events: TransportEvents, done: (answer: Answer) => void) => void,
-  ): Promise<Answer> {
+    ask: (events: TransportEvents, done: (reply: Reply) => void) => void,
+  ): Promise<Reply> {
     const { defer, reaches, listener, timer } = this.#options;
     const called = listener(address);
-    return new Promise<Answer>((resolve, reject) => {
+    return new Promise<Reply>((resolve, reject) => {
       const over = (): void => {
-        stopClock?.();
+        cancelTimer?.();
         this.#waiting.delete(waiting);
       };
       const fail = (kind: PeerCallFailure["kind"], reason: string): void => {
         over();
         reject(new PeerCallFailure(kind, `${address} ${reason}`));
       };
-      const stopClock = timer?.(deadlineMs, () => fail("unanswered", `did not answer within ${deadlineMs} ms`));
+      const cancelTimer = timer?.(deadlineMs, () => fail("unanswered", `did not respond within ${deadlineMs} ms`));
       const lost = (): void =>
-        defer(() => fail("unanswered", "was lost before it answered"), called?.id ?? caller, caller);
+        defer(() => fail("unanswered", "disconnected before it responded"), called?.id ?? caller, caller);
       const waiting: Waiting = { caller, called: called?.id ?? 0, lost };
       defer(
         () => {
@@ -360,12 +360,12 @@ class MemoryCalls {
             return fail("unreachable", "cannot be reached");
           }
           this.#waiting.add(waiting);
-          ask(events, (answer) =>
+          ask(events, (reply) =>
             defer(
               () => {
                 if (!reaches(called.id, caller)) return lost();
                 over();
-                resolve(answer);
+                resolve(reply);
               },
               called.id,
               caller,
@@ -422,7 +422,7 @@ export class MemorySnapshots {
     const { defer, timer } = this.#options;
     const step = (callback: () => void, origin: NodeId, target: NodeId): void => {
       defer(
-        () => (this.#options.reaches(origin, target) ? callback() : snapshot.cut("the connection broke")),
+        () => (this.#options.reaches(origin, target) ? callback() : snapshot.cut("the connection was lost")),
         origin,
         target,
       );
@@ -434,7 +434,7 @@ export class MemorySnapshots {
       failure,
       request: (done) => {
         const events = this.#options.listener(from)?.events;
-        if (!receiver.peers.has(from)) done({ refusal: "it is no peer, so its address is not known" });
+        if (!receiver.peers.has(from)) done({ refusal: "it is not a peer, so its address is unknown" });
         else if (events === undefined) snapshot.cut("it cannot be reached");
         else if (this.#servedBy(from) > SNAPSHOTS_SERVED_MAX) done({ refusal: TOO_MANY_SNAPSHOTS });
         else events.snapshotRequested(receiver.id, least, done);
@@ -452,7 +452,7 @@ export class MemorySnapshots {
 
   cut(isCut: (sender: NodeId, receiver: NodeId) => boolean): void {
     for (const { sender, receiver, snapshot } of [...this.#transfers]) {
-      if (isCut(sender, receiver)) snapshot.cut("the connection broke");
+      if (isCut(sender, receiver)) snapshot.cut("the connection was lost");
     }
   }
 

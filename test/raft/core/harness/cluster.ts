@@ -3,7 +3,7 @@ import type {
   Configuration,
   LogIndex,
   MemberChange,
-  MemberChangeAnswer,
+  MemberChangeResult,
   MemberKind,
   NodeId,
   RaftMessage,
@@ -212,13 +212,13 @@ export class CoreCluster {
     return begun;
   }
 
-  change(node: CoreNode, change: MemberChange): MemberChangeAnswer {
+  change(node: CoreNode, change: MemberChange): MemberChangeResult {
     const answer = node.core.changeMembers(change, this.nowAt(node));
     this.turn(node);
     return answer;
   }
 
-  addLearner(node: CoreNode, id: NodeId): MemberChangeAnswer {
+  addLearner(node: CoreNode, id: NodeId): MemberChangeResult {
     const { kind, ...member } = memberOf(id, "learner");
     return this.change(node, { kind: "addLearner", member: { ...member, storeId: this.node(id).storeId } });
   }

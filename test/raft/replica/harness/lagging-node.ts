@@ -25,7 +25,7 @@ export function fetched(node: VirtualNode): number {
 }
 
 export function isFetching(node: VirtualNode): boolean {
-  return /fetches a snapshot/.test(node.replica?.view().reason ?? "");
+  return /is fetching a snapshot/.test(node.replica?.view().reason ?? "");
 }
 
 /** Cuts a node off from all others, or lets it back. */

@@ -2,7 +2,7 @@ import { InvariantViolation } from "../../../../src/lib/assert.js";
 import { type FailureCode, OperatingFailure } from "../../../../src/lib/errors.js";
 import type { Transition } from "../../../../src/raft/core/types.js";
 import type { ReplicaOptions } from "../../../../src/raft/replica/options.js";
-import type { ReplicaObserver, SnapshotMoved, StateDivergence } from "../../../../src/raft/replica/ports.js";
+import type { ReplicaObserver, SnapshotTransferred, StateDivergence } from "../../../../src/raft/replica/ports.js";
 import { Replica } from "../../../../src/raft/replica/replica.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Machine } from "../../../../src/raft/state-machine/state-machine.js";
@@ -44,7 +44,7 @@ export class VirtualNode {
   /** The fatal errors that the node reported. There should be at most one. */
   readonly failures: Error[] = [];
   packed: number[] = [];
-  readonly snapshots: SnapshotMoved[] = [];
+  readonly snapshots: SnapshotTransferred[] = [];
   readonly divergences: StateDivergence[] = [];
   storeId = "";
   /** The newest level that the node supports from its next start on. */
@@ -204,7 +204,7 @@ export class VirtualNode {
       entryApplied: () => undefined,
       checkpointWritten: () => undefined,
       logCut: () => undefined,
-      snapshotMoved: (moved) => this.snapshots.push(moved),
+      snapshotTransferred: (moved) => this.snapshots.push(moved),
       stateDiverged: (divergence) => this.divergences.push(divergence),
       notice: (_level, message) => this.notices.push(message),
     };

@@ -17,7 +17,7 @@ t.test("the node logs once when the cluster clock is ahead, and once when it rec
   wall = 1_096_000;
   t.equal(time.aheadMs, 4000, "both clocks may be off a little");
   time.watch();
-  t.match(notices[1], /^info: .*not ahead of this node's any more/);
+  t.match(notices[1], /^info: .*no longer ahead of this node's/);
   wall = 2_000_000;
   t.equal(time.aheadMs, 0);
   t.end();

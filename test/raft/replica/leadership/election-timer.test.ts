@@ -10,7 +10,7 @@ const SILENT: ReplicaObserver = {
   entryApplied: () => undefined,
   checkpointWritten: () => undefined,
   logCut: () => undefined,
-  snapshotMoved: () => undefined,
+  snapshotTransferred: () => undefined,
   stateDiverged: () => undefined,
   notice: () => undefined,
 };

@@ -45,7 +45,7 @@ class Founder {
     this.bootstrap = new Bootstrap({
       identities,
       log: this.log,
-      isEnding: () => false,
+      isStopping: () => false,
       observer: {
         transition: () => undefined,
         entryPacked: () => undefined,
@@ -53,7 +53,7 @@ class Founder {
         entryApplied: () => undefined,
         checkpointWritten: () => undefined,
         logCut: () => undefined,
-        snapshotMoved: () => undefined,
+        snapshotTransferred: () => undefined,
         stateDiverged: () => undefined,
         notice: () => undefined,
       },
@@ -228,10 +228,13 @@ t.test("an initial member reports which peers it is waiting for, and why", async
   const cluster = new VirtualCluster(3);
   await cluster.node(1).start();
   cluster.time.advance(100);
-  t.match(cluster.node(1).replica?.view().reason, /node 2 has not answered yet; node 3 has not answered yet/);
+  t.match(cluster.node(1).replica?.view().reason, /node 2 has not responded yet; node 3 has not responded yet/);
   await cluster.node(2).start();
   cluster.time.advance(100);
-  t.match(cluster.node(1).replica?.view().reason, /: node 2 has not reached 3 yet; node 3 has not answered yet/);
+  t.match(
+    cluster.node(1).replica?.view().reason,
+    /: node 2 has not connected to node 3 yet; node 3 has not responded yet/,
+  );
 });
 
 t.test("initial members with different PEERS create no cluster, and report why", async (t) => {
@@ -242,9 +245,12 @@ t.test("initial members with different PEERS create no cluster, and report why",
   cluster.time.advance(5000);
   t.match(
     cluster.node(1).replica?.view().reason,
-    /node 2 counts nodes 1, 2, 3 as founders, this node 1, 2: PEERS must be/,
+    /node 2 lists 1, 2, 3 as initial members, but this node lists 1, 2: PEERS must be/,
   );
-  t.match(cluster.node(2).replica?.view().reason, /node 1 counts nodes 1, 2 as founders, this node 1, 2, 3: PEERS/);
+  t.match(
+    cluster.node(2).replica?.view().reason,
+    /node 1 lists 1, 2 as initial members, but this node lists 1, 2, 3: PEERS/,
+  );
   t.notOk(cluster.nodes.some((node) => node.replica?.core !== undefined));
 });
 
@@ -256,7 +262,7 @@ t.test("initial members with different sequences create no cluster, and report w
   cluster.time.advance(5000);
   t.match(
     cluster.node(1).replica?.view().reason,
-    /node 2 begins with other sequences \(c0de\) than this node \(5e1f\).*; node 3 .* \(none\) than this node \(5e1f\): SEQ/,
+    /node 2 has different initial sequences \(c0de\) than this node \(5e1f\).*; node 3 .* \(none\) than this node \(5e1f\): SEQ/,
   );
   t.notOk(cluster.nodes.some((node) => node.replica?.core !== undefined));
   for (const node of cluster.nodes) {
@@ -294,7 +300,7 @@ t.test("a wiped sole initial member stays out of the cluster that grew from it (
   cluster.time.until(() => others.every(({ isReady }) => isReady));
   cluster.time.advance(10_000);
   t.equal(founder.replica?.core, undefined);
-  t.match(founder.replica?.view().reason, /the cluster knows node 1 by store .*it was wiped or replaced/);
+  t.match(founder.replica?.view().reason, /the cluster knows node 1 by store .*It was wiped or replaced/);
 });
 
 t.test("a member's address in PEERS overrides the one recorded at bootstrap", async (t) => {

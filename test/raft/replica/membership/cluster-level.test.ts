@@ -61,7 +61,7 @@ t.test("one member that holds the level keeps rollback possible until it restart
   load.run(cluster.nodes, 50);
   cluster.time.advance(3000);
   t.same(levels(cluster), [1, 1, 1], "all know the next one");
-  t.ok(third.notices.some((notice) => notice.includes("holds the cluster at its level")));
+  t.ok(third.notices.some((notice) => notice.includes("holds the cluster at its current feature level")));
 
   await first.crash();
   first.newestLevel = 1;
@@ -151,7 +151,7 @@ t.test("an upgrade proceeds once the blocking member is removed, and it can rejo
   t.match(asked.reply, {
     outcome: "refused",
     reason: new RegExp(
-      `The newcomer runs a version of Folio that knows levels up to 1, and the cluster is at level ${NEWEST_LEVEL}: start it`,
+      `The joining node runs a version of Folio that supports levels up to 1, but the cluster is at level ${NEWEST_LEVEL}: upgrade it`,
     ),
   });
   await upgrade(old);
@@ -184,6 +184,6 @@ t.test("a member that comes back with an old version does not start, and says wh
   await stopped;
   await node.crash();
   node.newestLevel = 1;
-  const refusal = `is at level ${NEWEST_LEVEL}, and this version of Folio knows levels up to 1: start the version`;
+  const refusal = `is at level ${NEWEST_LEVEL}, but this version of Folio supports levels up to 1: upgrade to the version`;
   await t.rejects(node.start(), new RegExp(refusal));
 });

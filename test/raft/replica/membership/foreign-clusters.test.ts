@@ -139,7 +139,7 @@ t.test("a lone data directory of another cluster serves no requests, and explain
   const { cluster, node } = await swapped(foreign);
   ids.theirs = cluster.node(2).replica?.view().clusterId ?? "";
   cluster.time.until(() => node.replica?.isLeader === true);
-  t.match(node.replica?.view(), { ready: false, reason: /listens .*node-2:7070, node-3:7070/ });
+  t.match(node.replica?.view(), { ready: false, reason: /is waiting .*node-2:7070, node-3:7070/ });
   const held = node.propose("held back");
   cluster.time.advance(500);
   t.match(held, { result: undefined, failure: undefined }, "it may be answered yet");
@@ -151,7 +151,7 @@ t.test("a lone data directory of another cluster serves no requests, and explain
   cluster.time.until(() => late.failure !== undefined && refusal !== "", 100);
   t.same([held.failure, late.failure], ["NOT_EXECUTED", "NOT_EXECUTED"]);
   for (const reason of [held.reason, late.reason, refusal, node.replica?.view().reason]) {
-    t.match(reason, `node-2:7070 belongs to cluster ${ids.theirs}, but this node's data to cluster ${ids.own}`);
+    t.match(reason, `node-2:7070 belongs to cluster ${ids.theirs}, but this node's data belongs to cluster ${ids.own}`);
     t.match(reason, /DATA_DIR.*`folio repair --rejoin`.*correct PEERS/);
   }
   const asked = node.change({ kind: "add", nodeId: 9, storeId: "joins", address: "node-9:7070" });
@@ -160,7 +160,7 @@ t.test("a lone data directory of another cluster serves no requests, and explain
   cluster.time.advance(10_000);
   t.match(node.replica?.view(), { ready: false, reason: /belongs to cluster/ });
   t.equal(node.replica?.appliedIndex, applied, "nothing is proposed");
-  t.match(node.notices.join("\n"), /belongs to cluster .* serves no calls/);
+  t.match(node.notices.join("\n"), /belongs to cluster .* rejects requests/);
   node.replica?.noteCluster("node-2:7070", "");
   cluster.time.until(() => node.isReady, 1000);
 });
@@ -203,7 +203,7 @@ t.test("a lone initial member that lost its data stops serving when its old peer
   const late = lost.propose("late");
   cluster.time.until(() => late.failure === "NOT_EXECUTED", 100);
   t.match(late.reason, new RegExp(`node-[23]:7070 belongs to cluster ${clusterId}`));
-  t.match(lost.notices.join("\n"), /belongs to cluster .* serves no calls/);
+  t.match(lost.notices.join("\n"), /belongs to cluster .* rejects requests/);
   const answer = others[0]?.propose("the cluster goes on");
   cluster.time.until(() => answer?.result !== undefined);
 });

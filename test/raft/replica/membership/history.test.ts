@@ -114,13 +114,13 @@ t.test("after a final removal, only an administrator can add the id again", asyn
   const cluster = await clusterOf(5, {});
   const { leader: retired } = cluster;
   cluster.changed({ kind: "retire", nodeId: retired.id, by });
-  cluster.time.until(() => /removal is final/.test(retired.replica?.view().reason ?? ""));
+  cluster.time.until(() => /removal is permanent/.test(retired.replica?.view().reason ?? ""));
   const earlier = cluster.followers.find((node) => node !== retired) ?? retired;
   cluster.changed({ kind: "remove", nodeId: earlier.id, by });
   for (const _ of ["once", "again"]) cluster.changed({ kind: "retire", nodeId: earlier.id, by });
   await restart(cluster, cluster.nodes);
   for (const request of [addition(retired), addition(earlier), { ...addition(retired), storeId: "wiped" }]) {
-    t.match(ask(cluster, { ...request, replaces: true }), { outcome: "refused", reason: /removed for good/ });
+    t.match(ask(cluster, { ...request, replaces: true }), { outcome: "refused", reason: /removed permanently/ });
   }
   t.match(ask(cluster, { ...addition(retired), by }), { outcome: "done" });
   cluster.changed({ kind: "remove", nodeId: retired.id, by });
@@ -133,7 +133,7 @@ t.test("below level 9, a final removal is refused and configurations have no his
   await cluster.start();
   cluster.untilReady();
   await addNode(cluster, 4, "learner");
-  t.match(ask(cluster, { kind: "retire", nodeId: 4, by }), { outcome: "refused", reason: /upgrade all members/ });
+  t.match(ask(cluster, { kind: "retire", nodeId: 4, by }), { outcome: "refused", reason: /Upgrade all members/ });
   t.equal(cluster.changed({ kind: "remove", nodeId: 4 }).configuration?.history, undefined);
 });
 
@@ -143,7 +143,7 @@ t.test("no node is promoted at its own request while a voter is silent", async (
   await addNode(cluster, 5, "learner");
   await addNode(cluster, 6, "learner");
   cluster.time.advance(1000);
-  t.match(ask(cluster, { kind: "promote", nodeId: 5 }), { outcome: "refused", reason: /silent or behind: 4\./ });
+  t.match(ask(cluster, { kind: "promote", nodeId: 5 }), { outcome: "refused", reason: /unreachable or behind: 4\./ });
   t.match(ask(cluster, { kind: "promote", nodeId: 6, by }), { outcome: "done" }, "an administrator may");
   cluster.changed({ kind: "remove", nodeId: 4 });
   t.match(ask(cluster, { kind: "promote", nodeId: 5 }), { outcome: "done" });

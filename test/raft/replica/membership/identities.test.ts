@@ -58,7 +58,7 @@ function identitiesOf(
     configuration: own,
     empty,
   });
-  if (isNamed && own !== undefined) identities.named();
+  if (isNamed && own !== undefined) identities.commitClusterId();
   return identities;
 }
 
@@ -78,10 +78,10 @@ t.test("all messages from a member's store are accepted", async (t) => {
 t.test("a wiped voter never counts, and is ignored until it has joined", async (t) => {
   const wiped = hello(2, { storeId: "empty", clusterId: "", empty: true, configuration: undefined });
   t.same(heardOf(identitiesOf(THREE), wiped), { asks: false, counts: false });
-  t.match(identitiesOf(THREE).refusal(2), undefined);
+  t.match(identitiesOf(THREE).rejection(2), undefined);
   const identities = identitiesOf(THREE);
   identities.received(wiped);
-  t.match(identities.refusal(2), /holds store empty, which is not a member/);
+  t.match(identities.rejection(2), /holds store empty, which is not a member/);
 });
 
 t.test("another store using a member's id never counts, whatever it claims", async (t) => {
@@ -115,7 +115,7 @@ t.test("two clusters never mix, not even where a store is a member of both", asy
   });
   const identities = identitiesOf(THREE);
   identities.received(hello(2, { clusterId: "c2" }));
-  t.match(identities.refusal(2), /belongs to cluster c2, this node to c1/);
+  t.match(identities.rejection(2), /belongs to cluster c2, but this node belongs to c1/);
 });
 
 t.test("until the cluster name commits, only the store id decides, so that two bootstraps can merge", async (t) => {
@@ -201,7 +201,7 @@ t.test(
       configuration: THREE,
       empty: false,
     });
-    identities.named();
+    identities.commitClusterId();
     identities.received(hello(3));
     t.ok(identities.counts(3));
     identities.adopt(configuration([member(1), member(2)]));

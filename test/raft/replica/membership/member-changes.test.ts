@@ -82,11 +82,12 @@ t.test("an invalid membership change is rejected with a clear message", async (t
   const follower = aFollower(cluster);
   t.match(told({ kind: "add", nodeId: follower.id, storeId: "other", address: "x:1" }), {
     outcome: "refused",
-    reason: /[Nn]ode \d has another store: if that is lost for good, remove node \d first/,
+    reason:
+      /[Nn]ode \d is already a member with a different data directory\. If that directory is permanently lost, remove node \d first/,
   });
   t.match(told({ kind: "add", nodeId: 9, storeId: follower.storeId, address: "x:1" }), {
     outcome: "refused",
-    reason: /a member already, as node \d/,
+    reason: /already belongs to node \d/,
   });
   t.match(told({ kind: "promote", nodeId: 9 }), { outcome: "refused", reason: "Node 9 is not a member." });
   t.match(told({ kind: "transfer", nodeId: 9 }), { outcome: "refused", reason: "Node 9 is not a voter." });
@@ -102,11 +103,11 @@ t.test("an invalid membership change is rejected with a clear message", async (t
   const other = cluster.nodes.find((node) => node !== leader && node !== follower && node.id < 4);
   t.match(told({ kind: "remove", nodeId: other?.id ?? 0 }), {
     outcome: "refused",
-    reason: new RegExp(`^Too few of the voters .* Those that do not: ${follower.id}\\. First start them`),
+    reason: new RegExp(`^The new configuration would not .* unreachable or behind: ${follower.id}\\. Start them`),
   });
   const vain = leader.change({ kind: "transfer", nodeId: follower.id });
   cluster.time.advance(1);
-  t.match(vain.reply, { outcome: "refused", reason: `Node ${follower.id} cannot be reached now: start it first.` });
+  t.match(vain.reply, { outcome: "refused", reason: `Node ${follower.id} is unreachable. Start it first.` });
   const alone = await readyCluster(1);
   const asked = alone.leader.change({ kind: "remove", nodeId: 1 });
   alone.time.until(() => asked.reply !== undefined);
@@ -132,7 +133,7 @@ t.test("a store can remove only itself, and gets its response once the removal c
   cluster.time.until(() => first.reply !== undefined && again.reply !== undefined);
   t.equal(memberOf(5), undefined, "it is gone from the membership in force");
   t.match(first.reply, { outcome: "unknown" });
-  t.match(again.reply, { outcome: "refused", reason: "Another change of membership is under way." });
+  t.match(again.reply, { outcome: "refused", reason: "Another membership change is in progress." });
 });
 
 t.test("concurrent membership changes run one at a time", async (t) => {
@@ -159,7 +160,7 @@ t.test("a change that can't commit in time is unknown, and one that couldn't sta
   cluster.time.until(() => first.reply !== undefined && second.reply !== undefined);
   t.ok(cluster.time.now - startedAt <= LIMITS.memberChangeMs + 200);
   t.match(first.reply, { outcome: "unknown", reason: "The change has not committed yet." });
-  t.match(second.reply, { outcome: "refused", reason: "Another change of membership is under way." });
+  t.match(second.reply, { outcome: "refused", reason: "Another membership change is in progress." });
   cluster.filter = (_from, _to, messages) => messages;
   t.equal(cluster.changed({ kind: "add", nodeId: 4, storeId: "a", address: "x:1" }).outcome, "done");
 });
@@ -225,11 +226,11 @@ t.test("dialling alternates between the PEERS address and the configured one, PE
   await node.start();
   cluster.time.advance(100);
   t.equal(node.dialled.find(({ id }) => id === 1)?.address, "stale:7070");
-  cluster.time.advance(LIMITS.addressPatienceMs);
+  cluster.time.advance(LIMITS.addressTimeoutMs);
   t.equal(node.dialled.find(({ id }) => id === 1)?.address, "node-1:7070");
   for (const id of [1, 2]) cluster.network.heal(id, 3);
   cluster.untilReady();
-  cluster.time.advance(2 * LIMITS.addressPatienceMs);
+  cluster.time.advance(2 * LIMITS.addressTimeoutMs);
   t.equal(node.dialled.find(({ id }) => id === 1)?.address, "node-1:7070", "what works stays");
 });
 
@@ -245,11 +246,11 @@ t.test("a wiped voter stays out, and is replaced under its own id", async (t) =>
   wiped.wipe();
   await wiped.start();
   load.run(others, 50);
-  t.match(wiped.replica?.view().reason, /stays out of the cluster: the cluster knows node \d by store/);
+  t.match(wiped.replica?.view().reason, /cannot join the cluster: the cluster knows node \d by store/);
   t.match(wiped.replica?.view().reason, "folio repair --rejoin", "it names the way out");
   const refused = cluster.leader.change(add(wiped));
   cluster.time.until(() => refused.reply !== undefined);
-  t.match(refused.reply, { outcome: "refused", reason: /has another store/ });
+  t.match(refused.reply, { outcome: "refused", reason: /a member with a different data directory/ });
   cluster.changed({ kind: "remove", nodeId: wiped.id });
   cluster.changed(add(wiped));
   load.runUntil(
@@ -342,7 +343,7 @@ t.test("removing the leader is rejected if dead voters would leave no majority, 
       if (asked.reply?.outcome === "notLeader") asked = cluster.leader.change(request);
       return asked.reply?.outcome === "refused";
     });
-    t.match(asked.reply?.reason, /Too few of the voters that there would be answer/);
+    t.match(asked.reply?.reason, /The new configuration would not have a healthy majority/);
     const answers = live.map((node) => node.propose("goes on"));
     cluster.time.until(() => answers.every(({ result }) => result !== undefined));
   }

@@ -64,7 +64,7 @@ t.test("a learner that hears no leader is not ready, until it hears one again", 
   cluster.time.until(() => learner.isReady);
   for (const { id } of cluster.founders) cluster.network.cut(4, id);
   cluster.time.advance(1000);
-  t.match(learner.replica?.view().reason, /leader has not been heard/);
+  t.match(learner.replica?.view().reason, /has not heard from the leader/);
   for (const { id } of cluster.founders) cluster.network.heal(4, id);
   cluster.time.until(() => learner.isReady, 5000);
   t.equal(kindOf(cluster, 4), "learner");
@@ -339,7 +339,7 @@ t.test("a node removed while offline reports it instead of silently waiting for 
   cluster.changed({ kind: "remove", nodeId: node.id });
   cluster.time.advance(2000);
   await node.start();
-  cluster.time.until(() => /it was removed while it was away/.test(node.replica?.view().reason ?? ""));
+  cluster.time.until(() => /it was removed while it was offline/.test(node.replica?.view().reason ?? ""));
   t.match(node.replica?.view().reason, `\`folio members add ${node.id} ${node.address} --voter\``);
   cluster.changed({ kind: "add", nodeId: node.id, storeId: node.storeId, address: node.address });
   cluster.time.until(() => node.isReady);
@@ -353,7 +353,7 @@ t.test("a removed initial member started with PEERS explains how to rejoin", asy
   cluster.changed({ kind: "remove", nodeId: node.id });
   node.wipe();
   await node.start();
-  cluster.time.until(() => /stays out of the cluster/.test(node.replica?.view().reason ?? ""));
+  cluster.time.until(() => /cannot join the cluster/.test(node.replica?.view().reason ?? ""));
   t.match(node.replica?.view().reason, `\`folio members add ${node.id} ${node.address} --voter\``);
   t.match(node.replica?.view().reason, "JOIN instead of PEERS");
   cluster.changed({ kind: "add", nodeId: node.id, storeId: node.storeId, address: node.address });

@@ -31,7 +31,7 @@ t.test("an empty node replaces its old store only once that is silent, and is li
   cluster.time.advance(2000);
   await restartEmpty(lost);
   cluster.time.advance(5000);
-  t.match(ask(cluster, replacement(lost)), { outcome: "refused", reason: /silent for 10 s/ });
+  t.match(ask(cluster, replacement(lost)), { outcome: "refused", reason: /unreachable for 10 s/ });
   const listed = cluster.leader.replica?.view().members.find(({ id }) => id === lost.id);
   t.match(listed, { role: "unknown", reachable: false });
 

@@ -73,7 +73,7 @@ t.test("a command's parts are sent together regardless of size, and retried unde
   ];
   const { attempt, parts } = partsIn(40);
   t.same(parts, together);
-  desk.proposals.refused(attempt);
+  desk.proposals.rejected(attempt);
   t.same(partsIn(1000).parts, together);
 });
 
@@ -96,8 +96,8 @@ t.test("a waiter is called exactly once", async (t) => {
   const { attempt } = desk.pack();
   desk.proposals.settled(1, "one");
   desk.proposals.settled(1, "again");
-  desk.proposals.refused(attempt);
-  desk.proposals.failRefused(attempt, "no", 0);
+  desk.proposals.rejected(attempt);
+  desk.proposals.failRejected(attempt, "no", 0);
   desk.proposals.expire(99_999, { repeatUnanswered: true });
   desk.proposals.failAll("the end");
   t.same(desk.calls, ["a: one"]);
@@ -107,8 +107,8 @@ t.test("a waiter is called exactly once", async (t) => {
 t.test("a command whose every attempt is rejected fails as not executed", async (t) => {
   const desk = new Desk();
   desk.submit("a", 500);
-  desk.proposals.refused(desk.pack().attempt);
-  desk.proposals.refused(desk.pack().attempt);
+  desk.proposals.rejected(desk.pack().attempt);
+  desk.proposals.rejected(desk.pack().attempt);
   desk.proposals.expire(500, { repeatUnanswered: true });
   t.same(desk.calls, ["a: NOT_EXECUTED"]);
 });
@@ -119,7 +119,7 @@ t.test("one attempt with an unknown outcome makes the result unknown, despite la
   desk.pack();
   desk.proposals.repeatAll();
   const { attempt } = desk.pack();
-  desk.proposals.failRefused(attempt, "overloaded", 1000);
+  desk.proposals.failRejected(attempt, "overloaded", 1000);
   t.same(desk.calls, [], "it waits on: the first attempt may still act");
   desk.proposals.failQueued("no clock");
   t.same(desk.calls, []);
@@ -133,11 +133,11 @@ t.test("a duplicate rejection, or one for an attempt already retried, changes no
   const first = desk.pack();
   desk.proposals.repeatAll();
   const second = desk.pack();
-  desk.proposals.refused(first.attempt);
-  desk.proposals.refused(first.attempt);
+  desk.proposals.rejected(first.attempt);
+  desk.proposals.rejected(first.attempt);
   t.equal(desk.proposals.hasQueued, false, "the second attempt is under way");
-  desk.proposals.refused(second.attempt);
-  desk.proposals.refused(second.attempt);
+  desk.proposals.rejected(second.attempt);
+  desk.proposals.rejected(second.attempt);
   desk.proposals.expire(500, { repeatUnanswered: true });
   t.same(desk.calls, ["a: OUTCOME_UNKNOWN"]);
 });
@@ -148,7 +148,7 @@ t.test("when an attempt is rejected, commands with no other attempt fail and the
   desk.pack();
   desk.proposals.repeatAll();
   desk.submit("new");
-  desk.proposals.failRefused(desk.pack().attempt, "overloaded", 1000);
+  desk.proposals.failRejected(desk.pack().attempt, "overloaded", 1000);
   t.same(desk.calls, ["new: NOT_EXECUTED"]);
   t.same(desk.pack().requests, [1]);
 });
@@ -176,7 +176,7 @@ t.test("a command pending when its session closed is renumbered, and its outcome
   desk.proposals.settled(1, "one");
   desk.proposals.retagAll();
   t.same(desk.pack(), { attempt: 2, requests: [3], lowWater: 3 });
-  desk.proposals.refused(2);
+  desk.proposals.rejected(2);
   desk.proposals.expire(500, { repeatUnanswered: true });
   t.same(desk.calls, ["a: one", "b: NOT_EXECUTED"]);
 });
@@ -241,7 +241,7 @@ t.test("no command is lost when thousands of attempts are rejected with 30,000 p
     desk.submit("x");
     if (place % 5 === 4) attempts.push(desk.pack().attempt);
   }
-  for (const attempt of attempts) desk.proposals.refused(attempt);
+  for (const attempt of attempts) desk.proposals.rejected(attempt);
   t.equal(desk.pack({ commands: 100_000, bytes: 10_000_000 }).requests.length, 30_000);
 });
 
@@ -261,7 +261,7 @@ t.test("commands covered by a snapshot are answered, retried or reported as unkn
 t.test("a command that certainly didn't execute waits for the next session if its own was closed", async (t) => {
   const desk = new Desk();
   desk.submit("refused", 500);
-  desk.proposals.refused(desk.pack().attempt);
+  desk.proposals.rejected(desk.pack().attempt);
   desk.submit("never tried", 500);
   desk.proposals.recall(() => ({ kind: "closed" }));
   desk.proposals.retagAll();

@@ -21,11 +21,11 @@ class Desk {
 
 t.test("reads from one turn share a read index and wait until it is applied", async (t) => {
   const both = new Desk();
-  t.equal(both.reads.nextAsk(0), undefined);
+  t.equal(both.reads.nextRequest(0), undefined);
   both.add("a");
   both.add("b");
-  t.equal(both.reads.nextAsk(0), FIRST);
-  t.equal(both.reads.nextAsk(0), undefined);
+  t.equal(both.reads.nextRequest(0), FIRST);
+  t.equal(both.reads.nextRequest(0), undefined);
   both.reads.outcome({ readId: FIRST, kind: "ready", readIndex: 7 }, 1);
   both.reads.applied(6);
   t.same(both.calls, []);
@@ -37,7 +37,7 @@ t.test("reads from one turn share a read index and wait until it is applied", as
 t.test("a read index only serves reads made before it was requested", async (t) => {
   const desk = new Desk();
   desk.add("a");
-  const first = desk.reads.nextAsk(0) ?? 0;
+  const first = desk.reads.nextRequest(0) ?? 0;
   desk.add("b");
   desk.reads.outcome({ readId: first, kind: "ready", readIndex: 7 }, 1);
   desk.reads.outcome({ readId: first, kind: "ready", readIndex: 8 }, 1);
@@ -50,23 +50,23 @@ t.test("a read index only serves reads made before it was requested", async (t) 
 t.test("a rejected read is retried, but not on every turn", async (t) => {
   const desk = new Desk();
   desk.add("a");
-  const first = desk.reads.nextAsk(0) ?? 0;
+  const first = desk.reads.nextRequest(0) ?? 0;
   desk.reads.outcome({ readId: first, kind: "refused" }, 0);
-  t.equal(desk.reads.nextAsk(1), undefined);
-  t.equal(desk.reads.nextAsk(300), first + 1);
+  t.equal(desk.reads.nextRequest(1), undefined);
+  t.equal(desk.reads.nextRequest(300), first + 1);
   desk.reads.outcome({ readId: first + 1, kind: "refused" }, 300);
   desk.reads.leaderKnown();
-  t.equal(desk.reads.nextAsk(301), first + 2, "at once when a leader is known");
+  t.equal(desk.reads.nextRequest(301), first + 2, "at once when a leader is known");
 });
 
 t.test("a read whose reply is lost is retried, and a late reply to the first attempt is ignored", async (t) => {
   const desk = new Desk();
   desk.add("a");
-  const first = desk.reads.nextAsk(0) ?? 0;
+  const first = desk.reads.nextRequest(0) ?? 0;
   desk.reads.expire(299);
-  t.equal(desk.reads.nextAsk(299), undefined);
+  t.equal(desk.reads.nextRequest(299), undefined);
   desk.reads.expire(300);
-  const second = desk.reads.nextAsk(300) ?? 0;
+  const second = desk.reads.nextRequest(300) ?? 0;
   desk.reads.outcome({ readId: first, kind: "ready", readIndex: 3 }, 301);
   desk.reads.applied(3);
   t.same(desk.calls, []);
@@ -78,9 +78,9 @@ t.test("a read whose reply is lost is retried, and a late reply to the first att
 t.test("a read times out exactly once, at whichever stage it is waiting", async (t) => {
   const desk = new Desk();
   desk.add("confirmed", 500);
-  desk.reads.outcome({ readId: desk.reads.nextAsk(0) ?? 0, kind: "ready", readIndex: 9 }, 0);
+  desk.reads.outcome({ readId: desk.reads.nextRequest(0) ?? 0, kind: "ready", readIndex: 9 }, 0);
   desk.add("asked", 500);
-  desk.reads.nextAsk(400);
+  desk.reads.nextRequest(400);
   desk.add("queued", 500);
   desk.add("longer", 900);
   desk.reads.expire(500);
@@ -106,7 +106,7 @@ t.test("a read started from another read's callback is not lost", async (t) => {
     100,
   );
   reads.expire(100);
-  const readId = reads.nextAsk(100) ?? 0;
+  const readId = reads.nextRequest(100) ?? 0;
   reads.outcome({ readId, kind: "ready", readIndex: 1 }, 100);
   reads.applied(1);
   t.same(calls, ["first failed", "second ready"]);

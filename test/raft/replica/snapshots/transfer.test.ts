@@ -107,12 +107,12 @@ t.test("a complete snapshot is built and reported once", async (t) => {
 
 t.test("a snapshot that is from another cluster, too old or already known is rejected", async (t) => {
   const other = new Receiving({ clusterId: "c2" }).give(chunks()[0]);
-  t.match(other.outcomes, [/it is of cluster c1, and this node belongs to c2/]);
+  t.match(other.outcomes, [/the snapshot belongs to cluster c1, but this node belongs to c2/]);
   t.equal(other.isCancelled, true);
   const old = new Receiving({ least: 101 }).give(chunks()[0]);
-  t.match(old.outcomes, [/it ends at entry 100, and 101 is needed/]);
+  t.match(old.outcomes, [/the snapshot ends at entry 100, but entry 101 is needed/]);
   const known = new Receiving({ ownIndex: 100 }).give(...chunks());
-  t.match(known.outcomes, [/caught up without it/]);
+  t.match(known.outcomes, [/caught up without the snapshot/]);
   t.equal(known.builder.rows.length, 0, "nothing is taken after that");
   const unnamed = new Receiving({ clusterId: "" }).give(chunks()[0]);
   t.same(unnamed.outcomes, [], "whoever knows no name yet learns it from whom it follows");
@@ -123,10 +123,10 @@ t.test("a damaged, reordered or cut snapshot is refused", async (t) => {
   const damaged = new Uint8Array(rows);
   damaged[damaged.length - 1] = 99;
   t.match(new Receiving().give(header, damaged).outcomes, [/fails its checksum/]);
-  t.match(new Receiving().give(header, end).outcomes, [/chunk 2 is in its place/i]);
+  t.match(new Receiving().give(header, end).outcomes, [/found chunk 2 instead/i]);
   const cut = new Receiving().give(header, rows);
   cut.sink.ended(undefined);
-  t.match(cut.outcomes, [/broke off before its end/]);
+  t.match(cut.outcomes, [/the snapshot is incomplete/]);
   const lost = new Receiving().give(header, rows);
   lost.sink.ended(new Error("the connection broke"));
   t.match(lost.outcomes, ["the connection broke"]);
@@ -155,7 +155,7 @@ t.test("a snapshot transfer times out on a silent sender, but not on a slow rece
   t.same(receiving.outcomes, []);
   receiving.now = 29_000;
   receiving.transfer.endIfStalled(receiving.now);
-  t.match(receiving.outcomes, [/the sender was silent for too long/]);
+  t.match(receiving.outcomes, [/timed out waiting for the sender/]);
   const busy = new Receiving();
   let finishAdding: () => void = () => undefined;
   busy.builder.add = (_rows, done) => {

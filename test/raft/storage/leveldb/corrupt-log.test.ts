@@ -66,33 +66,33 @@ t.test("any damage to a record fails the open, with a message that names the ent
     },
     {
       what: "a record cut short",
-      says: /entry 2 is cut short/,
+      says: /entry 2 is truncated/,
       change: async (level) => level.put(recordKey(2), (await stored(level, recordKey(2))).subarray(0, 10)),
     },
     {
       what: "a hole",
-      says: /entry 3 is missing, though the row entry\/0+4 /,
+      says: /entry 3 is missing, but the later row entry\/0+4 /,
       change: (level) => level.del(recordKey(3)),
     },
     { what: "a missing first entry", says: /entry 1 is missing/, change: (level) => level.del(recordKey(1)) },
     {
       what: "a record beyond a gap",
-      says: /entry 6 is missing, though the row entry\/0+9 /,
+      says: /entry 6 is missing, but the later row entry\/0+9 /,
       change: (level) => level.put(recordKey(9), encodeRecord(command(9, 1), 0)),
     },
     {
       what: "a lost end, though its head is there",
-      says: /ends at entry 4, though its last write ended at entry 5/,
+      says: /ends at entry 4, but its last write ended at entry 5/,
       change: (level) => level.del(recordKey(5)),
     },
     {
       what: "an intact record that does not continue the one before it",
-      says: /entry 3 does not continue the entry 2 before it \(broken link\)/,
+      says: /entry 3 does not link to entry 2 \(broken checksum chain\)/,
       change: (level) => level.put(recordKey(3), encodeRecord(command(3, 1), 12345)),
     },
     {
       what: "an intact last record that is another than was written",
-      says: /another entry 5 than its last write/,
+      says: /last log entry, 5, does not match the last write/,
       change: async (level) => {
         const link = (await stored(level, recordKey(5))).readUInt32BE(4);
         await level.put(recordKey(5), encodeRecord(command(5, 1, "other"), link));
@@ -100,7 +100,7 @@ t.test("any damage to a record fails the open, with a message that names the ent
     },
     {
       what: "a record under another entry's key",
-      says: /entry 2 is really entry 3/,
+      says: /entry 2 contains the wrong index, 3/,
       change: async (level) => level.put(recordKey(2), await stored(level, recordKey(3))),
     },
     {
@@ -111,10 +111,10 @@ t.test("any damage to a record fails the open, with a message that names the ent
     { what: "a lost hard state", says: /hard state .*missing.*entry 5/, change: (level) => level.del("head") },
     {
       what: "a damaged base",
-      says: /base of the log fails its checksum/,
+      says: /base record fails its checksum/,
       change: (level) => flipBit(level, "base", -1),
     },
-    { what: "a lost base", says: /base of the log is missing/, change: (level) => level.del("base") },
+    { what: "a lost base", says: /base record is missing/, change: (level) => level.del("base") },
     { what: "a damaged identity", says: /identity .*damaged/, change: (level) => flipBit(level, "!identity", 8) },
     { what: "a lost identity", says: /identity .*missing/, change: (level) => level.del("!identity") },
   ];
@@ -126,7 +126,7 @@ t.test("any damage to a record fails the open, with a message that names the ent
     const { code, message } = await refusal(directory);
     t.equal(code, "DAMAGED", what);
     t.match(message, says, what);
-    t.match(message, /rejoin the cluster/, "the way out");
+    t.match(message, /rejoins with an empty one/, "the way out");
     await rm(directory, { recursive: true });
   }
   const store = await open(original);
@@ -147,7 +147,7 @@ t.test("a directory that another process has open, or that a newer version wrote
   const store = await open(directory);
   const locked = await refusal(directory);
   t.equal(locked.code, "OPEN_FAILED");
-  t.match(locked.message, /is open in this process already/);
+  t.match(locked.message, /is already open in this process/);
   await store.close();
 
   const identity = Buffer.from(`folio log format=3 node=1 store=${STORE_ID}`);
@@ -240,9 +240,9 @@ t.test("a gap in the write-ahead log, which LevelDB ignores, is reported as dama
   await damageWriteAheadLog(copy, (bytes) => bytes.fill(0, 100_000, 100_010));
   const { code, message } = await refusal(copy);
   t.equal(code, "DAMAGED");
-  t.match(message, /000003\.log is damaged at byte \d+, though a later record at \d+ is whole/);
+  t.match(message, /000003\.log is damaged at byte \d+, before an intact record at byte \d+/);
   await loseBatch(lost, 100);
-  t.match((await refusal(lost)).message, /Log entry \d+ is missing, though the row entry\/\d+ is there/);
+  t.match((await refusal(lost)).message, /Log entry \d+ is missing, but the later row entry\/\d+ exists/);
 });
 
 t.test("a compaction lost from the middle of the log is revealed by every later write", async (t) => {
@@ -260,7 +260,7 @@ t.test("a compaction lost from the middle of the log is revealed by every later 
   await loseBatch(copy, batchesBeforeTheCut);
   const { code, message } = await refusal(copy);
   t.equal(code, "DAMAGED");
-  t.match(message, /base of the log is missing, or another one than the log's last write knew/);
+  t.match(message, /base record is missing or does not match the last write/);
 });
 
 t.test("records of the previous version are read, and a later version's aren't mistaken for damage", async (t) => {
@@ -290,7 +290,7 @@ t.test("records of the previous version are read, and a later version's aren't m
     await tamper(directory, (level) => asBefore(level, key, versioned(3)));
     const { code, message } = await refusal(directory);
     t.equal(code, "OPEN_FAILED");
-    t.match(message, /is of version 3 .* written by a newer version of Folio; this one reads up to version 2/);
+    t.match(message, /has format version 3 .* written by a newer version of Folio; this one reads up to version 2/);
     // The write above only replaced the head, so the base still has the layout of version 1.
     await tamper(directory, (level) => asBefore(level, key, versioned(key === "base" ? 1 : 2)));
   }
@@ -349,7 +349,7 @@ t.test("after a failed write every later one fails, and what was durable can sti
   });
   within = false;
   t.same(await again, [false, failure], "not synchronously, and with the first failure");
-  t.equal(await failureOf(new Promise((_, reject) => store.found(FOUNDING, reject))), failure);
+  t.equal(await failureOf(new Promise((_, reject) => store.bootstrap(FOUNDING, reject))), failure);
   t.same(plain(store.read(1, 1)), plain([command(1, 1, "x")]));
   await store.close();
 });

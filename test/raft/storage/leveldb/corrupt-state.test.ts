@@ -82,7 +82,7 @@ t.test("a checkpoint lost from the middle, which LevelDB ignores, fails the open
   await loseBatch(directory, 150);
   const { code, message } = await failureOf(open(directory));
   t.equal(code, "DAMAGED");
-  t.match(message, /State checkpoint \d+ was lost, though checkpoint \d+ is there/);
+  t.match(message, /State checkpoint \d+ was lost, but the later checkpoint \d+ exists/);
 });
 
 t.test("a page that ends before its range still reports an unreadable block", async (t) => {
@@ -102,7 +102,7 @@ t.test("a page that ends before its range still reports an unreadable block", as
 t.test("a damaged or missing checkpoint marker fails the open", async (t) => {
   const missing = await closedState(t);
   await tamper(missing, (level) => level.del("!checkpoint/0000000000000002"));
-  t.match((await failureOf(open(missing))).message, /checkpoint 2 was lost, though checkpoint 3 is there/);
+  t.match((await failureOf(open(missing))).message, /checkpoint 2 was lost, but the later checkpoint 3 exists/);
   const broken = await closedState(t);
   await tamper(broken, (level) => flipBit(level, "!checkpoint/0000000000000003", 0));
   t.match((await failureOf(open(broken))).message, /marker of state checkpoint 3 fails its checksum/);

@@ -24,7 +24,7 @@ async function othersGetIn(directory: string): Promise<boolean> {
 t.test("a folder stays locked against other processes, whatever this process does with it", async (t) => {
   const directory = join(t.testdir(), "log");
   const disk = await LevelDisk.open({ directory, ...SIZES });
-  await t.rejects(LevelDisk.open({ directory, ...SIZES }), /open in this process already/);
+  await t.rejects(LevelDisk.open({ directory, ...SIZES }), /already open in this process/);
   t.equal(await takeLevelLock(directory), undefined);
   t.ok(await isLevelLocked(directory));
   t.notOk(await othersGetIn(directory), "a second try has not given the lock away");
@@ -51,7 +51,7 @@ t.test("another thread's lock holds until that thread exits", async (t) => {
       .then(() => parentPort.on("message", () => undefined).postMessage("open"));`;
   const worker = new Worker(program, { eval: true, workerData: options, execArgv: [] });
   await once(worker, "message");
-  await t.rejects(LevelDisk.open(options), /open in this process already/);
+  await t.rejects(LevelDisk.open(options), /already open in this process/);
   await worker.terminate();
   t.notOk(await isLevelLocked(options.directory));
   const attempts = await Promise.allSettled([1, 2, 3, 4].map(() => LevelDisk.open(options)));

@@ -138,7 +138,7 @@ function tableWithIndexRow(value: readonly number[]): Buffer {
 t.test("an index row holds a block handle and nothing else", async (t) => {
   const check = (table: Buffer) => [...checkTable(table)];
   t.same(check(tableWithIndexRow([0, 8])), []);
-  t.throws(() => check(tableWithIndexRow([0, 8, 0])), { message: /no place of a block/ });
+  t.throws(() => check(tableWithIndexRow([0, 8, 0])), { message: /invalid block handle/ });
   t.throws(() => check(tableWithIndexRow([0])), Malformed);
 });
 
@@ -148,7 +148,7 @@ t.test("a damaged, truncated or missing table of an open store is reported by na
   const cases: { what: RegExp; change: (file: string) => Promise<void> }[] = [
     { what: /\.ldb has a block at \d+ that fails its checksum/, change: (file) => flipped(file, 1000) },
     {
-      what: /\.ldb has \d+ bytes and not the \d+/,
+      what: /\.ldb has \d+ bytes; expected \d+/,
       change: async (file) => writeFile(file, (await readFile(file)).subarray(1)),
     },
     { what: /table \d+\.ldb is missing/, change: (file) => rm(file) },
@@ -261,7 +261,7 @@ function auditEntryOf(file: Buffer): number | "damaged" {
 t.test("an empty or unrecognised MANIFEST is rejected", (t) => {
   t.throws(() => readManifest(Buffer.alloc(0)), Malformed);
   t.throws(() => readManifest(Buffer.from("not a manifest at all")), Malformed);
-  t.throws(() => readManifest(recordLog([Buffer.from([99, 1])])), /a field \(99\)/);
+  t.throws(() => readManifest(recordLog([Buffer.from([99, 1])])), /an unknown field \(99\)/);
   t.throws(() => readManifest(recordLog([Buffer.from([7, 1, 5])])), Malformed);
   t.same(readManifest(recordLog([Buffer.from([2, 7])])), { tables: new Map(), logNumber: 7 });
   t.end();

@@ -164,7 +164,7 @@ function founding(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     t.same(founded.recovery.base, { index: 0, term: 0 });
     t.equal(founded.recovery.empty, false);
     await writeLog(founded, { hardState: { term: 1, votedFor: 1 }, entries: [command(1, 1)] });
-    t.throws(() => founded.found(FOUNDING, () => t.fail("never called")), InvariantViolation);
+    t.throws(() => founded.bootstrap(FOUNDING, () => t.fail("never called")), InvariantViolation);
     await founded.close();
     const again = await place.open();
     t.same(again.recovery.baseConfiguration, FOUNDING);
@@ -187,7 +187,7 @@ function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     t.equal(completions, 0);
     const second = { entries: [command(2, 1)] };
     t.throws(() => store.write(second, () => t.fail("never called")), InvariantViolation);
-    t.throws(() => store.found(FOUNDING, () => t.fail("never called")), InvariantViolation);
+    t.throws(() => store.bootstrap(FOUNDING, () => t.fail("never called")), InvariantViolation);
     t.throws(() => store.read(1, 1), InvariantViolation, "what is not durable is not read");
     await first;
     await writeLog(store, second);

@@ -179,10 +179,10 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await store.close();
     const unfinished = await failureOf(place.open(2));
     t.equal(unfinished.code, "DAMAGED");
-    t.match(unfinished.message, /generation 2, which the log names, was never finished/);
+    t.match(unfinished.message, /generation 2, which the log refers to, is incomplete/);
     const missing = await failureOf(place.open(3));
     t.equal(missing.code, "DAMAGED");
-    t.match(missing.message, /generation 3, which the log names, is missing/);
+    t.match(missing.message, /generation 3, which the log refers to, is missing/);
     t.same(await place.generations(), [0, 2], "a refusal removes nothing");
     await (await place.open(0)).close();
   });
@@ -198,7 +198,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await (await place.open(1)).close();
     const missing = await failureOf(place.open(0));
     t.equal(missing.code, "DAMAGED");
-    t.match(missing.message, /generation 0, which the log names, is missing/);
+    t.match(missing.message, /generation 0, which the log refers to, is missing/);
     t.same(await place.generations(), [1], "nothing is made, and nothing is removed");
     await (await place.open(1)).close();
   });

@@ -42,7 +42,7 @@ t.test("a lost batch is detected as a gap, even if it would have removed markers
   disk.apply(again.advance(10));
   t.throws(() => resumed(disk), {
     code: "DAMAGED",
-    message: /checkpoint 65 was lost, though checkpoint 100 is there/,
+    message: /checkpoint 65 was lost, but the later checkpoint 100 exists/,
   });
   t.end();
 });

@@ -286,7 +286,7 @@ function opening(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     });
     await t.rejects(place.open({ nodeId: 1, storeId: OTHER_STORE_ID }), {
       code: "FOREIGN",
-      message: new RegExp(`${STORE_ID}, not to ${OTHER_STORE_ID}`),
+      message: new RegExp(`${STORE_ID}, but the log store in this data directory is ${OTHER_STORE_ID}`),
     });
     await (await place.open({ nodeId: 1, storeId: STORE_ID })).close();
   });

@@ -38,13 +38,13 @@ export class ByteReader {
       if (byte < 0x80) return value;
       scale *= 128;
     }
-    throw new Malformed("holds a number that cannot be read");
+    throw new Malformed("has an invalid varint");
   }
 
   /** @throws Malformed if too few bytes are left */
   skip(length: number): void {
     this.#at += length;
-    if (this.#at > this.#bytes.length) throw new Malformed("is cut short");
+    if (this.#at > this.#bytes.length) throw new Malformed("is truncated");
   }
 
   /** @throws Malformed if too few bytes are left */

@@ -27,7 +27,7 @@ export function readManifest(file: Buffer): Manifest {
   const manifest = { tables, logNumber: 0 };
   const { records, tornAt } = readRecords(file);
   // LevelDB ignores a torn last record, and treats any other invalid one as corruption.
-  if (records.length === 0) throw new Malformed(tornAt === undefined ? "is empty" : "holds nothing that can be read");
+  if (records.length === 0) throw new Malformed(tornAt === undefined ? "is empty" : "has no readable records");
   for (const record of records) applyEdit(manifest, new ByteReader(record));
   return manifest;
 }
@@ -64,7 +64,7 @@ function applyEdit(manifest: { tables: Map<number, number>; logNumber: number },
         break;
       }
       default:
-        throw new Malformed(`holds a field (${tag}) that this version cannot read`);
+        throw new Malformed(`has an unknown field (${tag})`);
     }
   }
 }

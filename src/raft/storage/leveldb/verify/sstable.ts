@@ -11,9 +11,9 @@ const LENGTH_MAX = 64 * 1024 * 1024;
  */
 export function decompressSnappy(bytes: Buffer): Buffer {
   const reader = new ByteReader(bytes);
-  const textBytes = reader.varint();
-  if (textBytes > LENGTH_MAX) throw new Malformed(`holds a block of ${textBytes} bytes, which was never written`);
-  const text = Buffer.allocUnsafe(textBytes);
+  const outputBytes = reader.varint();
+  if (outputBytes > LENGTH_MAX) throw new Malformed(`has a block with an invalid length of ${outputBytes} bytes`);
+  const output = Buffer.allocUnsafe(outputBytes);
   let from = reader.at;
   let to = 0;
   while (from < bytes.length) {
@@ -23,14 +23,14 @@ export function decompressSnappy(bytes: Buffer): Buffer {
     from += 1 + operandBytes;
     if ((tag & 3) === 0) {
       const length = (operandBytes === 0 ? tag >> 2 : operand) + 1;
-      to = copied(bytes, from, text, to, length);
+      to = copyBytes(bytes, from, output, to, length);
       from += length;
     } else {
-      to = copied(text, to - offsetOf(tag, operand, to), text, to, copyLengthOf(tag));
+      to = copyBytes(output, to - offsetOf(tag, operand, to), output, to, copyLengthOf(tag));
     }
   }
-  if (to !== textBytes) throw new Malformed("holds a compressed block that ends early");
-  return text;
+  if (to !== outputBytes) throw new Malformed("has a compressed block that is shorter than its declared length");
+  return output;
 }
 
 /** How many bytes after the tag hold a literal's length or a copy's offset. */
@@ -44,7 +44,7 @@ function operandBytesOf(tag: number): number {
 function offsetOf(tag: number, operand: number, written: number): number {
   const offset = (tag & 3) === 1 ? ((tag >> 5) << 8) | operand : operand;
   if (offset >= 1 && offset <= written) return offset;
-  throw new Malformed("holds a compressed block that copies from before its start");
+  throw new Malformed("has a compressed block with an invalid back-reference");
 }
 
 function copyLengthOf(tag: number): number {
@@ -52,22 +52,23 @@ function copyLengthOf(tag: number): number {
 }
 
 function littleEndian(bytes: Buffer, at: number, length: number): number {
-  if (at + length > bytes.length) throw cutShort();
+  if (at + length > bytes.length) throw truncated();
   let value = 0;
-  for (let place = length - 1; place >= 0; place--) value = value * 256 + (bytes[at + place] as number);
+  for (let index = length - 1; index >= 0; index--) value = value * 256 + (bytes[at + index] as number);
   return value;
 }
 
 /** Copies byte by byte, because a copy may overlap its own output. @returns the next output position */
-function copied(source: Buffer, from: number, text: Buffer, to: number, length: number): number {
-  if (from + length > source.length) throw cutShort();
-  if (to + length > text.length) throw new Malformed("holds a compressed block that is longer than it says");
-  for (let place = 0; place < length; place++) text[to + place] = source[from + place] as number;
+function copyBytes(source: Buffer, from: number, output: Buffer, to: number, length: number): number {
+  if (from + length > source.length) throw truncated();
+  if (to + length > output.length)
+    throw new Malformed("has a compressed block that is longer than its declared length");
+  for (let index = 0; index < length; index++) output[to + index] = source[from + index] as number;
   return to + length;
 }
 
-function cutShort(): Malformed {
-  return new Malformed("holds a compressed block that is cut short");
+function truncated(): Malformed {
+  return new Malformed("has a truncated compressed block");
 }
 
 /**
@@ -83,91 +84,91 @@ const COMPRESSION = { none: 0, snappy: 1 } as const;
 /** The bytes checked between two pauses. */
 const SLICE_BYTES = 512 * 1024;
 
-interface BlockPlace {
+interface BlockHandle {
   readonly offset: number;
   readonly size: number;
 }
 
 /**
- * Checks every byte of a table; yields now and then, so that a caller can do other things.
+ * Verifies every byte of a table, yielding regularly so that the caller can do other work.
  * @throws Malformed
  */
 export function* checkTable(table: Buffer): Generator<void> {
-  if (table.length < FOOTER_BYTES) throw new Malformed("is cut short: it has no footer");
-  const { metaindex, index } = footerOf(table.subarray(table.length - FOOTER_BYTES));
-  const dataBlocks = placesIn(blockAt(table, index));
-  const filterBlocks = placesIn(blockAt(table, metaindex));
+  if (table.length < FOOTER_BYTES) throw new Malformed("is truncated: it has no footer");
+  const { metaindex, index } = readFooter(table.subarray(table.length - FOOTER_BYTES));
+  const dataBlocks = readHandles(blockAt(table, index));
+  const filterBlocks = readHandles(blockAt(table, metaindex));
   assertContiguous([...dataBlocks, ...filterBlocks, metaindex, index], table.length - FOOTER_BYTES);
   let unpaused = 0;
-  for (const place of [...dataBlocks, ...filterBlocks]) {
-    checkSum(table, place);
-    unpaused += place.size;
+  for (const handle of [...dataBlocks, ...filterBlocks]) {
+    verifyChecksum(table, handle);
+    unpaused += handle.size;
     if (unpaused < SLICE_BYTES) continue;
     unpaused = 0;
     yield;
   }
 }
 
-function footerOf(footer: Buffer): { readonly metaindex: BlockPlace; readonly index: BlockPlace } {
-  if (!footer.subarray(MAGIC_AT).equals(MAGIC)) throw new Malformed("does not end as a table does");
+function readFooter(footer: Buffer): { readonly metaindex: BlockHandle; readonly index: BlockHandle } {
+  if (!footer.subarray(MAGIC_AT).equals(MAGIC)) throw new Malformed("does not end with the table magic number");
   const reader = new ByteReader(footer.subarray(0, MAGIC_AT));
-  const metaindex = placeOf(reader);
-  const index = placeOf(reader);
+  const metaindex = readHandle(reader);
+  const index = readHandle(reader);
   const padding = footer.subarray(reader.at, MAGIC_AT);
   if (padding.some((byte) => byte !== 0)) throw new Malformed("has a damaged footer");
   return { metaindex, index };
 }
 
-function placeOf(reader: ByteReader): BlockPlace {
+function readHandle(reader: ByteReader): BlockHandle {
   return { offset: reader.varint(), size: reader.varint() };
 }
 
 /** Verifies a block and returns its content. */
-function blockAt(table: Buffer, place: BlockPlace): Buffer {
-  checkSum(table, place);
-  const end = place.offset + place.size;
-  const content = table.subarray(place.offset, end);
+function blockAt(table: Buffer, handle: BlockHandle): Buffer {
+  verifyChecksum(table, handle);
+  const end = handle.offset + handle.size;
+  const content = table.subarray(handle.offset, end);
   return table.readUInt8(end) === COMPRESSION.snappy ? decompressSnappy(content) : content;
 }
 
-function checkSum(table: Buffer, { offset, size }: BlockPlace): void {
+function verifyChecksum(table: Buffer, { offset, size }: BlockHandle): void {
   const end = offset + size;
   if (end + TRAILER_BYTES > table.length - FOOTER_BYTES) {
-    throw new Malformed(`names a block at ${offset} that lies beyond its end`);
+    throw new Malformed(`refers to a block at ${offset}, past the end of the file`);
   }
   if (maskedCrc(table, offset, end + 1) !== table.readUInt32LE(end + 1)) {
     throw new Malformed(`has a block at ${offset} that fails its checksum`);
   }
   const compression = table.readUInt8(end);
   if (compression !== COMPRESSION.none && compression !== COMPRESSION.snappy) {
-    throw new Malformed(`has a block at ${offset} of an unknown compression`);
+    throw new Malformed(`has a block at ${offset} with an unknown compression type`);
   }
 }
 
 /** The block locations that an index block lists. Its prefix-compressed keys are skipped. */
-function placesIn(block: Buffer): BlockPlace[] {
-  if (block.length < 4) throw new Malformed("has an index that is cut short");
+function readHandles(block: Buffer): BlockHandle[] {
+  if (block.length < 4) throw new Malformed("has a truncated index");
   const restartBytes = (block.readUInt32LE(block.length - 4) + 1) * 4;
-  if (restartBytes > block.length) throw new Malformed("has an index that is cut short");
+  if (restartBytes > block.length) throw new Malformed("has a truncated index");
   const reader = new ByteReader(block.subarray(0, block.length - restartBytes));
-  const places: BlockPlace[] = [];
+  const handles: BlockHandle[] = [];
   while (!reader.isAtEnd) {
     reader.varint();
     const keyBytes = reader.varint();
     const valueBytes = reader.varint();
     reader.skip(keyBytes);
     const end = reader.at + valueBytes;
-    places.push(placeOf(reader));
-    if (reader.at !== end) throw new Malformed("has an index with a row that is no place of a block");
+    handles.push(readHandle(reader));
+    if (reader.at !== end) throw new Malformed("has an index entry with an invalid block handle");
   }
-  return places;
+  return handles;
 }
 
 /** Asserts that the blocks fill the file, so that a checksum covers every byte. */
-function assertContiguous(places: readonly BlockPlace[], end: number): void {
+function assertContiguous(handles: readonly BlockHandle[], end: number): void {
   let next = 0;
-  for (const { offset, size } of [...places].sort((a, b) => a.offset - b.offset)) {
-    if (offset !== next) throw new Malformed(`has no block at ${next}, or two`);
+  for (const { offset, size } of [...handles].sort((a, b) => a.offset - b.offset)) {
+    if (offset !== next) throw new Malformed(`has a gap or overlapping blocks at ${next}`);
     next = offset + size + TRAILER_BYTES;
   }
   if (next !== end) throw new Malformed(`has no block at ${next}`);

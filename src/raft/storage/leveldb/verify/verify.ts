@@ -30,16 +30,16 @@ export type Pause = () => Promise<void>;
  */
 export async function verifyLevel(directory: string): Promise<Verified> {
   for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
-    const manifest = await manifestOf(directory);
+    const manifest = await loadManifest(directory);
     try {
       await checkWriteAheadLogs(directory, manifest);
       return await checkTables(directory, manifest, async () => {});
     } catch (error) {
       // LevelDB's lock isn't held yet, so an error proves nothing if another process changed the files meanwhile.
-      if ((await manifestOf(directory)).text === manifest.text) throw error;
+      if ((await loadManifest(directory)).text === manifest.text) throw error;
     }
   }
-  throw new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: another process works in it.`);
+  throw new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: it is in use by another process.`);
 }
 
 /**
@@ -48,7 +48,7 @@ export async function verifyLevel(directory: string): Promise<Verified> {
  * @throws StorageFailure DAMAGED
  */
 export async function verifyTables(directory: string, { pause }: { readonly pause: Pause }): Promise<Verified> {
-  return checkTables(directory, await manifestOf(directory), pause);
+  return checkTables(directory, await loadManifest(directory), pause);
 }
 
 interface FoundManifest extends Manifest {
@@ -56,11 +56,11 @@ interface FoundManifest extends Manifest {
   readonly text: string;
 }
 
-async function manifestOf(directory: string): Promise<FoundManifest> {
+async function loadManifest(directory: string): Promise<FoundManifest> {
   const current = (await readFile(join(directory, "CURRENT"))).toString("latin1");
   if (!/^MANIFEST-\d+\n$/.test(current)) throw damaged(directory, "LevelDB's file CURRENT is damaged");
   const name = current.trimEnd();
-  const file = await fileIfThere(join(directory, name));
+  const file = await readIfExists(join(directory, name));
   if (file === undefined) throw damaged(directory, `LevelDB's file ${name}, which CURRENT names, is missing`);
   return { ...checked(directory, name, () => readManifest(file)), text: `${name} of ${file.length} bytes` };
 }
@@ -77,7 +77,7 @@ async function checkWriteAheadLogs(directory: string, { logNumber }: Manifest): 
     if (file.length === 0) continue;
     // LevelDB starts a new log only after the previous one is complete and synced.
     if (torn !== undefined)
-      throw damaged(directory, `LevelDB's write-ahead log ${torn} ends early, though ${name} goes on`);
+      throw damaged(directory, `LevelDB's write-ahead log ${torn} is truncated, but the later log ${name} has records`);
     if (checked(directory, name, () => readRecords(file)).tornAt !== undefined) torn = name;
   }
 }
@@ -102,10 +102,7 @@ async function checkTables(directory: string, manifest: Manifest, pause: Pause):
       continue;
     }
     if (table.length !== size) {
-      throw damaged(
-        directory,
-        `LevelDB's table ${name} has ${table.length} bytes and not the ${size} that it was written with`,
-      );
+      throw damaged(directory, `LevelDB's table ${name} has ${table.length} bytes; expected ${size}`);
     }
     await checkAll(directory, name, table, pause);
     found.tables += 1;
@@ -122,8 +119,8 @@ async function checkAll(directory: string, name: string, table: Buffer, pause: P
 
 /** Whether the MANIFEST still lists the table. A directory that is gone was replaced by another state. */
 async function isNeeded(directory: string, table: number): Promise<boolean> {
-  const current = await fileIfThere(join(directory, "CURRENT"));
-  return current !== undefined && (await manifestOf(directory)).tables.has(table);
+  const current = await readIfExists(join(directory, "CURRENT"));
+  return current !== undefined && (await loadManifest(directory)).tables.has(table);
 }
 
 function checked<Result>(directory: string, name: string, check: () => Result): Result {
@@ -162,7 +159,7 @@ class TableReader {
   }
 }
 
-function fileIfThere(path: string): Promise<Buffer | undefined> {
+function readIfExists(path: string): Promise<Buffer | undefined> {
   return unlessMissing(readFile(path));
 }
 

@@ -79,7 +79,7 @@ function assertTornTail(file: Buffer, from: number): void {
   while (at < file.length) {
     const fragment = fragmentAt(file, at);
     if (fragment !== undefined && isStart(fragment)) {
-      throw new Malformed(`is damaged at byte ${from}, though a later record at ${at} is whole`);
+      throw new Malformed(`is damaged at byte ${from}, before an intact record at byte ${at}`);
     }
     at = fragment?.end ?? at + 1;
   }
