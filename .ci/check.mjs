@@ -9,6 +9,7 @@ const names = [
   "imports",
   "clocks",
   "levels",
+  "version",
   "dead-code",
   "generated",
   "stubs",

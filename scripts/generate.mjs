@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { filesUnder, root } from "./paths.mjs";
 
 const templates = ["buf.gen.yaml", "buf.gen.public.yaml"];
@@ -10,6 +10,25 @@ const generatedFolders = ["src/generated", "src/client/generated"];
 /** In these folders, generated files are marked by their first line. */
 const sharedFolders = ["clients/python/src/folio_numbers", "clients/go"];
 const generator = join(root, "node_modules/@bufbuild/buf/bin/buf");
+
+/** Where files repeat the version of package.json. */
+const versionCopies = {
+  "package-lock.json": /(?<="name": "folio-numbers",\s+"version": ")[^"]+/g,
+  Dockerfile: /(?<=image\.version=")[^"]+/g,
+  "cluster/kubernetes/chart/Chart.yaml": /(?<=^(?:version|appVersion): ).+/gm,
+  "clients/python/pyproject.toml": /(?<=^version = ")[^"]+/gm,
+  "src/api/cluster/status.ts": /(?<=\bversion: ")[^"]+/g,
+};
+
+function writeVersionCopies(folder) {
+  const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  for (const [path, pattern] of Object.entries(versionCopies)) {
+    const text = readFileSync(join(root, path), "utf8");
+    if (text.search(pattern) === -1) throw new Error(`${path} has no version that matches ${pattern}`);
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text.replace(pattern, version));
+  }
+}
 
 function generatedPaths() {
   const marked = sharedFolders
@@ -36,6 +55,7 @@ function withGenerated(use) {
     execFileSync(process.execPath, [join(root, "clients/surface/write.mjs"), folder], {
       stdio: ["ignore", "inherit", "inherit"],
     });
+    writeVersionCopies(folder);
     return use(folder);
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -44,7 +64,7 @@ function withGenerated(use) {
 
 function differences(fresh) {
   const wanted = filesUnder(fresh, fresh);
-  if (wanted.length === 0) throw new Error("buf generated nothing");
+  if (!wanted.some((path) => path.startsWith("src/generated/"))) throw new Error("buf generated nothing");
   const isSame = (path) =>
     existsSync(join(root, path)) && readFileSync(join(fresh, path)).equals(readFileSync(join(root, path)));
   const stale = generatedPaths().filter((path) => !wanted.includes(path));
@@ -61,7 +81,7 @@ export function generate() {
   });
 }
 
-/** @returns how the generated code differs from what proto/ says, and how many files were compared */
+/** @returns how the generated code differs from what its sources say, and how many files were compared */
 export function compareGenerated() {
   return withGenerated(differences);
 }

@@ -67,7 +67,7 @@ async function prepare(option = "--all") {
   const target = targets[option];
   await install(target.workspaces);
   const changed = target.generates ? generate() : [];
-  if (changed.length > 0) say(`generated ${changed.join(", ")} from proto/`);
+  if (changed.length > 0) say(`generated ${changed.join(", ")}`);
   await Promise.all(target.parts.map(build));
   if (!target.listsLibraries) return;
   const { billOfMaterials } = await import("./sbom.mjs");

@@ -2,8 +2,7 @@ import { compareGenerated } from "../../scripts/generate.mjs";
 import { atLeast, CheckFailure } from "./outcome.mjs";
 
 export const name = "generated";
-export const about =
-  "generated code, the clients' included, is what proto/ and clients/surface.yaml say, and nobody edited it";
+export const about = "generated code and copies of the version match proto/, clients/surface.yaml and package.json";
 
 export function run() {
   const { wanted, changed, stale } = compareGenerated();

@@ -373,11 +373,6 @@ t.test("the image's Node version still gets security fixes (upgrade it when this
   t.end();
 });
 
-t.test("chart and package have one version", async (t) => {
-  const { version } = JSON.parse(read("package.json")) as { readonly version: string };
-  t.match(read("cluster/kubernetes/chart/Chart.yaml"), `\nversion: ${version}\nappVersion: ${version}\n`);
-});
-
 t.test("docs/configuration.md describes exactly the variables that exist", (t) => {
   const rows = read("docs/configuration.md").matchAll(/^\| ((?:`[A-Z_]+`(?:, )?)+) \| .+ \| .+ \|$/gm);
   const named = [...rows].flatMap(([, names = ""]) => names.replaceAll("`", "").split(", "));

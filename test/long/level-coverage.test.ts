@@ -1,5 +1,5 @@
 import t from "tap";
-import { EARLIER_LEVELS } from "../cluster/harness/earlier-version.js";
+import { RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
 import { instrument } from "../released/logs/coverage.js";
 import { findDifference, readRecording, replay } from "../released/logs/replay.js";
 
@@ -7,7 +7,7 @@ t.test("the recorded logs execute every branch that depends on a released level"
   const { version, findMissed } = await instrument();
   t.ok(findMissed().length > 200, "the probes are in place");
   const differences: string[] = [];
-  for (const { level } of EARLIER_LEVELS) {
+  for (const { level } of RELEASED_LEVELS) {
     for (const log of readRecording(level).logs) {
       differences.push(findDifference(log, await replay(version, log.entries)) ?? "");
     }

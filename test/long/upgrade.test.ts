@@ -12,7 +12,7 @@ import {
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { folio } from "../cli/harness/command-line.js";
 import { startClientLoad } from "../cluster/harness/client-load.js";
-import { commandOfVersion, EARLIER_LEVELS, hasCommit } from "../cluster/harness/earlier-version.js";
+import { commandOfVersion, hasCommit, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
 import { InProcessNode } from "../cluster/harness/in-process-node.js";
 import { faultsOf } from "../cluster/harness/load.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "../cluster/harness/real-cluster.js";
@@ -117,7 +117,7 @@ t.test(
   },
 );
 
-for (const { commit, level } of EARLIER_LEVELS) {
+for (const { commit, level } of RELEASED_LEVELS.filter(({ level }) => level < NEWEST_LEVEL)) {
   const skip = skipWithout(commit);
   t.test(
     `a cluster of ${commit} is upgraded node by node under load, and keeps all its data`,

@@ -2,7 +2,7 @@ import t from "tap";
 import { breaksOf, read, type Surface, written } from "./surface.js";
 import { release, releasedSurface, surfaces } from "./surfaces.js";
 
-/** `FOLIO_RELEASE=1 node dist/test/released/released.test.js` writes down what was added since the last release. */
+/** Set by `npm run freeze`, which records what was added since the last release. */
 const IS_RELEASE = process.env["FOLIO_RELEASE"] === "1";
 
 for (const [name, surfaceNow] of Object.entries(surfaces)) {

@@ -1,17 +1,15 @@
 import ts from "typescript";
 import type { Surface, Trait } from "./surface.js";
 
-const ENTRIES = ["src/client/index.ts", "src/node/embedded/start-node.ts", "src/node/embedded/testing.ts"];
-
 type Direction = "takes" | "gives";
 
-/** The package's exports, and every type reachable from them. */
-export function typescriptSurface(): Surface {
+/** The exports of these entry points, and every type reachable from them. */
+export function typescriptSurface(...entries: readonly string[]): Surface {
   const { config } = ts.readConfigFile("tsconfig.json", ts.sys.readFile);
   const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, ".");
-  const program = ts.createProgram(ENTRIES, { ...options, incremental: false });
+  const program = ts.createProgram(entries, { ...options, incremental: false });
   const reader = new TypeReader(program.getTypeChecker());
-  const exported = ENTRIES.flatMap((entry) => reader.exportsOf(program.getSourceFile(entry)));
+  const exported = entries.flatMap((entry) => reader.exportsOf(program.getSourceFile(entry)));
   for (const [name, symbol] of exported) reader.addValue(name, symbol);
   // Exported types that no call takes are results.
   for (const [name, symbol] of exported) reader.addType(name, symbol);

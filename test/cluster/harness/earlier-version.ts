@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -8,17 +8,10 @@ const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 /** The first commit whose callers and data every later version keeps. */
 export const FIRST_FORMAT = "a36ec03";
 
-/** The last released commit of each level. */
-export const EARLIER_LEVELS = [
-  { commit: FIRST_FORMAT, level: 1 },
-  { commit: "602bab5", level: 2 },
-  { commit: "8f3d1c4", level: 3 },
-  { commit: "3ddfe1a", level: 4 },
-  { commit: "be911222", level: 5 },
-  { commit: "65fb1376", level: 6 },
-  { commit: "cbe1e90e", level: 7 },
-  { commit: "bbc889a5", level: 8 },
-] as const;
+/** The release that fixed each level's rules. `npm run freeze` adds the next one. */
+export const RELEASED_LEVELS: readonly { readonly level: number; readonly commit: string }[] = JSON.parse(
+  readFileSync(join(ROOT, "test/released/releases.json"), "utf8"),
+);
 
 function inRoot(command: string, parameters: readonly string[]): void {
   execFileSync(command, parameters, { cwd: ROOT, stdio: ["ignore", "ignore", "pipe"] });

@@ -7,7 +7,7 @@ import ts from "typescript";
 import { rulesAt as numberingRulesAt } from "../../../src/sequence/levels.js";
 import { rulesAt as stockRulesAt } from "../../../src/shop/domain/inventory/levels.js";
 import { rulesAt as orderRulesAt } from "../../../src/shop/domain/orders/levels.js";
-import { EARLIER_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
 import type { Version } from "./replay.js";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
@@ -15,7 +15,7 @@ const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 /** Flags of a level that has no release yet, and so no recording. */
 const OPEN_FLAGS = new Set(
   [numberingRulesAt, stockRulesAt, orderRulesAt]
-    .flatMap((rulesAt) => Object.entries(rulesAt(EARLIER_LEVELS.length)))
+    .flatMap((rulesAt) => Object.entries(rulesAt(RELEASED_LEVELS.length)))
     .flatMap(([flag, isOn]) => (isOn ? [] : [flag])),
 );
 

@@ -1,8 +1,8 @@
 import t from "tap";
-import { EARLIER_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
 import { findDifference, readRecording, replay, THIS_VERSION } from "./replay.js";
 
-for (const { level, commit } of EARLIER_LEVELS) {
+for (const { level, commit } of RELEASED_LEVELS) {
   await t.test(`logs up to level ${level} produce the results and rows that ${commit} did`, async (t) => {
     const recording = readRecording(level);
     t.equal(recording.commit, commit);

@@ -117,6 +117,7 @@ const CHANGES = [
   ...each("validUntil", "", "2021-01-01"),
   ...each("profile", "", "ordered", "gapless", "india", "portugal", "our own"),
   ...each("template", "{PREFIX}{NOPE}{SEQ}", "{PREFIX}"),
+  ...each("perTenant", true, true, false),
   { profile: "gapless", chronological: true },
   { description: "Invoices", seriesCode: "CSDF7T5H", suppressedSeconds: 60 },
   { timeZone: "UTC" },
@@ -206,7 +207,7 @@ export class NumberingCalls {
     const keyId = this.#random.chance(0.15) ? this.#recent(this.#keyIds) : undefined;
     const provenance = { ...build.NOBODY, principal: this.#rarely("erp", "shop"), keyId };
     return {
-      prefix: this.#rarely("A", "B", "B", "a"),
+      prefix: this.#rarely("A", "B", "B", "a", "acme:A"),
       provenance: { ...provenance, isAdministrator: this.#random.chance(0.4) || undefined },
     };
   }
@@ -263,7 +264,8 @@ export class NumberingCalls {
     if (issued === undefined) return undefined;
     const { provenance, idempotencyKey, documentDate } = this.#request();
     const { command: _, ...number } = issued;
-    const named = { ...number, provenance, messageId: random.pick(["", number.messageId]) };
+    const epoch = random.pick([undefined, undefined, 0, 1]);
+    const named = { ...number, provenance, epoch, messageId: random.pick(["", number.messageId]) };
     const counter = Math.max(0, named.counter + this.#rarely(0, 1, -1, 30));
     return random.weighted<{ weight: number; command: Command }>([
       { weight: 9, command: build.release({ ...named, idempotencyKey }) },
@@ -302,7 +304,8 @@ export class NumberingCalls {
 
   #configure(change: DefinitionChange): Command {
     const { prefix, provenance } = this.#about();
-    return build.configure(prefix, change, { provenance, ifAbsent: this.#rarely(false, true) });
+    const overlap = { allowsOverlap: this.#rarely(undefined, true), formatChanges: this.#rarely(undefined, 0, 1, 3) };
+    return build.configure(prefix, change, { provenance, ifAbsent: this.#rarely(false, true), ...overlap });
   }
 
   #close(): Command {
@@ -324,6 +327,8 @@ export class NumberingCalls {
       { kind: "setClockBack", provenance, reason: "the clocks ran fast" },
       { kind: "noteBackup", provenance, index: 1, bytes: 1 },
       { kind: "noteMember", provenance, action: "promote", nodeId: 4, address: "" },
+      { kind: "noteRestore", provenance, predecessors: ["old"], distance: 5, extras: [], reason: "a restore" },
+      { kind: "endSkipping", provenance, reason: "all sequences are checked" },
     ]);
   }
 

@@ -7,7 +7,7 @@ import { buildSync } from "esbuild";
 import { Batch, Group, SessionCommand } from "../../../src/generated/folio/log/v1/log.js";
 import { SESSION_MACHINE_ID } from "../../../src/raft/state-machine/replicated-state.js";
 import type { CommandPart } from "../../../src/raft/state-machine/state-machine.js";
-import { EARLIER_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
 import { Random } from "../../simulation/engine/random.js";
 import { instrument } from "./coverage.js";
 import { NUMBERING_STORIES, NumberingCalls, type Proposal, type Story } from "./numbering-calls.js";
@@ -162,15 +162,15 @@ function writeStory(log: LogWriter, release: Release, story: Story): void {
 }
 
 const say = (line: string) => process.stdout.write(`${line}\n`);
-const releases = await Promise.all(EARLIER_LEVELS.map(({ commit }) => loadRelease(commit)));
+const releases = await Promise.all(RELEASED_LEVELS.map(({ commit }) => loadRelease(commit)));
 const { version, hits, findMissed } = await instrument();
-for (const { level } of EARLIER_LEVELS.filter(({ level }) => hasRecording(level))) {
+for (const { level } of RELEASED_LEVELS.filter(({ level }) => hasRecording(level))) {
   for (const { entries } of readRecording(level).logs) await replay(version, entries);
 }
 for (const argument of process.argv.slice(2)) {
   const level = Number(argument);
   const release = releases[level - 1];
-  if (release === undefined) throw new Error(`level ${argument} has no release: add it to EARLIER_LEVELS`);
+  if (release === undefined) throw new Error(`level ${argument} has no release: run \`npm run freeze\``);
   const logs = hasRecording(level) ? [...readRecording(level).logs] : [];
   const before = logs.length;
   const stories = [...NUMBERING_STORIES, ...SHOP_STORIES].filter((story) => story.at(-1)?.[0] === level);
@@ -202,3 +202,4 @@ for (const argument of process.argv.slice(2)) {
   say(`level ${level}: ${logs.length - before} new logs, applied by ${release.commit}`);
 }
 for (const branch of findMissed()) say(`not executed: ${branch}`);
+if (findMissed().length > 0) process.exitCode = 1;
