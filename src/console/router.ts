@@ -1,4 +1,4 @@
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 
 /** The current route, kept in the URL fragment so that every view can be linked to under any base path. */
 export interface Address {
@@ -23,7 +23,8 @@ function decoded(part: string): string {
 
 export function useAddress(): Address {
   const [address, setAddress] = useState(read);
-  useEffect(() => {
+  // useEffect would only listen after the first paint, and miss a navigation before it.
+  useLayoutEffect(() => {
     const changed = () => setAddress(read());
     addEventListener("hashchange", changed);
     return () => removeEventListener("hashchange", changed);

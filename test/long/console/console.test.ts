@@ -11,8 +11,15 @@ const BYTES_MAX = 200_000;
 /** A refused call is no fault of the page's; all else that it complains about is. */
 const REFUSED = /Failed to load resource/;
 
+/** Fails at once with the reason. Waiting for the new leader to appear would only time out. */
+async function assertTransferred(response: Pick<Response, "ok" | "text">): Promise<void> {
+  if (!response.ok()) throw new Error(`the leadership transfer failed: ${await response.text()}`);
+}
+
 t.test("the console in a browser", { skip: noBrowser }, async (t) => {
-  const cluster = await inProcessCluster(t, { env: { DEMO_ENABLED: "true", ORDERS_ENABLED: "true" } });
+  // The nodes share this thread with Playwright. A pause longer than the election timeout would abort a leadership transfer.
+  const env = { DEMO_ENABLED: "true", ORDERS_ENABLED: "true", ELECTION_TIMEOUT_MS: "3000" };
+  const cluster = await inProcessCluster(t, { env });
   const browser = await openBrowser(t);
   const complaints: string[] = [];
 
@@ -135,19 +142,16 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
 
   await t.test("leadership is transferred after a confirmation that explains the effect", async (t) => {
     const page = await open(t, "#/cluster");
-    // The page shows a refusal only briefly, so a timeout below wouldn't name it.
-    const logResponse = async (response: Response) => {
-      if (!response.url().endsWith("/cluster/leader")) return;
-      t.comment(response.status(), await response.text().catch(String));
-    };
-    page.on("response", logResponse);
-    t.teardown(() => void page.off("response", logResponse));
     // Who leads may have changed since anybody asked.
     await page.getByRole("button", { name: "Make leader" }).first().click();
     const said = await page.getByText(/^Node \d hands over once node \d has everything/).textContent();
     const heir = Number(/once node (\d)/.exec(said ?? "")?.[1]);
     await page.getByRole("button", { name: "Hand over" }).click();
+    const transfer = page.waitForResponse(
+      (response) => response.url().endsWith("/leader") && response.status() !== 401,
+    );
     await signIn(page);
+    await assertTransferred(await transfer);
     await page.getByText(`Node ${heir} leads, in term`).waitFor();
     t.equal(await agreedLeader(cluster), heir);
   });
@@ -403,7 +407,9 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.locator(".health", { hasText: /node/i }).waitFor();
     const id = ((await agreedLeader(cluster)) % 3) + 1;
     const headers = { "content-type": "application/json", "x-api-key": ADMIN_KEY };
-    await fetch(`${cluster.rest(1)}/api/v1/cluster/leader`, { method: "POST", headers, body: JSON.stringify({ id }) });
+    await assertTransferred(
+      await page.request.post(`${cluster.rest(1)}/api/v1/cluster/leader`, { headers, data: { id } }),
+    );
     await page.waitForResponse(
       async (response) => response.url().endsWith("/cluster") && (await response.json()).leader_id === id,
     );
