@@ -1,4 +1,4 @@
-# Every change must pass .ci/run. A tag such as v0.1.0 also publishes that version: the package to npm (with the secret
+# Every change must pass .ci/run. A tag such as v1.2.3 also publishes that version: the package to npm (with the secret
 # NPM_TOKEN) and the image to the registry of this repository's host.
 name: build
 
@@ -22,11 +22,18 @@ jobs:
           # Tests run earlier versions, built from the history.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # For SeaweedFS and the other Node versions.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: bash .ci/run
 
   other-node:
+    strategy:
+      matrix:
+        node: [24, 26]
     runs-on: ubuntu-latest
-    container: node:24-bookworm
+    container: node:${{ matrix.node }}-bookworm
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4

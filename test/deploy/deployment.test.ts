@@ -330,9 +330,8 @@ t.test("the image is built from what is in the repository and let through by .do
 t.test("tests run on the oldest supported Node version and on the image's version", (t) => {
   const { engines } = JSON.parse(read("package.json")) as { readonly engines: { readonly node: string } };
   const releases = /^node_releases=\((.+)\)$/m.exec(read(".ci/run"))?.[1]?.split(" ") ?? [];
-  const majors = releases.map((release) => release.split(".")[0]);
   const [, inImage] = /^node:(\d+)-/.exec(instructions("FROM")[0] ?? "") ?? [];
-  t.strictSame(majors, [/\d+/.exec(engines.node)?.[0], inImage]);
+  t.strictSame(releases.slice(0, 2), [engines.node.replace(">=", ""), inImage]);
   t.match(read("README.md"), `Node.js ${inImage}`);
   t.end();
 });

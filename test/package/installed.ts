@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,6 +27,14 @@ async function guideIn(path: string): Promise<Guide> {
     throw new Error(`${path} does not show three commands and a program: ${block}`);
   }
   return { install, cluster, run, program };
+}
+
+/** Prefers the Node that .ci/run has installed. @returns the path of the program */
+async function installNode(version: number, home: OwnProject): Promise<string> {
+  const nodes = process.env["FOLIO_TEST_NODES"];
+  if (nodes !== undefined && existsSync(join(nodes, `${version}/node`))) return join(nodes, `${version}/node`);
+  await home.output(`npm install --silent node@${version}`);
+  return join(home.folder, "node_modules/node/bin/node");
 }
 
 const commonJs = `const { FolioClient } = require("folio-numbers"); console.log(typeof FolioClient);`;
@@ -116,14 +125,13 @@ t.test("Folio runs in a project of one's own", async (t) => {
   });
 
   const installed = own.folder;
-  const versions = isLong ? [22, 24] : [24];
+  const versions = isLong ? [22, 24, 26] : [24, 26];
   for (const version of versions) {
     await t.test(`with Node ${version}`, async (t) => {
-      const home = await project(`node-${version}`);
-      await home.output(`npm install --silent node@${version}`);
+      const node = await installNode(version, await project(`node-${version}`));
       // Reuses the installed package: its native libraries work with every Node.
       await rm(join(installed, "data"), { recursive: true });
-      const own = new OwnProject(installed, guide, join(home.folder, "node_modules/node/bin/node"));
+      const own = new OwnProject(installed, guide, node);
       t.match(await own.output("node --version"), `v${version}.`);
       const { cluster, number } = await own.firstNumber(t);
       t.match(number, aNumber);
