@@ -92,10 +92,14 @@ const SINCE = {
   newSeries: 9,
   /** A sequence records that an overlap was allowed, and definitions that race are compared with each other. */
   overlapRecords: 9,
-  /** A corrected date can't be centuries back, and a mistyped one no longer holds a chronological series up. */
+  /** A corrected date can't be centuries back or leave its own fiscal year, and a mistyped one no longer holds a chronological series up. */
   correctionChecks: 9,
   /** A restore records its predecessors, and series that it didn't know skip its distance at their first draw. */
   skipsAfterRestore: 9,
+  /** Every reset has its own row, and no run continues across its gap, so `gaps` can replay resets as a report does. */
+  indexesEveryReset: 9,
+  /** A list may repeat an imported number that was released, even if it goes on with drawn numbers. */
+  reimportsReleased: 9,
   /** A prefix can have a tenant, whose first draw copies a `perTenant` definition. Keys can be restricted by patterns. */
   tenants: 9,
 } as const;

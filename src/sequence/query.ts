@@ -262,6 +262,8 @@ export interface FoundNumber extends NumberSlot {
   readonly date: CivilDate;
   /** false: it was drawn again since, or its sequence was deleted or reset by force. */
   readonly isCurrent: boolean;
+  /** A new series was started with `force` since, so its counter now stands for the new series' number. */
+  readonly precedesForce?: true;
   /** The command that drew it, which may have drawn more numbers. */
   readonly draw: AuditRecord;
   /** Later changes, oldest first. */

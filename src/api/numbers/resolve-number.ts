@@ -81,10 +81,14 @@ async function livesOf(given: NumberFields, backend: Backend): Promise<readonly 
   // After a new series, the counter may stand for an old number and a new one.
   const all = await read(query);
   const valid = all.filter(({ isCurrent }) => isCurrent);
-  const meant = valid.length === 1 ? valid[0] : valid.find(({ draw }) => draw.messageId === messageId);
+  // A forced reset has always handed the counters to the new numbers, and callers rely on that.
+  const sinceForce = valid.filter(({ precedesForce }) => !precedesForce);
+  const candidates = sinceForce.length > 0 ? sinceForce : valid;
+  const meant =
+    valid.find(({ draw }) => draw.messageId === messageId) ?? (candidates.length === 1 ? candidates[0] : undefined);
   if (meant !== undefined || valid.length === 0)
     return all.filter(({ draw }) => meant && draw.epoch === meant.draw.epoch);
-  const message = `number ${counter} of ${prefix} could be ${valid.map((one) => one.fullNumber).join(" or ")}: send full_number`;
+  const message = `number ${counter} of ${prefix} could be ${candidates.map((one) => one.fullNumber).join(" or ")}: send full_number`;
   throw new Problem("CONFLICT", message, { errors: [{ field: "counter", expected: "full_number instead", message }] });
 }
 

@@ -100,7 +100,12 @@ function applyCorrectDate(
   const problem =
     closedDayProblem(sequence, oldDay, phrase("cannotCorrect", { number: name })) ??
     closedDayProblem(sequence, day, phrase("cannotMove", { number: name, date: command.documentDate })) ??
-    otherSeriesProblem(state, sequence, { name, period: series.period, from: civilFromDays(oldDay), to: date }) ??
+    otherSeriesProblem(
+      state,
+      sequence,
+      { name, period: series.period, from: civilFromDays(oldDay), to: date },
+      context.rules,
+    ) ??
     (day > today ? farDateProblem(definition, command.documentDate, day, context.time) : undefined) ??
     (context.rules.correctionChecks ? farBackProblem(state, found, day, Math.min(today, oldDay)) : undefined) ??
     validityProblem(definition, date);
@@ -168,8 +173,11 @@ function otherSeriesProblem(
   state: SequenceState,
   { definition, ledger }: Sequence,
   { name, period, from, to }: { name: NumberName; period: string; from: CivilDate; to: CivilDate },
+  rules: Rules,
 ): Refused | undefined {
   const earlier = ledger.pastForms.map(({ version }) => state.definitionVersion(definition.prefix, version));
+  // A later fiscal year only uses the plain names that were still free, so the latest rule with this name owns it.
+  if (rules.correctionChecks) earlier.reverse();
   const rule = [definition, ...earlier].find((one) => periodOf(from, one) === period);
   if (rule !== undefined && periodOf(to, rule) === period) return undefined;
   return refused("CONFLICT", "documentDate", "dateOutsideSeries", { name, period });

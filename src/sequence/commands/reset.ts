@@ -170,9 +170,9 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
   const reached = Math.min(series.current, newValue);
-  if (plan.isNewSeries) startNewSeries(state, ledger, series, newValue);
+  if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
-  if (context.rules.indexesResets) indexReset(state, series, plan, context.index);
+  if (context.rules.indexesResets) indexReset(state, series, plan, context);
   waiveSkipIfForced(state, series, plan);
   if (reset.mayBeIssued === true) skipSafetyDistance(state, sequence, series, { days, reached }, context);
   ledger.auditedIndex = context.index;
@@ -209,11 +209,12 @@ function mayStartAnew(ledger: Ledger, series: Series | undefined, reset: Reset, 
 }
 
 /** Ends the epoch, but keeps it valid: its texts differ from all that the current format can produce. */
-function startNewSeries(state: SequenceState, ledger: Ledger, series: Series, newValue: number): void {
+function startNewSeries(state: SequenceState, ledger: Ledger, series: Series, { newValue, force }: Reset): void {
   const { keptEpochs } = series;
   state.putSeries({ ...series, hasEnded: true });
   moveCounter(series, newValue, true, (run) => state.sealSegment(series, run));
   series.keptEpochs = keptEpochs + 1;
+  if (force) series.forcedEpoch = series.epoch;
   ledger.pastForms = ledger.pastForms.map((form) => ({ ...form, isSuperseded: true }));
 }
 
@@ -241,10 +242,19 @@ function passedSlots({ current, segment }: Series, { oldValue, skipped }: Series
   return { ...passed, first: Math.max(passed.first, skipped?.first ?? current + 1) };
 }
 
-function indexReset(state: SequenceState, series: Series, { newEpoch, skipped }: SeriesReset, index: number): void {
+function indexReset(
+  state: SequenceState,
+  series: Series,
+  { newEpoch, skipped }: SeriesReset,
+  context: CommandContext,
+): void {
   // The epoch's first number needs its own row, even if this entry also drew from the previous epoch.
   if (newEpoch) series.lastIndex = 0;
-  if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
+  const { indexesEveryReset } = context.rules;
+  if (indexesEveryReset && !newEpoch) state.indexReset(series, context);
+  // A reset from an older level has no other row, so its slot row must stay.
+  if (skipped === undefined || (indexesEveryReset && state.fills.isSlotIndexed(series, skipped.first))) return;
+  state.indexSlot(series, skipped.first, context.index);
 }
 
 /** A day in the period that the reset names, or today. */

@@ -157,7 +157,9 @@ export function takeNumbers(
   }
   if (fresh !== undefined) {
     const { step } = definition;
-    const fields = { range: fresh, count: count - (reuse?.count ?? 0), step, time };
+    // An import can land one step after the last run although a reset has skipped slots in between.
+    const startsRun = context.rules.indexesEveryReset && series.current !== series.segment?.last;
+    const fields = { range: fresh, count: count - (reuse?.count ?? 0), step, time, startsRun };
     appendRange(series, fields, (run) => state.sealSegment(series, run));
     if (standing !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, standing);
   }

@@ -84,9 +84,12 @@ function knownProblem(
   const mark = old.range.first === old.range.last ? markOf(state, series, first) : undefined;
   const voidMatch = mark?.state === "void" ? matchVoidNumber(state, old, series, mark.change, rules) : "no";
   if (voidMatch === "yes") return undefined;
+  // A run can begin with imported numbers and go on with drawn ones.
+  const firstDrawn = rules.reimportsReleased ? (series.takenUntil ?? NO_FLOOR) + 1 : first;
+  const drawn = within(known, { first: firstDrawn, last }) ?? known;
   const problem = isImported
     ? undefined
-    : (twoSystemsProblem(old, series, known, rules) ?? unusedProblem(state, old, series, known, steadyTime));
+    : (twoSystemsProblem(old, series, known, rules) ?? unusedProblem(state, old, series, drawn, steadyTime));
   if (problem !== undefined) return problem;
   if (old.documentRef === "" || voidMatch === "unknown") return undefined;
   if (isImported) return importedForOtherDocument(old, first);

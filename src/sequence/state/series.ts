@@ -21,6 +21,8 @@ export interface Series {
   epoch: number;
   /** How many of the epochs before this one are still valid, because a new series ended them and no forced reset did. */
   keptEpochs: number;
+  /** The last epoch that a new series began with `force`; 0 if none did. A bare counter prefers numbers from this epoch on. */
+  forcedEpoch: number;
   /** Set if this is such an earlier epoch. Its numbers can be settled, but it draws no more. */
   hasEnded?: true;
   /** The version of the definition under which it last issued a number; 0 if that was before `newSeries`. */
@@ -100,6 +102,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     scopeKey,
     epoch,
     keptEpochs: 0,
+    forcedEpoch: 0,
     lastVersion: 0,
     current: 0,
     guard: NO_FLOOR,
@@ -152,13 +155,19 @@ export function currentCounter(slots: Slots, series: Series | undefined, floor: 
  */
 export function appendRange(
   series: Series,
-  draw: { readonly range: NumberRange; readonly count: number; readonly step: number; readonly time: number },
+  draw: {
+    readonly range: NumberRange;
+    readonly count: number;
+    readonly step: number;
+    readonly time: number;
+    readonly startsRun?: boolean;
+  },
   seal: (segment: Segment) => void,
 ): void {
   const { range, step } = draw;
   const { segment } = series;
   invariant(range.first > series.guard, "a draw must be above every number already drawn in its epoch");
-  if (segment !== undefined && segment.step === step && range.first === segment.last + step) {
+  if (segment !== undefined && segment.step === step && range.first === segment.last + step && !draw.startsRun) {
     segment.last = range.last;
   } else {
     if (segment !== undefined) {

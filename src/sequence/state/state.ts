@@ -6,7 +6,7 @@ import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
 import type { Segment, Series } from "./series.js";
 import type { Settings } from "./settings.js";
-import type { Pool, SlotDates, SlotMark } from "./slot-mark.js";
+import type { ChangePlace, Pool, SlotDates, SlotMark } from "./slot-mark.js";
 
 /** The last backup that was verified and reported. */
 export interface LastBackup {
@@ -113,6 +113,8 @@ export interface SequenceState {
   indexExplanation(prefix: string, index: number): void;
   /** Records that the entry drew or skipped slots of this epoch, starting at `first`. */
   indexSlot(series: Series, first: number, index: number): void;
+  /** Records that the command moved the counter within the hole after the series' last run. */
+  indexReset(series: Series, command: ChangePlace): void;
 }
 
 /** The runs that imports added between the runs of a series' epoch. */

@@ -108,6 +108,27 @@ t.test("a new format starts at 1 without force, and old documents keep their num
   t.equal(await next(), "OLD-0006", "the old format continues above its numbers");
 });
 
+for (const level of [8, 9]) {
+  t.test(`level ${level}: after a forced reset in a new format, a counter means the new number`, async (t) => {
+    const { world, next, define, settle, restart, stateOf } = await start(t);
+    world.level = level;
+    await define("OLD-{SEQ:4}");
+    await next();
+    await define("NEW-{SEQ:4}");
+    await restart({ force: true });
+    await next();
+    await world.restart();
+    t.match(await settle("void", { counter: 1 }), { status: 200, body: { full_number: "NEW-0001" } });
+    t.same([await stateOf("OLD-0001"), await stateOf("NEW-0001")], ["issued", "void"]);
+
+    world.level = 9;
+    await define("THIRD-{SEQ:4}");
+    await restart();
+    await next();
+    t.match(await settle("void", { counter: 1 }), { status: 409, body: { detail: /be NEW-0001 or THIRD-0001/ } });
+  });
+}
+
 t.test("each site starts its new series on its own, also under a profile and after an upgrade", async (t) => {
   const { world, next, define, restart } = await start(t);
   world.level = 8;
@@ -260,6 +281,17 @@ t.test("a correction is rejected centuries back, and warns if it looks wrong", a
   });
 });
 
+t.test("a correction stays within the number's own fiscal year, whatever years the sequence had before", async (t) => {
+  const { next, define, correct } = await start(t);
+  await define("C{YYYY}-{SEQ}", { reset_rule: "yearly" });
+  await next({ document_date: "2025-06-01" });
+  await define("F{FY}-{SEQ}", { fiscal_year_start: 4 });
+  t.equal(await next({ document_date: "2026-02-01" }), "F2026-1");
+  await define("N{SEQ}", { reset_rule: "never" });
+  t.equal((await correct("F2026-1", "2026-06-01")).status, 409);
+  t.equal((await correct("F2026-1", "2025-12-01")).status, 200);
+});
+
 t.test("a report gives skipped numbers the reset's reason, also beside an imported one", async (t) => {
   const { get, next, define, restart, importing } = await start(t);
   await define("N{SEQ}");
@@ -320,8 +352,72 @@ t.test("a lower start adds no gaps behind the counter", async (t) => {
   await restart({ new_value: 4 });
   await define("N{SEQ}", { start: 0 });
   await restart({ new_value: 10 });
-  t.match((await get("/gaps/INV")).body["gaps"], [{ first_counter: 1, last_counter: 10 }]);
+  t.match((await get("/gaps/INV")).body["gaps"], [
+    { first_counter: 1, last_counter: 4 },
+    { first_counter: 5, last_counter: 10 },
+  ]);
   t.match((await get("/periods/INV/report?period=2026-11")).body, { skipped: 10 });
+});
+
+/** A number resets the counter to that value, a text such as "N9 x2" is imported, and an object changes the settings. */
+type Step = "draw" | number | `N${string}` | { readonly start?: number; readonly step?: number };
+
+const GAP_CASES: readonly (readonly [after: string, steps: readonly Step[], gaps: readonly string[]])[] = [
+  ["an import below the first number, off its steps", [{ start: 20, step: 2 }, "draw", "N9"], ["11-19 x5"]],
+  ["an import less than two steps below the first number", [{ start: 20, step: 10 }, "draw", "N5"], ["15-15 x1"]],
+  ["two resets with a new step in between", [{ step: 2 }, 6, { step: 1 }, 9], ["1-5 x3", "7-9 x3"]],
+  ["a reset between two steps, and a smaller step", [{ step: 10 }, "draw", 5, { step: 1 }, 8], ["6-8 x3"]],
+  ["an import off the steps of an undone gap", [{ start: 20, step: 10 }, 40, 15, "N23"], []],
+  [
+    "an import off the steps of a gap undone earlier",
+    [{ step: 10 }, "N1", 41, 1, { step: 1 }, "N2", { step: 7 }, "N16"],
+    ["9-9 x1"],
+  ],
+  ["one import across the counter", [{ step: 1 }, 12, { step: 10 }, "N9 x2"], ["1-8 x8"]],
+  ["two imports across the counter", [{ step: 1 }, 12, { step: 10 }, "N9", "N19"], ["1-8 x8", "10-12 x3"]],
+  ["two imports within a gap", [{ step: 1 }, 30, { step: 10 }, "N9", "N19 x2"], ["1-8 x8", "10-18 x9", "30-30 x1"]],
+  ["an import that continues its run", [{ step: 10 }, "N1", { step: 1 }, 4, { step: 10 }, "N11"], ["2-4 x3"]],
+];
+
+for (const [after, steps, expected] of GAP_CASES) {
+  t.test(`gaps and the report list the same skipped numbers after ${after}`, async (t) => {
+    const { get, next, define, restart, importing } = await start(t);
+    for (const step of steps) {
+      if (step === "draw") await next();
+      else if (typeof step === "number") await restart({ new_value: step });
+      else if (typeof step === "string") {
+        const [full_number, count = 1] = step.split(" x");
+        await importing([{ full_number, count: Number(count), document_date: "2026-11-05" }]);
+      } else await define("N{SEQ}", step);
+    }
+    for (const url of ["/gaps/INV", "/periods/INV/report?period=2026-11"]) {
+      const gaps: Record<string, number>[] = Object((await get(url)).body["gaps"]);
+      const ranges = gaps.map((gap) => `${gap["first_counter"]}-${gap["last_counter"]} x${gap["count"]}`);
+      t.same(ranges, expected, url);
+    }
+  });
+}
+
+t.test("a later reset doesn't replace the reason for an earlier gap", async (t) => {
+  const { get, define, restart } = await start(t);
+  await define("N{SEQ}");
+  await restart({ new_value: 4, reason: "first" });
+  await restart({ new_value: 10, reason: "second" });
+  t.match((await get("/gaps/INV")).body["gaps"], [
+    { first_counter: 1, last_counter: 4, reason: "first" },
+    { first_counter: 5, last_counter: 10, reason: "second" },
+  ]);
+});
+
+t.test("validate finds repeated numbers between the steps of another epoch", async (t) => {
+  const { get, post, define, restart } = await start(t);
+  await define("N{SEQ}", { step: 2 });
+  await post("/batch", { prefix: "INV", count: 7 });
+  for (const new_value of [1, 0]) {
+    await restart({ new_value, force: true });
+    await post("/batch", { prefix: "INV", count: 2 });
+  }
+  t.match((await get("/validate")).body, { valid: false, series: [{ problems: [/^N3, N5 were/] }] });
 });
 
 t.test("gaps, the report and the summary agree", async (t) => {

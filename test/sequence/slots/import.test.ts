@@ -1,5 +1,5 @@
 import t from "tap";
-import { draw, takeOver, World } from "../world.js";
+import { draw, release, takeOver, World } from "../world.js";
 
 const YEARLY = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" } as const;
 const LAST_YEAR = { documentDate: "2025-12-31" };
@@ -87,4 +87,17 @@ t.test("a document's numbers from before a new series don't vouch for the same c
   t.match(world.apply(takeOver("A", 1, { documentRef: "y", expectedVersion: 2 })), { kind: "takenOver" });
   const again = takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
   t.match(world.apply(again), { kind: "refused", code: "CONFLICT" }, "NEW-1 belongs to y");
+});
+
+t.test("after a restore, a list may repeat a released import together with the drawn numbers after it", async (t) => {
+  const world = new World();
+  world.configured("A", { template: "A-{SEQ}" });
+  world.apply(takeOver("A", 1, { count: 2 }));
+  world.number("A");
+  world.reset("A", 13, { mayBeIssued: true });
+  const list = takeOver("A", 1, { count: 3 });
+  world.apply(release({ prefix: "A", counter: 2 }));
+  t.match(world.apply(list), { kind: "takenOver", repeated: true });
+  world.apply(release({ prefix: "A", counter: 3 }));
+  t.match(world.apply(list), { code: "CONFLICT", detail: /^A-3 / }, "but not a released draw");
 });

@@ -30,6 +30,7 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
  * | m1/h/prefix | StoredAuditHead |
  * | m1/n/prefix/entry | the entry explains something about a document; empty |
  * | m1/i/prefix/period/scope/epoch/first | StoredSlotIndex: the entry whose first new number that is, or that passed over it |
+ * | m1/m/prefix/period/scope/epoch/first/entry/ordinal | a reset within the hole that begins at that counter; empty |
  * | m1/f/prefix/period/scope/epoch | StoredFills: runs that imports added between the others |
  * | m1/j/prefix/period/scope/epoch/first | StoredSlotIndex: the entry that filled slots from that one on |
  * | m1/e/prefix/period/scope/epoch/first | StoredMarks: what became of slots from that one on |
@@ -160,6 +161,21 @@ export function slotRangeUpTo(series: SeriesPlace, epoch: number, counter?: numb
 /** The epoch in the key of a slot row, a filled slot or a run. */
 export function epochOfRow(key: string): number {
   return Number(key.slice(-2 * WIDTH - 1, -WIDTH - 1));
+}
+
+/** @param hole the counter after the series' last run; 0 before its first */
+export function resetKey(series: Series, hole: number, index: number, ordinal: number): string {
+  return `${resetRange(series, hole).gte}${fixed(index)}/${fixed(ordinal)}`;
+}
+
+/** The resets within one hole, oldest first. */
+export function resetRange(series: Series, hole: number): RowRange {
+  const path = `m1/m/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(hole)}`;
+  return { gte: `${path}/`, lt: `${path}0` };
+}
+
+export function parseResetKey(key: string): { readonly index: number; readonly ordinal: number } {
+  return { index: Number(key.slice(-2 * WIDTH - 1, -WIDTH - 1)), ordinal: Number(key.slice(-WIDTH)) };
 }
 
 export function fillsKey(series: Series): string {

@@ -118,6 +118,7 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
     scopeKey: key.scopeKey,
     epoch: stored.epoch,
     keptEpochs: stored.keptEpochs,
+    forcedEpoch: stored.forcedEpoch,
     lastVersion: stored.lastVersion,
     current: stored.current,
     guard: stored.guard,

@@ -40,10 +40,13 @@ export class RepeatedNumberSearch {
     const { prefix, period, scopeKey } = series;
     const { lives: slotLives, pause } = this.#reading;
     const numbers: RepeatedNumber[] = [];
-    let looks = 0;
+    const checked = new Set<number>();
+    const found = (mayBeMore: boolean) => ({ numbers: numbers.sort((a, b) => a.counter - b.counter), mayBeMore });
     for (const { first, last, step } of await this.#drawnAgain(series)) {
       for (let counter = first; counter <= last; counter += step) {
-        if (looks++ === SLOTS_MAX) return { numbers, mayBeMore: true };
+        if (checked.has(counter)) continue;
+        if (checked.size === SLOTS_MAX) return found(true);
+        checked.add(counter);
         await pause();
         const lives = await this.#search.numbersAt(slotLives, prefix, { period, scopeKey, counter }, steadyTime);
         const held = new Set<string>();
@@ -55,10 +58,10 @@ export class RepeatedNumberSearch {
         if (again !== undefined) numbers.push({ counter, fullNumber: again.fullNumber });
       }
     }
-    return { numbers, mayBeMore: false };
+    return found(false);
   }
 
-  /** Lists the slots that several epochs drew, ascending. */
+  /** Lists the slots that several epochs may have drawn. The ranges can overlap or interleave. */
   async #drawnAgain(series: Series): Promise<readonly Run[]> {
     const runs = await allRuns(this.#state, series, this.#reading.pause, series);
     const found: Run[] = [];
@@ -67,9 +70,7 @@ export class RepeatedNumberSearch {
     for (const { first, last, step, epoch } of runs) {
       const others = [...reached].flatMap(([other, end]) => (other === epoch ? [] : [end]));
       const end = Math.min(last, Math.max(-1, ...others));
-      const from = Math.max(first, (found.at(-1)?.last ?? first - step) + 1);
-      const begin = first + Math.ceil((from - first) / step) * step;
-      if (begin <= end) found.push({ first: begin, last: end, step });
+      if (first <= end) found.push({ first, last: end, step });
       reached.set(epoch, Math.max(last, reached.get(epoch) ?? -1));
     }
     return found;

@@ -238,37 +238,79 @@ export class GapScan {
 
   /** The slots between two runs: those that imports filled, and those that are still skipped. */
   async *#between(walk: Walk, before: Segment | undefined, next: Segment): AsyncGenerator<Stretch> {
-    const { series, from, steadyTime, withSkipped, fills } = walk;
+    const { series, from, withSkipped, fills } = walk;
     const skipped: Stretch[] = [];
     if (withSkipped) for await (const stretch of this.#skipped(series, next, before, from)) skipped.push(stretch);
-    let first = Math.max(from, (before?.last ?? -1) + 1);
-    for (let place = indexFrom(fills, first); ; place++) {
-      const fill = fills[place];
+    const bounds = { first: Math.max(from, (before?.last ?? -1) + 1), last: next.first - 1 };
+    let gapFrom = bounds.first;
+    // The fill before the page's first counter may come from an import that reaches beyond it.
+    for (let index = Math.max(0, indexFrom(fills, bounds.first) - 1); ; index++) {
+      const fill = fills[index];
       if (fill === undefined || fill.first >= next.first) break;
-      if (place % RUNS_PER_SLICE === 0) await this.#pause();
-      yield* partsWithin(skipped, { first, last: fill.first - 1 });
-      // A fill from before `offStepChecks` may span the next run (slots/slots.ts). Its rest follows that run.
-      for await (const stretch of this.#inRun(series, fill, first, steadyTime)) {
-        yield* partsWithin([stretch], { first, last: next.first - 1 });
+      if (index % RUNS_PER_SLICE === 0) await this.#pause();
+      for await (const part of this.#importsOf(series, fill, skipped, bounds.first)) {
+        yield* partsWithin(skipped, { first: gapFrom, last: part.first - 1 });
+        // A fill from before `offStepChecks` may span the next run (slots/slots.ts). Its rest follows that run.
+        const own = { first: Math.max(bounds.first, part.first), last: Math.min(bounds.last, part.last, fill.last) };
+        yield* this.#inFill(walk, fill, own);
+        gapFrom = Math.max(gapFrom, part.last + 1);
       }
-      first = fill.last + 1;
     }
-    yield* partsWithin(skipped, { first, last: next.first - 1 });
+    yield* partsWithin(skipped, { ...bounds, first: gapFrom });
+  }
+
+  async *#inFill({ series, steadyTime }: Walk, fill: Segment, bounds: NumberRange): AsyncGenerator<Stretch> {
+    if (bounds.first > bounds.last) return;
+    for await (const stretch of this.#inRun(series, fill, bounds.first, steadyTime)) {
+      if (stretch.first > bounds.last) return;
+      yield* partsWithin([stretch], bounds);
+    }
+  }
+
+  /**
+   * Splits a fill into the ranges that were imported, if skipped slots lie between its steps. As in a report, those within
+   * one range are no longer gaps, and those between two ranges still are. The last range may reach into the next run.
+   */
+  async *#importsOf(
+    series: Series,
+    fill: Segment,
+    skipped: readonly Stretch[],
+    from: number,
+  ): AsyncGenerator<NumberRange> {
+    const { first, last, step } = fill;
+    const isOffStep = (slots: Stretch) =>
+      (slots.first - first) % step !== 0 || (slots.last > slots.first && slots.step % step !== 0);
+    if (step === 1 || ![...partsWithin(skipped, { first, last: last + step - 1 })].some(isOffStep)) return yield fill;
+    const { prefix, period, scopeKey, epoch } = series;
+    for (let counter = within(fill, { first, last: from })?.last ?? first; counter <= last; ) {
+      const lives = await this.#lives.of(prefix, { period, scopeKey, counter });
+      const ranges = lives.find((life) => life.epoch === epoch)?.draw.ranges;
+      const end = ranges?.find((range) => range.first <= counter && counter <= range.last)?.last ?? last;
+      yield { first: counter, last: end };
+      counter = end + step;
+    }
   }
 
   /** Yields the skipped slots between two runs, from a counter on. */
   async *#skipped(series: Series, next: Segment, before: Segment | undefined, from: number): AsyncGenerator<Stretch> {
-    const first = Math.max(from, before === undefined ? 0 : before.last + 1);
+    const hole = { first: before === undefined ? 0 : before.last + 1, last: next.first - 1 };
     // A draw comes one step after the counter. Slots in between may have been skipped, but a reset went back over them.
     const isImported = next.first <= (series.takenUntil ?? -1);
-    const last = next.first - (isImported ? 1 : next.step);
-    if (first > last) return;
-    const passed = await this.#lives.passedBy(series, { first: before === undefined ? 0 : before.last + 1, last });
+    const reached = isImported ? hole.last : next.first - next.step;
+    // But an import below the first run records the whole hole up to that run.
+    const isBelowRuns = before === undefined && series.hasFills && series.segment !== undefined;
+    const last = isBelowRuns ? hole.last : reached;
+    if (Math.max(from, hole.first) > last) return;
+    const passed = await this.#lives.passedBy(series, { ...hole, last });
     if (passed.length === 0 && (await this.#lives.isOlder(series.prefix))) {
       const skipped = skippedBefore(next, before ?? this.#start(series));
       if (skipped !== undefined) yield* skippedFrom(skipped, from);
     }
-    for (const { record, ...slots } of passed) yield* skippedFrom(slots, from, record);
+    for (const { record, ...slots } of passed) {
+      const reachesRun = record.kind === "takenOver" && (record.skipped?.last ?? 0) <= hole.last;
+      const kept = reachesRun ? slots : within(slots, { first: 0, last: reached });
+      if (kept !== undefined) yield* skippedFrom(kept, from, record);
+    }
   }
 
   /** The last run that begins at the counter or before it; the first one if there is none. */

@@ -2,6 +2,7 @@ import type { StateStore } from "../../../raft/storage/state-store.js";
 import { type NumberSlot, readNumber, slotsOfNumber } from "../../format/parse.js";
 import type { AuditRecord, CounterQuery, FoundNumber, NumberQuery } from "../../query.js";
 import { FOUND_MAX } from "../../query.js";
+import { compareMessageIds } from "../../report/records.js";
 import type { SlotState } from "../../state/slot-states.js";
 import { ANY, isOneSequence, selects, tenantOf } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
@@ -113,7 +114,7 @@ export class NumberSearch {
         if (number.fullNumber === fullNumber) found.set(number.draw.messageId, number);
       }
     }
-    return [...found.values()].sort((one, other) => compareIds(one.draw.messageId, other.draw.messageId));
+    return [...found.values()].sort((a, b) => compareMessageIds(a.draw.messageId, b.draw.messageId));
   }
 
   async numbersAt(
@@ -136,6 +137,7 @@ export class NumberSearch {
         state: isOver ? "released" : stateOf(life, steadyTime),
         date: documentDate(life),
         isCurrent: !isOver && series !== undefined && life.epoch >= series.epoch - series.keptEpochs,
+        ...(life.epoch < (series?.forcedEpoch ?? 0) && { precedesForce: true as const }),
         draw,
         changes,
       };
@@ -169,12 +171,3 @@ const STATES: { readonly [Kind in AuditRecord["kind"]]?: SlotState } = {
   released: "released",
   voided: "void",
 };
-
-function compareIds(one: string, other: string): number {
-  const [[index = 0, ordinal = 0], [otherIndex = 0, otherOrdinal = 0]] = [numbersIn(one), numbersIn(other)];
-  return index - otherIndex || ordinal - otherOrdinal;
-}
-
-function numbersIn(messageId: string): readonly number[] {
-  return messageId.split("-").map(Number);
-}

@@ -1,11 +1,13 @@
-import { StoredSlotIndex } from "../../../generated/folio/sequence/v1/sequence.js";
+import { StoredAuditLink, StoredSlotIndex } from "../../../generated/folio/sequence/v1/sequence.js";
 import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateRange, StateRow, StateStore } from "../../../raft/storage/state-store.js";
 import { type CivilDate, parseCivilDate } from "../../definition/civil-date.js";
 import type { Definition } from "../../definition/definition.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import type { NumberSlot } from "../../format/parse.js";
+import { type Rules, rulesAt } from "../../levels.js";
 import type { AuditRecord } from "../../query.js";
+import { compareMessageIds } from "../../report/records.js";
 import type { NumberRange } from "../../result.js";
 import { type ChangePlace, markOf } from "../../slots/slots.js";
 import type { Series } from "../../state/series.js";
@@ -13,11 +15,14 @@ import { scopeKeyOf } from "../../state/series-identity.js";
 import { replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
 import type { Pause } from "../audit/reader.js";
 import {
+  auditKey,
   auditRange,
   epochOfRow,
   filledSlotRange,
   filledSlotRangeUpTo,
   marksRangeUpTo,
+  parseResetKey,
+  resetRange,
   slotKey,
   slotRange,
   slotRangeUpTo,
@@ -90,24 +95,51 @@ export class SlotHistory {
   }
 
   /**
-   * Lists the skipped slots between two runs, ascending, each with the last command that skipped it. Any other counters
-   * there were jumped over after a change of settings.
+   * Lists the skipped slots of a hole between two runs, ascending, each with the command that skipped it. Any other
+   * counters there were jumped over after a change of settings.
+   * @param hole begins right after a run, or at 0
    */
-  async passedBy(series: Series, { first, last }: NumberRange): Promise<readonly PassedBy[]> {
+  async passedBy(series: Series, hole: NumberRange): Promise<readonly PassedBy[]> {
     const passed: PassedBy[] = [];
-    const indexes = (await this.#slotRows(series, { first, last })).map(
-      ({ value }) => StoredSlotIndex.decode(value).index,
-    );
-    for (const index of [...new Set(indexes)].sort((a, b) => a - b)) {
-      for (const { record, skipped } of await this.#entries.naming(index, series.prefix, "skipped", { first, last })) {
-        const { period, scopeKey, epoch } = record;
-        const isHere = period === series.period && scopeKey === series.scopeKey && epoch === series.epoch;
-        if (skipped === undefined || !isHere) continue;
-        const slots = within(skipped, { first: Math.max(first, keepOtherSteps(passed, skipped, record)), last });
-        if (slots !== undefined) replaceSlots(passed, slots, { ...slots, record }, () => false);
+    for (const { record, skipped, isOlderReset } of await this.#movesIn(series, hole)) {
+      let { first } = hole;
+      if (isOlderReset) first = Math.max(first, skipped === undefined ? 0 : keepOtherSteps(passed, skipped, record));
+      else if (record.kind === "reset") {
+        // Its record repeats what earlier resets skipped, so only the part above the old value is new.
+        const { oldValue = 0, newValue = 0 } = record;
+        undoAbove(passed, Math.min(oldValue, newValue), record);
+        first = Math.max(first, oldValue + 1);
       }
+      const slots = skipped && within(skipped, { first, last: hole.last });
+      if (slots !== undefined) replaceSlots(passed, slots, { ...slots, record }, () => false);
     }
     return passed;
+  }
+
+  /** Lists the commands that skipped slots of the hole or went back over them, oldest first. */
+  async #movesIn(series: Series, hole: NumberRange) {
+    const { prefix } = series;
+    const moves: (SlotEvent & { readonly isOlderReset?: true })[] = [];
+    const rows = await this.#slotRows(series, hole);
+    for (const index of new Set(rows.map(({ value }) => StoredSlotIndex.decode(value).index))) {
+      for (const event of await this.#entries.naming(index, prefix, "skipped", hole)) {
+        const { kind, period, scopeKey, epoch } = event.record;
+        if (period !== series.period || scopeKey !== series.scopeKey || epoch !== series.epoch) continue;
+        if (kind !== "reset") moves.push(event);
+        else if (!this.#rulesOfEntry(prefix, index).indexesEveryReset) moves.push({ ...event, isOlderReset: true });
+      }
+    }
+    const resets = { ...resetRange(series, hole.first), limit: ROWS_PER_SCAN };
+    for await (const { key } of eachRow(this.#state, resets, this.#pause)) {
+      const event = await this.#entries.at(parseResetKey(key));
+      if (event !== undefined) moves.push(event);
+    }
+    return moves.sort((a, b) => compareMessageIds(a.record.messageId, b.record.messageId));
+  }
+
+  #rulesOfEntry(prefix: string, index: number): Rules {
+    const link = this.#state.get(auditKey(prefix, index));
+    return rulesAt(link?.length ? StoredAuditLink.decode(link).level : 1);
   }
 
   async #slotRows(series: Series, { first, last }: NumberRange): Promise<readonly StateRow[]> {
@@ -237,21 +269,26 @@ export class SlotHistory {
 }
 
 /**
- * A reset's record repeats what earlier resets skipped since the last draw, by the step and start of its own time. If those
- * have changed, the earlier slots stay as they were, as in a report, up to where the reset goes back over them.
+ * Before `indexesEveryReset`, a reset's slot row could replace an earlier one. Its record repeats what the earlier resets
+ * skipped, but with the step and start of its own time. If those have changed, the earlier slots that are still known stay.
  * @returns the first counter that the command adds
  */
 function keepOtherSteps(passed: PassedBy[], { first, step }: SlotRange, record: AuditRecord): number {
-  const { kind, oldValue = 0, newValue = 0 } = record;
+  const { oldValue = 0, newValue = 0 } = record;
   const before = passed.at(-1);
-  if (kind !== "reset" || before === undefined) return 0;
+  if (before === undefined) return 0;
   const isRepeated = (other: SlotRange) => other.step === step && (other.first - first) % step === 0;
   if (passed.every(isRepeated)) return Math.min(oldValue + 1, passed[0]?.first ?? 0);
   const end = Math.min(oldValue, newValue, before.record.newValue ?? before.last);
-  const [cut] = replaceSlots(passed, { first: end + 1, last: Number.MAX_SAFE_INTEGER }, undefined, () => false);
-  const rest = passed.at(-1);
-  if (cut !== undefined && rest?.record === cut.record) passed[passed.length - 1] = { ...rest, record };
+  undoAbove(passed, end, record);
   return end + 1;
+}
+
+/** Removes the slots that a reset goes back over. What is left of a range gets the reset's reason. */
+function undoAbove(passed: PassedBy[], counter: number, reset: AuditRecord): void {
+  const [cut] = replaceSlots(passed, { first: counter + 1, last: Number.MAX_SAFE_INTEGER }, undefined, () => false);
+  const rest = passed.at(-1);
+  if (cut !== undefined && rest?.record === cut.record) passed[passed.length - 1] = { ...rest, record: reset };
 }
 
 /** The document's date: the one that the number was drawn for, unless it was corrected. */

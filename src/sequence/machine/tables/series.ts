@@ -1,9 +1,25 @@
+import {
+  StoredCorrectedDate,
+  StoredFills,
+  StoredSkippedDays,
+  StoredSlotIndex,
+} from "../../../generated/folio/sequence/v1/sequence.js";
 import type { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
-import { Table } from "../../../raft/state-machine/table.js";
+import { storedUnderKey, Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Sequence } from "../../state/ledger.js";
-import type { Series } from "../../state/series.js";
-import { type SeriesPlace, seriesKey } from "../codec/row-keys.js";
+import type { Segment, Series } from "../../state/series.js";
+import type { CorrectedDate, SkippedDay, SlotDates } from "../../state/slot-mark.js";
+import type { Fills } from "../../state/state.js";
+import {
+  correctedDateKey,
+  filledSlotKey,
+  fillsKey,
+  type SeriesPlace,
+  seriesKey,
+  skippedDaysKey,
+  slotKey,
+} from "../codec/row-keys.js";
 import { decodeSeries, encodeSeries } from "../codec/rows.js";
 
 /**
@@ -84,4 +100,104 @@ export class SeriesTable {
 /** Neither prefix nor period holds a slash, so the last part may. */
 function pathOf({ prefix, period, scopeKey }: SeriesPlace): string {
   return `${prefix}/${period}/${scopeKey}`;
+}
+
+const SERIES_KEPT = 50;
+
+/** Stores the days that slots count for. Skipped days become rows in `flush`: an import changes the same row thousands of times. */
+export class DateTable implements SlotDates {
+  #touched: (number | undefined)[] = [];
+  readonly #state: Pick<StateStore, "get" | "put">;
+  readonly #skipped: Table<SkippedDay[]>;
+
+  constructor(state: Pick<StateStore, "get" | "put">) {
+    this.#state = state;
+    this.#skipped = storedUnderKey<SkippedDay[]>(
+      state,
+      SERIES_KEPT,
+      (bytes) => StoredSkippedDays.decode(bytes).ranges.map((range) => ({ ...range, step: 1 })),
+      (ranges) => StoredSkippedDays.encode({ ranges }).finish(),
+    );
+  }
+
+  touch(day: number | undefined): void {
+    this.#touched.push(day);
+  }
+
+  /** Returns the days whose slots the current command changed, and forgets them. */
+  takeTouched(): readonly (number | undefined)[] {
+    const touched = this.#touched;
+    this.#touched = [];
+    return touched;
+  }
+
+  corrected(series: Series, counter: number): CorrectedDate | undefined {
+    const bytes = this.#state.get(correctedDateKey(series, counter));
+    if (bytes === undefined) return undefined;
+    const { day, index, ordinal } = StoredCorrectedDate.decode(bytes);
+    return { day, life: { index, ordinal } };
+  }
+
+  putCorrected(series: Series, counter: number, { day, life }: CorrectedDate): void {
+    this.#state.put(correctedDateKey(series, counter), StoredCorrectedDate.encode({ day, ...life }).finish());
+  }
+
+  skipped(series: Series): SkippedDay[] {
+    return this.#skipped.get(skippedDaysKey(series)) ?? [];
+  }
+
+  putSkipped(series: Series, ranges: SkippedDay[]): void {
+    this.#skipped.put(skippedDaysKey(series), ranges);
+  }
+
+  flush(): void {
+    this.#skipped.flush();
+  }
+
+  clear(): void {
+    this.#skipped.clear();
+    this.#touched = [];
+  }
+}
+
+/** Fills stay decoded in memory and become rows in `flush`: an import changes the same row thousands of times. */
+export class FillTable implements Fills {
+  readonly #state: Pick<StateStore, "get" | "put">;
+  readonly #runs: Table<Segment[]>;
+  readonly #writer: WireWriter;
+
+  constructor(state: Pick<StateStore, "get" | "put">, writer: WireWriter) {
+    this.#writer = writer;
+    this.#state = state;
+    this.#runs = storedUnderKey<Segment[]>(
+      state,
+      SERIES_KEPT,
+      (bytes) => StoredFills.decode(bytes).runs,
+      (runs) => StoredFills.encode({ runs }, this.#writer).finish(),
+    );
+  }
+
+  of(series: Series): Segment[] {
+    return (series.hasFills ? this.#runs.get(fillsKey(series)) : undefined) ?? [];
+  }
+
+  put(series: Series, runs: Segment[]): void {
+    this.#runs.put(fillsKey(series), runs);
+  }
+
+  index(series: Series, first: number, index: number): void {
+    this.#state.put(filledSlotKey(series, first), StoredSlotIndex.encode({ index }, this.#writer).finish());
+  }
+
+  isSlotIndexed(series: Series, first: number): boolean {
+    return this.#state.get(slotKey(series, first)) !== undefined;
+  }
+
+  flush(): void {
+    this.#runs.flush();
+  }
+
+  clear(): void {
+    this.#runs.clear();
+  }
 }

@@ -1,8 +1,6 @@
 import {
   StoredBackup,
   StoredClock,
-  StoredCorrectedDate,
-  StoredFills,
   StoredFormat,
   StoredFormatChanges,
   StoredFormerSequence,
@@ -11,7 +9,6 @@ import {
   StoredRestore,
   Segment as StoredSegment,
   StoredSettings,
-  StoredSkippedDays,
   StoredSlotIndex,
 } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
@@ -36,22 +33,19 @@ import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import { newSeries, type Segment, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
-import type { CorrectedDate, SkippedDay, SlotDates } from "../../state/slot-mark.js";
-import type { DefinitionListener, Fills, LastBackup, Restore, SequenceState } from "../../state/state.js";
+import type { ChangePlace } from "../../state/slot-mark.js";
+import type { DefinitionListener, LastBackup, Restore, SequenceState } from "../../state/state.js";
 import { tenantOf } from "../../tenants.js";
 import {
   auditKey,
   BACKUP_KEY,
   CLOCK_KEY,
   closingsKey,
-  correctedDateKey,
   definitionKey,
   documentKey,
   endedEpochKey,
   explanationKey,
   FORMAT_CHANGES_KEY,
-  filledSlotKey,
-  fillsKey,
   formerKey,
   KEY_RING_KEY,
   KEY_USAGE_KEY,
@@ -63,9 +57,9 @@ import {
   RESTORE_KEY,
   recentFormatKey,
   reservationKey,
+  resetKey,
   SETTINGS_KEY,
   segmentKey,
-  skippedDaysKey,
   slotKey,
   versionKey,
 } from "../codec/row-keys.js";
@@ -90,7 +84,7 @@ import {
   encodeReservation,
   encodeSeries,
 } from "../codec/rows.js";
-import { SeriesTable } from "./series.js";
+import { DateTable, FillTable, SeriesTable } from "./series.js";
 import { SharedZones } from "./zone-cache.js";
 
 const VERSIONS_KEPT = 1000;
@@ -455,6 +449,10 @@ export class SequenceTables implements SequenceState {
     this.#state.put(slotKey(series, first), StoredSlotIndex.encode({ index }, this.#writer).finish());
   }
 
+  indexReset(series: Series, { index, ordinal }: ChangePlace): void {
+    this.#state.put(resetKey(series, (series.segment?.last ?? -1) + 1, index, ordinal), new Uint8Array(0));
+  }
+
   #loadSequence(prefix: string): Sequence | undefined {
     const definitionBytes = this.#state.get(definitionKey(prefix));
     const ledgerBytes = this.#state.get(ledgerKey(prefix));
@@ -467,64 +465,6 @@ export class SequenceTables implements SequenceState {
     const closings = decodeClosings(this.#state.get(closingsKey(prefix)));
     const ledger = decodeLedger(prefix, ledgerBytes);
     return { definition, template: templateOf(definition), ledger, closings, series: undefined };
-  }
-}
-
-const SERIES_KEPT = 50;
-
-/** Stores the days that slots count for. Skipped days become rows in `flush`: an import changes the same row thousands of times. */
-class DateTable implements SlotDates {
-  #touched: (number | undefined)[] = [];
-  readonly #state: Pick<StateStore, "get" | "put">;
-  readonly #skipped: Table<SkippedDay[]>;
-
-  constructor(state: Pick<StateStore, "get" | "put">) {
-    this.#state = state;
-    this.#skipped = storedUnderKey<SkippedDay[]>(
-      state,
-      SERIES_KEPT,
-      (bytes) => StoredSkippedDays.decode(bytes).ranges.map((range) => ({ ...range, step: 1 })),
-      (ranges) => StoredSkippedDays.encode({ ranges }).finish(),
-    );
-  }
-
-  touch(day: number | undefined): void {
-    this.#touched.push(day);
-  }
-
-  /** Returns the days whose slots the current command changed, and forgets them. */
-  takeTouched(): readonly (number | undefined)[] {
-    const touched = this.#touched;
-    this.#touched = [];
-    return touched;
-  }
-
-  corrected(series: Series, counter: number): CorrectedDate | undefined {
-    const bytes = this.#state.get(correctedDateKey(series, counter));
-    if (bytes === undefined) return undefined;
-    const { day, index, ordinal } = StoredCorrectedDate.decode(bytes);
-    return { day, life: { index, ordinal } };
-  }
-
-  putCorrected(series: Series, counter: number, { day, life }: CorrectedDate): void {
-    this.#state.put(correctedDateKey(series, counter), StoredCorrectedDate.encode({ day, ...life }).finish());
-  }
-
-  skipped(series: Series): SkippedDay[] {
-    return this.#skipped.get(skippedDaysKey(series)) ?? [];
-  }
-
-  putSkipped(series: Series, ranges: SkippedDay[]): void {
-    this.#skipped.put(skippedDaysKey(series), ranges);
-  }
-
-  flush(): void {
-    this.#skipped.flush();
-  }
-
-  clear(): void {
-    this.#skipped.clear();
-    this.#touched = [];
   }
 }
 
@@ -554,46 +494,4 @@ function decodeLane(id: string, bytes: Uint8Array): Lane {
   const { newest } = StoredMemo.decode(bytes);
   invariant(newest !== undefined, "a stored idempotency lane must have at least one entry");
   return { id, newest, record: decodeIdempotencyRecord(bytes) };
-}
-
-/** Fills stay decoded in memory and become rows in `flush`: an import changes the same row thousands of times. */
-class FillTable implements Fills {
-  readonly #state: Pick<StateStore, "get" | "put">;
-  readonly #runs: Table<Segment[]>;
-  readonly #writer: WireWriter;
-
-  constructor(state: Pick<StateStore, "get" | "put">, writer: WireWriter) {
-    this.#writer = writer;
-    this.#state = state;
-    this.#runs = storedUnderKey<Segment[]>(
-      state,
-      SERIES_KEPT,
-      (bytes) => StoredFills.decode(bytes).runs,
-      (runs) => StoredFills.encode({ runs }, this.#writer).finish(),
-    );
-  }
-
-  of(series: Series): Segment[] {
-    return (series.hasFills ? this.#runs.get(fillsKey(series)) : undefined) ?? [];
-  }
-
-  put(series: Series, runs: Segment[]): void {
-    this.#runs.put(fillsKey(series), runs);
-  }
-
-  index(series: Series, first: number, index: number): void {
-    this.#state.put(filledSlotKey(series, first), StoredSlotIndex.encode({ index }, this.#writer).finish());
-  }
-
-  isSlotIndexed(series: Series, first: number): boolean {
-    return this.#state.get(slotKey(series, first)) !== undefined;
-  }
-
-  flush(): void {
-    this.#runs.flush();
-  }
-
-  clear(): void {
-    this.#runs.clear();
-  }
 }

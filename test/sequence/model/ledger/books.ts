@@ -81,13 +81,13 @@ export interface Series {
   hasKnownGaps: boolean;
   /** A level below 8 has moved the counter, and may have recorded its gaps wrongly. */
   hasOldGaps: boolean;
-  /** The first counter that each reset skipped. */
+  /** The first counter that each reset below level 9 skipped. */
   readonly firstSkipped: Set<number>;
-  /** A reset has gone back over skipped counters without listing any itself. */
+  /** A reset below level 9 has gone back over skipped counters without listing any itself. */
   hasUnlistedUndo: boolean;
   /**
-   * `gaps` and the reports can disagree: a reset has listed the counters behind it again with another step or start, or an
-   * import has followed an unlisted undo.
+   * `gaps` and the reports can disagree, because levels below 9 didn't index every reset: one has listed the counters behind
+   * it again with another step or start, or an import has followed an unlisted undo.
    */
   wasRelisted: boolean;
   current: number | undefined;
@@ -103,6 +103,8 @@ export interface Series {
   readonly memory: CounterMemory;
   /** A forced reset has followed, so its numbers can't be changed, and their documents and keys draw again. */
   isForgotten: boolean;
+  /** A new series was started with `force` since, so a bare counter prefers that one. */
+  precedesForce: boolean;
   /** The level at which a restore skipped a safety distance; 0 if none did. */
   restoredAt: number;
   /** Numbers from this counter on were drawn after the last restore, so no older list can have them. */
@@ -423,6 +425,7 @@ export function startSeries(sequence: Sequence, { period, scopeKey }: Pick<Serie
     floor: undefined,
     memory: previous?.memory ?? { lastDate: "", recentDates: undefined, lastVersion: 0 },
     isForgotten: false,
+    precedesForce: false,
     restoredAt: 0,
     firstAfterRestore: Number.POSITIVE_INFINITY,
     hasOldImports: false,

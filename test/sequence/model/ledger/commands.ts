@@ -146,7 +146,10 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   if (!books.wasAccepted(call, must, may)) return;
   insist(result.kind === "reset" && result.period === target.period, "another period was reset");
   let series = useSeries(target);
-  for (const epoch of sequence.epochs) epoch.isForgotten ||= repeats && epoch.memory === series.memory;
+  for (const epoch of sequence.epochs.filter(({ memory }) => memory === series.memory)) {
+    epoch.isForgotten ||= repeats;
+    epoch.precedesForce ||= isNewSeries && force;
+  }
   for (const form of sequence.forms.slice(0, -1)) form.isSuperseded ||= isNewSeries;
   sequence.wasForced ||= repeats;
   if (repeats) books.lostTexts.clear();
@@ -201,14 +204,15 @@ function moveCounter(
   for (const counter of series.skipped) {
     if (counter <= newValue) continue;
     series.skipped.delete(counter);
-    series.hasUnlistedUndo ||= skipped.length === 0;
+    series.hasUnlistedUndo ||= skipped.length === 0 && call.level < 9;
     const date = gapDate(series, counter);
     if (date !== undefined && series.hasKnownGaps) sequence.changes.push({ date, call });
   }
   const [first] = skipped;
-  if (first !== undefined) {
+  if (first !== undefined && call.level < 9) {
     const { firstSkipped, hasKnownGaps } = series;
-    series.wasRelisted ||= first <= oldValue && (firstSkipped.has(first) ? !hasKnownGaps : firstSkipped.size === 0);
+    const isBelowOthers = [...firstSkipped].every((other) => other > Math.min(oldValue, newValue));
+    series.wasRelisted ||= first <= oldValue && (firstSkipped.has(first) ? !hasKnownGaps : isBelowOthers);
     series.hasKnownGaps &&= !series.wasRelisted;
     firstSkipped.add(first);
   }

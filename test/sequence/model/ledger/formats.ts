@@ -165,7 +165,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   },
   turkey: {
     order: "without gaps",
-    allowsText: (text, date) => new RegExp(`^[A-Z\\d]{3}${date.slice(0, 4)}\\d{9}$`).test(text),
+    allowsText: (text, date) => new RegExp(`^[A-Z\\d]{3}(?=20)${date.slice(0, 4)}\\d{9}$`).test(text),
   },
   peru: { order: "without gaps", allowsText: matching(/^[FB][A-Z\d]{3}-(?!0)\d{1,8}$/), allowsSettings: neverRestarts },
   argentina: { order: "without gaps", allowsText: matching(/^\d{4,5}-\d{8}$/), allowsSettings: neverRestarts },

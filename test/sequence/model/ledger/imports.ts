@@ -56,6 +56,10 @@ export function planImport(books: Books, command: TakeOver) {
   };
   const may: Reasons = {
     ...order.may,
+    "CONFLICT: below level 9, a released import counts as drawn if drawn numbers follow it":
+      books.level < 9 &&
+      known.some(({ counter }) => !series?.imported.has(counter)) &&
+      known.some((holding) => ["released", "reserved"].includes(books.stateOf(holding))),
     "CONFLICT: the void number may have been another document's":
       command.documentRef !== "" && known.length === 1 && known[0]?.state === "void",
   };

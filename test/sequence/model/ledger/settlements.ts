@@ -17,7 +17,7 @@ import {
   same,
   type Ticket,
 } from "./books.js";
-import { daysBetween, daysOfPeriod, includes, isDate } from "./calendar.js";
+import { daysBetween, daysOfPeriod, fiscalStart, includes, isDate } from "./calendar.js";
 import { Key } from "./draws.js";
 import { admit, dateReasons, forgetDate, issueNext, rememberDate, scopeText, textsOf } from "./numbers.js";
 
@@ -145,7 +145,9 @@ function livesNamed(books: Books, { command, rest }: Naming): readonly Holding[]
   }
   const valid = lives.filter(({ series }) => isValid(series));
   const meant = valid.find((one) => one.drawId === messageId && isNewest(one));
-  return valid.filter(({ series }) => series === (meant?.series ?? series));
+  if (meant !== undefined) return valid.filter(({ series }) => series === meant.series);
+  const sinceForce = valid.filter(({ series }) => !series.precedesForce);
+  return sinceForce.length > 0 ? sinceForce : valid;
 }
 
 function findNamed(books: Books, call: Naming) {
@@ -185,6 +187,8 @@ export function planCorrection(books: Books, call: Pick<Call<CorrectDate>, "comm
   const sequence = books.sequenceOrNew(prefix);
   const { closedDays } = sequence;
   const { holding, ...named } = findNamed(books, call);
+  const pastYears = sequence.forms.slice(0, -1).filter(({ settings }) => settings.resetRule === "yearly");
+  const mayMixUpYears = call.level < 9 && new Set(pastYears.map(({ settings }) => fiscalStart(settings))).size > 1;
   const must: Reasons = {
     ...named.must,
     "VALIDATION_ERROR: its date doesn't exist": !isDate(date),
@@ -196,13 +200,12 @@ export function planCorrection(books: Books, call: Pick<Call<CorrectDate>, "comm
         ...dateReasons(books, command, { sequence, date }, date),
         "CONFLICT: the old or the new day is closed": closedDays.has(holding.date) || closedDays.has(date),
         "VALIDATION_ERROR: its date is too far back": call.level >= NEW_SERIES_LEVEL && isFarBack(books, holding, date),
-        "CONFLICT: the date is in another period": !includes(
-          daysOfPeriod(holding.series.period, holding.settings),
-          date,
-        ),
+        "CONFLICT: the date is in another period":
+          !mayMixUpYears && !includes(daysOfPeriod(holding.series.period, holding.settings), date),
       }),
   };
-  return { holding, must, may: named.may };
+  const may: Reasons = { ...named.may, "CONFLICT: an older level may check another fiscal year": mayMixUpYears };
+  return { holding, must, may };
 }
 
 export function judgeCorrection(books: Books, call: Call<CorrectDate>): void {

@@ -722,6 +722,8 @@ export interface StoredSeries {
   keptEpochs: number;
   lastVersion: number;
   recentDays: DayCount[];
+  /** Level 9: the last epoch that a new series began with `force`. */
+  forcedEpoch: number;
   /** Level 9: counters from this one on were skipped by the latest restore, or drawn after it. */
   firstAfterRestore?: number | undefined;
 }
@@ -7158,6 +7160,7 @@ function createBaseStoredSeries(): StoredSeries {
     keptEpochs: 0,
     lastVersion: 0,
     recentDays: [],
+    forcedEpoch: 0,
     firstAfterRestore: undefined,
   };
 }
@@ -7226,6 +7229,9 @@ export const StoredSeries: MessageFns<StoredSeries> = {
     }
     for (const v of message.recentDays) {
       DayCount.encode(v!, writer.uint32(898).fork()).join();
+    }
+    if (message.forcedEpoch !== 0) {
+      writer.uint32(904).uint64(message.forcedEpoch);
     }
     if (message.firstAfterRestore !== undefined) {
       writer.uint32(960).uint64(message.firstAfterRestore);
@@ -7412,6 +7418,14 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.recentDays.push(DayCount.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 113: {
+            if (tag !== 904) {
+              break;
+            }
+
+            message.forcedEpoch = longToNumber(reader.uint64());
             continue;
           }
           case 120: {
