@@ -37,11 +37,33 @@ const ASSUME_DATE = [
   build.draw("A", { documentDate: "2020-12-29" }),
 ].map(propose);
 
+/** A tenant's first draw, a new series, and a restore that didn't know the second tenant. */
+const RESTORE_TENANTS = [
+  build.configure("A", { template: "{PREFIX}-{SEQ}", resetRule: "never", perTenant: true }),
+  build.draw("acme:A", { documentRef: "x" }),
+  build.configure("acme:A", { template: "{PREFIX}/{SEQ}" }),
+  build.reset("acme:A", 0),
+  build.draw("acme:A", { documentRef: "y" }),
+  build.draw("acme:A", { documentRef: "x" }),
+  {
+    kind: "noteRestore",
+    provenance: build.NOBODY,
+    predecessors: ["old"],
+    distance: 5,
+    extras: [],
+    reason: "",
+  } as const,
+  build.draw("globex:A"),
+  { kind: "endSkipping", provenance: build.NOBODY, reason: "" } as const,
+  build.draw("initech:A"),
+].map(propose);
+
 // biome-ignore format: one story a line
 export const NUMBERING_STORIES: readonly Story[] = [
   [[3, ASSUME_DATE], [4, DRAWS]],
   [[6, TEAR_POOL], [7, DRAWS]],
   [[6, [...TEAR_POOL, ...DRAWS]], [8, DRAWS]],
+  [[9, RESTORE_TENANTS]],
 ];
 
 const DAY_MS = 86_400_000;
@@ -264,7 +286,7 @@ export class NumberingCalls {
     if (issued === undefined) return undefined;
     const { provenance, idempotencyKey, documentDate } = this.#request();
     const { command: _, ...number } = issued;
-    const epoch = random.pick([undefined, undefined, 0, 1]);
+    const epoch = random.chance(0.5) ? random.pick([0, 1]) : undefined;
     const named = { ...number, provenance, epoch, messageId: random.pick(["", number.messageId]) };
     const counter = Math.max(0, named.counter + this.#rarely(0, 1, -1, 30));
     return random.weighted<{ weight: number; command: Command }>([
