@@ -1,6 +1,6 @@
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import { foundersOf } from "../../src/cli/launcher/control.js";
+import { initialMemberIds } from "../../src/cli/launcher/control.js";
 import { Callers } from "./callers.js";
 import type { Call, Violation } from "./history.js";
 import { type Leadership, LeaderWatch } from "./leaders.js";
@@ -60,7 +60,7 @@ export function aim({ kind, roles }: PlannedFault, nodes: readonly number[], lea
 /** Runs the schedule against a started system while callers use it. */
 export async function runSchedule(system: System, options: RunOptions): Promise<Run> {
   const { schedule, pace, progress } = options;
-  const nodes = foundersOf(options.nodes);
+  const nodes = initialMemberIds(options.nodes);
   const origin = performance.now() + WARM_UP_MS;
   const now = () => performance.now() - origin;
   const sleepUntil = (timeMs: number) => sleep(Math.max(0, timeMs - now()));

@@ -21,15 +21,15 @@ import { buildProgram, runProgram } from "./program.js";
 import { configCommand } from "./sequences/config.js";
 import { endSkippingCommand, resetCommand } from "./sequences/reset.js";
 
-/** Runs `folio` with these parameters. @returns the exit code */
-export async function runFolio(version: string, parameters: readonly string[]): Promise<number> {
-  return runProgram(await folioProgram(version, parameters), parameters);
+/** Runs `folio` with these arguments. @returns the exit code */
+export async function runFolio(version: string, args: readonly string[]): Promise<number> {
+  return runProgram(await folioProgram(version, args), args);
 }
 
 /**
  * Builds the program with all commands. Those that run nodes or read files are loaded only if the arguments name them.
  */
-export async function folioProgram(version: string, parameters: readonly string[]): Promise<Command> {
+export async function folioProgram(version: string, args: readonly string[]): Promise<Command> {
   return buildProgram(version, [
     nextCommand(),
     batchCommand(),
@@ -62,6 +62,6 @@ export async function folioProgram(version: string, parameters: readonly string[
     endSkippingCommand(),
     demoCommand(),
     completionCommand(),
-    ...(await loadLazyCommands(parameters, version)),
+    ...(await loadLazyCommands(args, version)),
   ]);
 }

@@ -20,7 +20,7 @@ const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: "doctor",
-    description: "check a cluster or a node's folder, and say what to do",
+    description: "diagnose problems with a cluster or a node's data folder",
     load: async () => (await import("./doctor/doctor.js")).doctorCommand(),
   },
   {
@@ -40,7 +40,7 @@ const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: "import",
-    description: "import the numbers of an old system",
+    description: "import numbers from a previous system",
     load: async () => (await import("./import/import.js")).importCommand(),
   },
   {
@@ -55,17 +55,17 @@ const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: "restore",
-    description: "create a new cluster with one node from an archive or a backup",
+    description: "create a new single-node cluster from an archive or a backup",
     load: async () => (await import("./backup/restore.js")).restoreCommand(),
   },
   {
     name: "start-afresh",
-    description: "give up the numbers in an archive, so that a new cluster may count from 1",
+    description: "abandon the clusters in an archive, so that a new cluster can start counting from 1",
     load: async () => (await import("./backup/restore.js")).startAfreshCommand(),
   },
   {
     name: "recover",
-    description: "continue with one surviving node after losing the majority for good",
+    description: "rebuild the cluster from one surviving node after permanently losing the majority",
     load: async () => (await import("./backup/recover.js")).recoverCommand(),
   },
   {
@@ -76,11 +76,11 @@ const lazyCommands: readonly LazyCommand[] = [
 ];
 
 /** Loads the named commands; the rest are stubs for `--help`. Shell completion loads them all. */
-export function loadLazyCommands(parameters: readonly string[], version: string): Promise<readonly Command[]> {
-  const loadsAll = parameters[0] === "completion";
+export function loadLazyCommands(args: readonly string[], version: string): Promise<readonly Command[]> {
+  const loadsAll = args[0] === "completion";
   return Promise.all(
     lazyCommands.map(({ name, description, load }) =>
-      loadsAll || parameters.includes(name) ? load(version) : new Command(name).description(description),
+      loadsAll || args.includes(name) ? load(version) : new Command(name).description(description),
     ),
   );
 }

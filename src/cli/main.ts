@@ -12,15 +12,15 @@ const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly 
 exitOnClosedOutput();
 if (process.env[WORKER_MARKER] === undefined) ignoreHangup();
 else ignoreStopSignals();
-const parameters = process.argv.slice(2);
-if (parameters.length === 1 && parameters[0] === "--version") {
+const args = process.argv.slice(2);
+if (args.length === 1 && args[0] === "--version") {
   // Print the version without loading any command.
   process.stdout.write(`${version}\n`);
 } else {
   if (process.env["FOLIO_CONTAINER"] === "true")
     (await import("./serve/container-env.js")).adaptToContainer(process.env);
   const { runFolio } = await import("./commands.js");
-  const code = await runFolio(version, parameters);
+  const code = await runFolio(version, args);
   // A successful command may have set its own exit code.
   if (code !== exitCode.ok) process.exitCode = code;
 }

@@ -12,7 +12,7 @@ export function buildProgram(version: string, subcommands: readonly Command[]): 
     .description("sequential document numbers from a replicated cluster")
     .version(version)
     .showHelpAfterError("(run folio --help for more)")
-    .addHelpText("after", `\nWithout a global install, type ${PROGRAM_NAME} wherever help and messages say folio.`)
+    .addHelpText("after", `\nWithout a global install, type ${PROGRAM_NAME} instead of folio.`)
     .addHelpText("after", exitCodeHelp);
   for (const subcommand of subcommands) program.addCommand(subcommand);
   overrideExits(program);
@@ -27,9 +27,9 @@ function overrideExits(command: Command): void {
 }
 
 /** Runs the command line, and prints any error to stderr as one sentence. @returns the exit code */
-export async function runProgram(program: Command, parameters: readonly string[]): Promise<number> {
+export async function runProgram(program: Command, args: readonly string[]): Promise<number> {
   try {
-    await program.parseAsync(parameters, { from: "user" });
+    await program.parseAsync(args, { from: "user" });
     return exitCode.ok;
   } catch (error) {
     // Commander has already printed its message. --help and --version also end up here.

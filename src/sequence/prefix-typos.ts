@@ -27,8 +27,9 @@ export function typosAmong(suspects: readonly PrefixInUse[], inUse: readonly Pre
   });
 }
 
+/** Deleting the sequence is never advised: the next draw with the same typo would create it again and repeat its numbers. */
 export function typoRemedy({ prefix }: Typo): string {
-  return `delete it with folio config delete ${prefix} --force --reason typo, or keep it with folio config set ${prefix} --active`;
+  return `fix the client and deactivate the sequence with folio config set ${prefix} --no-active, or keep it with folio config set ${prefix} --active`;
 }
 
 function withSpelling({ prefix, explicit, createdAt }: PrefixInUse) {

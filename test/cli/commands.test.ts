@@ -251,6 +251,6 @@ t.test("members shows role, term, indices and how far each is behind", async (t)
   });
   backend.view = { ...backend.view, ready: false, reason: "no leader is known", leaderId: undefined, healthy: false };
   const lost = await folio("members -o table", { FOLIO_SERVER: url });
-  t.match(lost.stdout, /not healthy, leader none known/);
+  t.match(lost.stdout, /not healthy, leader unknown/);
   t.match(lost.stdout, /node 2 is not ready: no leader is known/);
 });

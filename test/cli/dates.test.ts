@@ -24,13 +24,13 @@ t.test("dates are parsed in all common notations", (t) => {
 });
 
 t.test("an ambiguous date is rejected with both readings, and an invalid one with the expected format", (t) => {
-  t.throws(() => day("03/04/2026"), /may be 2026-04-03 or 2026-03-04/);
-  t.throws(() => day("3-4-2026"), /may be 2026-04-03 or 2026-03-04/);
+  t.throws(() => day("03/04/2026"), /ambiguous: use 2026-04-03 or 2026-03-04/);
+  t.throws(() => day("3-4-2026"), /ambiguous: use 2026-04-03 or 2026-03-04/);
   for (const text of ["31.02.2026", "2026-02-29", "2026-13-01", "32/13/2026"]) {
-    t.throws(() => day(text), /There is no such day/, text);
+    t.throws(() => day(text), /That date does not exist/, text);
   }
   for (const text of ["", "18.12.26", "soon", "2026-12", "18 Foo 2026", "2026-12/18", "1"]) {
-    t.throws(() => day(text), /^Write a day as 2026-12-18/, text);
+    t.throws(() => day(text), /^Expected a date such as 2026-12-18/, text);
   }
   t.end();
 });
@@ -56,7 +56,7 @@ t.test("a date range includes its last day; timestamps are used as given", (t) =
     t.equal(until(time), from(time), "a moment has no length");
   }
   t.equal(until("2026-12-18T14:30:00.5+01:00"), "2026-12-18T14:30:00.5+01:00");
-  t.throws(() => from("18.12.2026 24:30"), /Write a time/);
+  t.throws(() => from("18.12.2026 24:30"), /Expected a time/);
   t.end();
 });
 
@@ -67,7 +67,7 @@ t.test("a period is a year, a month or a day", (t) => {
   t.equal(period("18.12.2026"), "2026-12-18");
   t.equal(period("November 2026"), "2026-11");
   t.throws(() => period("november"), /Add the year, as in \d{4}-11/);
-  for (const text of ["13/2026", "autumn"]) t.throws(() => period(text), /Write a period/);
+  for (const text of ["13/2026", "autumn"]) t.throws(() => period(text), /Expected a period/);
   t.end();
 });
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { foundersOf } from "../../../src/cli/launcher/control.js";
+import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import { LaunchError } from "../../../src/cli/launcher/errors.js";
 import { host } from "../../../src/cli/launcher/launcher.js";
 import type { NodePorts } from "../../../src/cli/launcher/ports.js";
@@ -92,7 +92,7 @@ async function waitUntilReady(origin: string, container: string): Promise<void> 
 
 /** Folio as the containers of docker-compose.yml. */
 export async function composeFolio(folder: string, nodeCount: number, image: string | undefined): Promise<System> {
-  const nodes = foundersOf(nodeCount);
+  const nodes = initialMemberIds(nodeCount);
   const ports = await freePorts(nodeCount, host);
   const project = new Project(folder, nodes, ports, image);
   const addresses = {

@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { foundersOf } from "../../../src/cli/launcher/control.js";
+import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import { host } from "../../../src/cli/launcher/launcher.js";
 import { runProgram } from "../../child.js";
 import { callEtcd, type EtcdMember, etcdStatus, spawnEtcd } from "../../systems/etcd.js";
@@ -92,7 +92,7 @@ export async function localEtcd(
   nodeCount: number,
   { name, timeouts, whose }: (typeof ETCD_VARIANTS)[number],
 ): Promise<System> {
-  const nodes = foundersOf(nodeCount);
+  const nodes = initialMemberIds(nodeCount);
   const network = new Network();
   const processes = new EtcdProcesses(folder, [
     ...["--heartbeat-interval", String(timeouts.heartbeatMs), "--election-timeout", String(timeouts.electionMs)],

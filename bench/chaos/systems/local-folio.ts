@@ -1,7 +1,7 @@
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { foundersOf } from "../../../src/cli/launcher/control.js";
+import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import { host, LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { describeExit, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { Network } from "../network.js";
@@ -23,7 +23,7 @@ export async function localFolio(
   nodeCount: number,
   env: (node: number) => NodeJS.ProcessEnv = () => ({}),
 ): Promise<System & { readonly cluster: LocalCluster }> {
-  const nodes = foundersOf(nodeCount);
+  const nodes = initialMemberIds(nodeCount);
   const ports = await freePorts(nodeCount, host);
   const network = new Network();
   const proxies = new Map<number, NodeControl["proxies"]>();

@@ -57,13 +57,13 @@ const RECORDS: Listing = {
 };
 
 /** Records about the cluster have no numbers. */
-const OF_CLUSTER: Listing = {
+const CLUSTER_RECORDS: Listing = {
   ...RECORDS,
   columns: [
     WHEN,
     ["KIND", "kind"],
     ["ACTION", "action"],
-    ["OF", "name", (name, record) => name ?? nodeOf(record)],
+    ["SUBJECT", "name", (name, record) => name ?? nodeLabel(record)],
     WHO,
     ["CHANGE", "change"],
     ["REASON", "reason"],
@@ -73,7 +73,7 @@ const OF_CLUSTER: Listing = {
   ],
 };
 
-function nodeOf(record: unknown): string {
+function nodeLabel(record: unknown): string {
   const id = property(record, "node_id");
   return id === undefined ? "" : `node ${String(id)}`;
 }
@@ -82,19 +82,21 @@ export function auditCommand(): Command {
   const command = new Command("audit")
     .description("show the audit trail of one or all sequences, oldest first")
     .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
-    .option("--limit <count>", "records per page, 1 to 1000; default: 100, in csv all", pageLimit)
-    .option("--after <message-id>", "records after this one: `next` of the previous page")
+    .option("--limit <count>", "records per page, 1 to 1000; default: 100, or all for csv", pageLimit)
+    .option("--after <message-id>", "start after this record (`next` from the previous page)")
     .option("--newest-first", "newest records first")
-    .option("--all", "follow the pages to the end")
+    .option("--all", "fetch all pages")
     .addOption(
-      new Option("--kind <kind>", "only this kind; cluster: its keys, members and clock").choices(AUDIT_CHOICES),
+      new Option("--kind <kind>", "filter by kind; `cluster` selects key, membership and clock changes").choices(
+        AUDIT_CHOICES,
+      ),
     )
-    .option("--from <time>", "first day or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
-    .option("--to <time>", "last day, or the time before which it happened", until)
-    .option("--client-id <text>", "only this client")
-    .option("--generated-by <text>", "only this person")
-    .option("--correlation-id <text>", "only this transaction")
-    .option("--document-ref <text>", "only this document");
+    .option("--from <time>", "start date or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
+    .option("--to <time>", "end date (inclusive) or time (exclusive)", until)
+    .option("--client-id <text>", "filter by client id")
+    .option("--generated-by <text>", "filter by user name")
+    .option("--correlation-id <text>", "filter by correlation id")
+    .option("--document-ref <text>", "filter by document");
   return addServerOptions(command, [
     "folio audit INV --limit 20",
     "folio audit INV --kind reset -o json",
@@ -104,7 +106,8 @@ export function auditCommand(): Command {
     "folio audit SG --from 2026-11-01 --to 2026-11-30 -o csv > november.csv",
   ]).action(async (prefix: string | undefined, options: AuditOptions) => {
     const client = connect(options);
-    const listing = options.kind !== undefined && kindsChosen(options.kind).every(isOfCluster) ? OF_CLUSTER : RECORDS;
+    const listing =
+      options.kind !== undefined && kindsChosen(options.kind).every(isOfCluster) ? CLUSTER_RECORDS : RECORDS;
     await writePages(options, listing, (page) => auditPage(client, prefix, { ...filters(options), ...page }));
   });
 }

@@ -37,7 +37,7 @@ interface CloseOptions extends ManyOptions {
 const REPORT_DEADLINE_MS = 600_000;
 const CHUNK_LENGTH = 65_536;
 
-function aboutPeriod(name: string, description: string, prefixHelp = "the sequence"): Command {
+function periodCommand(name: string, description: string, prefixHelp = "the sequence"): Command {
   return new Command(name)
     .description(description)
     .argument("<prefix>", prefixHelp)
@@ -45,7 +45,7 @@ function aboutPeriod(name: string, description: string, prefixHelp = "the sequen
 }
 
 export function reportCommand(): Command {
-  const command = aboutPeriod("report", "show a month's numbers, its gaps, and what changed since it was closed");
+  const command = periodCommand("report", "show a month's numbers, its gaps, and what changed since it was closed");
   return addServerOptions(command, ["folio report INV 2026-11", "folio report INV 2026-11 -o csv > gaps.csv"]).action(
     async (prefix: string, period: string, options: ConnectionOptions) => {
       writeReport(await readReport(prefix, period, options), options);
@@ -54,16 +54,16 @@ export function reportCommand(): Command {
 }
 
 export function closeCommand(): Command {
-  const command = aboutPeriod(
+  const command = periodCommand(
     "close",
     "review a month, close it, and save its report and a file for the auditor (operators)",
     PATTERN_HELP,
   )
-    .option("--reason <text>", "why, for the audit trail", "period-end closing")
+    .option("--reason <text>", "the reason to record in the audit trail", "period-end closing")
     .option("--generated-by <text>", "your name, for the report and the audit trail")
-    .option("--hard", "close it permanently, up to today: nothing can change its numbers")
+    .option("--hard", "close the period permanently, up to today; its numbers can never change")
     .option("--folder <folder>", "where to save the report and the auditor's file", ".")
-    .option("-y, --yes", "don't ask");
+    .option("-y, --yes", "skip the confirmation prompt");
   return addServerOptions(addDryRun(command), [
     "FOLIO_API_KEY=admin-demo folio close INV 2026-11",
     "FOLIO_API_KEY=admin-demo folio close INV 2026 --hard --yes --folder closings",
@@ -79,10 +79,10 @@ async function close(prefix: string, period: string, options: CloseOptions): Pro
     await sendClose(prefix, period, options);
     process.stderr.write(`${periodName(period)} of ${prefix} is closed.\n`);
   });
-  const hasChanged = !options.yes && figuresOf(reviewed) !== figuresOf(report);
+  const hasChanged = !options.yes && serializeFigures(reviewed) !== serializeFigures(report);
   if (hasChanged) process.stderr.write("The numbers changed while you were reading. This is the final report:\n");
   if (options.yes || hasChanged || options.output !== "table") writeReport(report, options, basename(path));
-  process.stderr.write(`Saved the report as ${path}.txt, and the file for the auditor as ${path}.json.\n`);
+  process.stderr.write(`Saved the report as ${path}.txt, and the auditor's file as ${path}.json.\n`);
 }
 
 /** A rerun skips the sequences that are closed and have their report, and saves the reports that are missing. */
@@ -114,7 +114,7 @@ function closeMany(pattern: string, period: string, options: CloseOptions): Prom
 
 /** Whether the newest report under this name shows the period closed in this mode. */
 async function hasSavedReport(wanted: string, mode: string): Promise<boolean> {
-  const newest = copiesOf(wanted).at(-2);
+  const newest = listReportPaths(wanted).at(-2);
   if (newest === undefined || !existsSync(`${newest}.txt`) || !existsSync(`${newest}.json`)) return false;
   const input = createReadStream(`${newest}.json`);
   try {
@@ -137,7 +137,7 @@ async function sendClose(prefix: string, period: string, options: CloseOptions):
 /** Runs `closePeriod`, then saves the report and the auditor's file. @returns their path without the extension */
 async function saveReport(prefix: string, period: string, options: CloseOptions, closePeriod: () => Promise<void>) {
   const wanted = join(options.folder, reportName({ prefix, period }));
-  const path = copiesOf(wanted).at(-1) ?? wanted;
+  const path = listReportPaths(wanted).at(-1) ?? wanted;
   // Both are opened first: a folder that can't be written must not leave a closed month without its report.
   const document = await BackupTarget.open(`${path}.txt`, false);
   let file: BackupTarget | undefined;
@@ -159,7 +159,7 @@ async function saveReport(prefix: string, period: string, options: CloseOptions,
 /** Shows the warnings. Without --yes, it also shows the report and asks. @throws CommandFailure unless the answer is yes */
 async function review(prefix: string, period: string, options: CloseOptions): Promise<PeriodReport> {
   if (!options.yes && !isInteractive()) {
-    const message = `nothing was closed: without a terminal, review it with folio report ${prefix} ${period}, then add --yes`;
+    const message = `nothing was closed: review the period with folio report ${prefix} ${period}, then confirm with --yes`;
     throw new CommandFailure(exitCode.usage, message);
   }
   const report = await readReport(prefix, period, options);
@@ -207,12 +207,12 @@ async function readReport(prefix: string, period: string, options: ConnectionOpt
   return (await client.call({ method: "GET", path, query: { period }, repeatability: "read" })) as PeriodReport;
 }
 
-function figuresOf({ total, gaps, open }: PeriodReport): string {
+function serializeFigures({ total, gaps, open }: PeriodReport): string {
   return JSON.stringify([total, gaps, open]);
 }
 
 /** The paths of the period's saved reports, followed by the first unused one. A report is evidence, and never replaced. */
-function copiesOf(wanted: string): readonly string[] {
+function listReportPaths(wanted: string): readonly string[] {
   const paths: string[] = [];
   for (let copy = 1; ; copy++) {
     const path = copy === 1 ? wanted : `${wanted}_${copy}`;
@@ -242,8 +242,8 @@ function sectionLines({ heading, columns, rows, notes }: ReportSection): readonl
   const cells = (columns === undefined || rows.length === 0 ? rows : [columns, ...rows]).map((row) =>
     row.map(formatCell),
   );
-  const widths = (cells[0] ?? []).map((_, place) => Math.max(...cells.map((row) => widthOf(row[place] ?? ""))));
-  const padded = (cell: string, place: number) => cell + " ".repeat((widths[place] ?? 0) - widthOf(cell));
+  const widths = (cells[0] ?? []).map((_, index) => Math.max(...cells.map((row) => widthOf(row[index] ?? ""))));
+  const padded = (cell: string, index: number) => cell + " ".repeat((widths[index] ?? 0) - widthOf(cell));
   const lines = [...cells.map((row) => row.map(padded).join("  ").trimEnd()), ...notes.map(formatCell)];
   return ["", heading, ...lines.map((line) => `  ${line}`)];
 }

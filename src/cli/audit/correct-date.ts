@@ -13,13 +13,13 @@ interface CorrectDateOptions extends ConnectionOptions {
 
 export function correctDateCommand(): Command {
   const command = new Command("correct-date")
-    .description("correct a document's date in an open period; its number stays (operators)")
+    .description("correct a document's date in an open period without changing its number (operators)")
     .argument("<prefix>", "the sequence")
     .argument("<number>", "the document's full number")
     .argument("<date>", "the correct date, as YYYY-MM-DD")
-    .requiredOption("--reason <text>", "why, for the audit trail (required)")
+    .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
     .option("--generated-by <text>", "your name, for the audit trail")
-    .option("-y, --yes", "don't ask if the date looks wrong");
+    .option("-y, --yes", "skip the confirmation prompt for suspicious dates");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio correct-date INV INV2026-0042 2026-11-30 --reason 'dated 30 November on paper'",
   ]).action(async (prefix: string, number: string, date: string, options: CorrectDateOptions) => {
@@ -41,12 +41,12 @@ export function correctDateCommand(): Command {
     };
     const asks = options.yes !== true && isInteractive();
     // Older nodes reject a dry run, and any other error recurs in the real call.
-    const doubts = asks ? ((await send({ dry_run: true }).catch(() => undefined))?.warnings ?? []) : [];
-    if (doubts.length > 0) await requireYes(`${doubts.join(".\n")}.\nCorrect it anyway?`, "nothing was changed");
+    const warnings = asks ? ((await send({ dry_run: true }).catch(() => undefined))?.warnings ?? []) : [];
+    if (warnings.length > 0) await requireYes(`${warnings.join(".\n")}.\nCorrect it anyway?`, "nothing was changed");
     const response = await send({});
     if (options.output !== "table") return writeRecord(options.output, response);
     const { full_number: name, old_document_date: from, document_date: to, changed } = response;
     writeLine(changed ? `${name} is now dated ${to} instead of ${from}.` : `${name} is already dated ${to}.`);
-    if (doubts.length === 0) for (const warning of response.warnings ?? []) writeLine(`Warning: ${warning}.`);
+    if (warnings.length === 0) for (const warning of response.warnings ?? []) writeLine(`Warning: ${warning}.`);
   });
 }

@@ -33,15 +33,17 @@ const cells = [
 
 export function eventsCommand(): Command {
   const command = new Command("events")
-    .description("print events, one per line; with --follow also new ones")
+    .description("print events, one per line; --follow streams new ones")
     .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
-    .option("--after <message-id>", "events after this one; latest: only new events")
+    .option("--after <message-id>", "start after this event, or `latest` for new events only")
     .option("-f, --follow", "wait for new events")
     .addOption(
-      new Option("--kind <kind>", "only this kind; cluster: its keys, members and clock").choices(AUDIT_CHOICES),
+      new Option("--kind <kind>", "filter by kind; `cluster` selects key, membership and clock changes").choices(
+        AUDIT_CHOICES,
+      ),
     )
-    .option("--site <text>", "only this site")
-    .option("--document-ref <text>", "only this document");
+    .option("--site <text>", "filter by site")
+    .option("--document-ref <text>", "filter by document");
   return addServerOptions(command, [
     "folio events --follow --after latest",
     "folio events INV -o json > invoices.ndjson",

@@ -29,19 +29,23 @@ export function exportCommand(): Command {
   const command = new Command("export")
     .description("export all records of a sequence, for `folio verify` or as a table")
     .argument("<prefix>", PATTERN_HELP)
-    .argument("[file]", "only created once complete; default: standard output. With a pattern: a folder")
-    .option("--from <time>", "first day or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
-    .option("--to <time>", "last day, or the time before which it happened", until)
-    .option("--period <period>", "instead: a year, quarter, month, week or day, such as 2026-11", period)
+    .argument("[file]", "the output file, or a folder if the prefix is a pattern; default: standard output")
+    .option("--from <time>", "start date or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
+    .option("--to <time>", "end date (inclusive) or time (exclusive)", until)
+    .option(
+      "--period <period>",
+      "a year, quarter, month, week or day, such as 2026-11, instead of --from and --to",
+      period,
+    )
     .option(
       "--document-period <period>",
-      "only numbers whose documents are of this period, whenever they were drawn",
+      "only numbers of documents dated in this period, regardless of when they were drawn",
       period,
     )
     .addOption(
       new Option(
         "--format <format>",
-        "ndjson for `folio verify`, csv or xlsx for a spreadsheet; default: by the file's name, else ndjson",
+        "ndjson for `folio verify`, csv or xlsx for a spreadsheet; default: from the file extension, otherwise ndjson",
       ).choices(["ndjson", "csv", "xlsx"]),
     )
     .option("--force", "replace an existing file");
@@ -50,7 +54,7 @@ export function exportCommand(): Command {
     "folio export INV 2026.xlsx --period 2026",
     "folio export 'acme:*' exports --period 2026",
   ]).action(async (prefix: string, path: string | undefined, options: ExportOptions) => {
-    const { format = options.output === "csv" ? "csv" : formatOf(path) } = options;
+    const { format = options.output === "csv" ? "csv" : formatFromPath(path) } = options;
     if (isPattern(prefix)) return exportMany(prefix, path, { ...options, format });
     rejectDryRun(options);
     if (path === undefined || path === "-") {
@@ -62,7 +66,7 @@ export function exportCommand(): Command {
     await save(prefix, path, { ...options, format });
     if (format !== "ndjson") {
       const hint = `\`folio verify\` only checks NDJSON: folio export ${prefix} ${fileStem(prefix)}.ndjson`;
-      process.stderr.write(`${escapeInvisible(path)} is a table for spreadsheets. ${hint}\n`);
+      process.stderr.write(`${escapeInvisible(path)} is a spreadsheet export. ${hint}\n`);
     }
   });
 }
@@ -87,9 +91,12 @@ async function save(prefix: string, path: string, options: ExportOptions): Promi
 /** Saves one file for each sequence. A file only appears once it is complete, so a rerun skips those that exist. */
 function exportMany(pattern: string, folder: string | undefined, options: ExportOptions): Promise<void> {
   if (folder === undefined || folder === "-") {
-    throw new CommandFailure(exitCode.usage, "a pattern needs a folder, which gets one file for each sequence");
+    throw new CommandFailure(
+      exitCode.usage,
+      "exporting a pattern requires an output folder, with one file per sequence",
+    );
   }
-  // The name says what a file covers, so that the export of another period is not taken for this one.
+  // The name says what a file covers, so that the export of another period isn't mistaken for this one.
   const { period, from, to, documentPeriod, format } = options;
   const range = Object.entries({ "": period, "from-": from, "to-": to, "documents-": documentPeriod })
     .map(([label, value]) => (value === undefined ? "" : `-${label}${value.replaceAll(":", "")}`))
@@ -111,7 +118,7 @@ function exportMany(pattern: string, folder: string | undefined, options: Export
   });
 }
 
-function formatOf(path = ""): string {
+function formatFromPath(path = ""): string {
   return /\.(csv|xlsx)$/.exec(path.toLowerCase())?.[1] ?? "ndjson";
 }
 
@@ -124,9 +131,13 @@ const SUMMARY_DEADLINE_MS = 600_000;
 
 export function summaryCommand(): Command {
   const command = new Command("summary")
-    .description("show first and last number, total and cancelled, by document month")
+    .description("show each month's first and last number, total count and cancelled count")
     .argument("<prefix>", "the sequence")
-    .option("--period <period>", "only documents of this year, quarter, month, week or day, such as 2026-11", period);
+    .option(
+      "--period <period>",
+      "only documents dated in this year, quarter, month, week or day, such as 2026-11",
+      period,
+    );
   return addServerOptions(command, ["folio summary INV --period 2026", "folio summary INV -o csv > 2026.csv"]).action(
     async (prefix: string, options: SummaryOptions) => {
       const { period, deadline = SUMMARY_DEADLINE_MS } = options;
@@ -144,7 +155,7 @@ const MONTHS: Listing = {
   columns: [
     ["MONTH", "month"],
     ["PERIOD", "period"],
-    ["OF", "scope_key"],
+    ["SCOPE", "scope_key"],
     ["FIRST", "first_full_number"],
     ["LAST", "last_full_number"],
     ["TOTAL", "total"],
@@ -160,10 +171,10 @@ interface CheckpointsOptions extends ConnectionOptions {
 
 export function checkpointsCommand(): Command {
   const command = new Command("checkpoints")
-    .description("print signed checkpoints; store them elsewhere, for `folio verify`")
+    .description("print signed checkpoints to keep outside the cluster for `folio verify`")
     .argument("[prefix]", "the sequence; default: all")
-    .option("--limit <count>", "sequences per page, 1 to 1000; default: 100, in csv all", pageLimit)
-    .option("--after <prefix>", "sequences after this one: `next` of the previous page");
+    .option("--limit <count>", "sequences per page, 1 to 1000; default: 100, or all for csv", pageLimit)
+    .option("--after <prefix>", "start after this sequence (`next` from the previous page)");
   return addServerOptions(command, ["folio checkpoints INV -o json > INV-checkpoint.json"]).action(
     async (prefix: string | undefined, options: CheckpointsOptions) => {
       const client = connect(options);

@@ -13,17 +13,17 @@ interface PageOptions extends ConnectionOptions {
   readonly issuedTwice?: true;
 }
 
-function pages(command: Command, what: string): Command {
+function addPageOptions(command: Command, what: string): Command {
   return command
-    .option("--limit <count>", `${what} per page, 1 to 1000; default: 100, in csv all`, pageLimit)
-    .option("--after <place>", "`next` of the previous page");
+    .option("--limit <count>", `${what} per page, 1 to 1000; default: 100, or all for csv`, pageLimit)
+    .option("--after <cursor>", "start after this cursor (`next` from the previous page)");
 }
 
 export function gapsCommand(): Command {
-  const command = pages(new Command("gaps"), "gaps")
+  const command = addPageOptions(new Command("gaps"), "gaps")
     .description("show gaps: who caused them, when and why")
     .argument("<prefix>", "the sequence")
-    .addOption(new Option("--state <state>", "only these").choices(["reserved", "released", "void", "skipped"]));
+    .addOption(new Option("--state <state>", "filter by state").choices(["reserved", "released", "void", "skipped"]));
   return addServerOptions(command, ["folio gaps INV", "folio gaps INV --state void -o json"]).action(
     async (prefix: string, options: PageOptions) => {
       const client = connect(options);
@@ -64,11 +64,19 @@ const GAPS: Listing = {
 };
 
 export function unconfirmedCommand(): Command {
-  const command = pages(new Command("unconfirmed"), "draws")
+  const command = addPageOptions(new Command("unconfirmed"), "draws")
     .description("show numbers that were drawn but never confirmed, released or voided")
     .argument("<prefix>", "the sequence")
-    .requiredOption("--before <time>", "drawn before this time (RFC 3339), or longer ago than 30m, 24h, 7d", timeOrAge)
-    .option("--since <time>", "not drawn before this time, such as when you began to confirm numbers", timeOrAge);
+    .requiredOption(
+      "--before <time>",
+      "only numbers drawn before this time (RFC 3339), or older than a duration such as 30m, 24h or 7d",
+      timeOrAge,
+    )
+    .option(
+      "--since <time>",
+      "ignore numbers drawn before this time, such as the day you started confirming numbers",
+      timeOrAge,
+    );
   const examples = ["folio unconfirmed INV --before 1h", "folio unconfirmed INV --before 2026-12-01T00:00:00Z -o csv"];
   return addServerOptions(command, examples).action(
     async (prefix: string, options: PageOptions & { readonly before: string; readonly since?: string }) => {
@@ -105,7 +113,7 @@ const UNCONFIRMED: Listing = {
 };
 
 export function validateCommand(): Command {
-  const command = pages(new Command("validate"), "series")
+  const command = addPageOptions(new Command("validate"), "series")
     .description("check that every number is accounted for and none was issued twice")
     .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
     .option("--issued-twice", "only series that issued a number twice without a release in between");
@@ -127,7 +135,7 @@ const SERIES: Listing = {
   columns: [
     ["PREFIX", "prefix"],
     ["PERIOD", "period"],
-    ["OF", "scope_key"],
+    ["SCOPE", "scope_key"],
     ["FROM", "first_counter"],
     ["TO", "last_counter"],
     ["ISSUED", "issued"],

@@ -14,7 +14,7 @@ interface CloseOptions extends ConnectionOptions {
 
 export function periodsCommand(): Command {
   return new Command("periods")
-    .description("close the books of a year, quarter, month, week or day")
+    .description("close and reopen accounting periods")
     .addCommand(listCommand())
     .addCommand(closeCommand())
     .addCommand(openCommand())
@@ -23,7 +23,7 @@ export function periodsCommand(): Command {
 }
 
 function listCommand(): Command {
-  const command = new Command("list").description("show the days that are closed").argument("<prefix>", "the sequence");
+  const command = new Command("list").description("list the closed periods").argument("<prefix>", "the sequence");
   return addServerOptions(command, ["folio periods list INV"]).action(
     async (prefix: string, options: ConnectionOptions) => {
       const path = `/periods/${segment(prefix)}`;
@@ -44,8 +44,8 @@ const CLOSINGS: Listing = {
 };
 
 function closeCommand(): Command {
-  const command = aboutPeriod("close")
-    .description("allow only administrators to draw numbers for the period (operators)")
+  const command = periodCommand("close")
+    .description("close a period so that only administrators can draw numbers for it (operators)")
     .option("--hard", "close it permanently, up to and including today; later days can be reopened");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026-11 --reason 'month-end closing'",
@@ -56,18 +56,18 @@ function closeCommand(): Command {
 }
 
 function openCommand(): Command {
-  const command = aboutPeriod("open").description("allow draws for the period again (operators)");
+  const command = periodCommand("open").description("reopen a closed period (operators)");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio periods open INV 2026-11 --reason 'a late invoice'",
   ]).action((prefix: string, period: string, options: CloseOptions) => change(prefix, period, "open", options));
 }
 
-function aboutPeriod(name: string): Command {
+function periodCommand(name: string): Command {
   return new Command(name)
     .argument("<prefix>", "the sequence")
     .argument("<period>", "2026, 2026-Q4, 2026-11, 2026-W47 or 2026-11-20")
-    .requiredOption("--reason <text>", "why, for the audit trail (required)")
-    .option("--client-id <text>", "who does it, for the audit trail");
+    .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
+    .option("--client-id <text>", "the client id to record in the audit trail");
 }
 
 async function change(prefix: string, period: string, mode: string, options: CloseOptions): Promise<void> {

@@ -28,10 +28,10 @@ export function verifyCommand(): Command {
     .description("check that a closed period's file or an export is unchanged and complete; needs no running node")
     .argument(
       "<file>",
-      "what `folio close` or `folio export` (NDJSON) saved, or a backup; - for an export on standard input",
+      "a file from `folio close`, an NDJSON export or a backup; - reads an export from standard input",
     )
-    .option("--checkpoint <file>", "the saved output of `folio checkpoints`, or a report; may be repeated", added, [])
-    .option("--part", "the export was made with --from or --period: it need not begin with the first record")
+    .option("--checkpoint <file>", "the saved output of `folio checkpoints`, or a report; may be repeated", collect, [])
+    .option("--part", "accept a partial export (made with --from or --period)")
     .option("--key <public-key>", "only accept checkpoints signed with this key");
   return addOutputOption(command)
     .addHelpText(
@@ -43,8 +43,8 @@ export function verifyCommand(): Command {
 
 async function verify(path: string, options: VerifyOptions): Promise<void> {
   const saved: SavedCheckpoints[] = [];
-  for (const file of options.checkpoint) saved.push(await checkpointsIn(file, options.key));
-  const checkpoints = saved.flatMap((one) => one.checkpoints);
+  for (const file of options.checkpoint) saved.push(await loadCheckpoints(file, options.key));
+  const checkpoints = saved.flatMap((file) => file.checkpoints);
   const start = await readStart(path);
   if (start.startsWith(SNAPSHOT_TITLE)) return verifyBackup(path, checkpoints, options.output);
   const file = EXPORT_START.test(start) || !start.trimStart().startsWith("{") ? undefined : await readReport(path);
@@ -52,13 +52,13 @@ async function verify(path: string, options: VerifyOptions): Promise<void> {
     ? verifyFile(path, file, checkpoints, options)
     : await verifyExport(path, saved, options);
   if (checkpoints.length > 0 && !checkpoints.some(({ prefix }) => prefix === report.prefix)) {
-    throw new CommandFailure(exitCode.usage, `none of the checkpoints is of ${report.prefix}`);
+    throw new CommandFailure(exitCode.usage, `none of the checkpoints belongs to ${report.prefix}`);
   }
-  const isSound = report.faults.length === 0 && report.accounts.every(({ missing }) => missing.length === 0);
-  if (!isSound) process.exitCode = exitCode.conflict;
-  if (options.output === "json") return writeJson({ ...jsonOf(report, isSound), checked_reports: checked });
+  const isValid = report.faults.length === 0 && report.accounts.every(({ missing }) => missing.length === 0);
+  if (!isValid) process.exitCode = exitCode.conflict;
+  if (options.output === "json") return writeJson({ ...toJson(report, isValid), checked_reports: checked });
   writeReport(report);
-  for (const note of isSound ? notes : []) writeLine(formatCell(note));
+  for (const note of isValid ? notes : []) writeLine(formatCell(note));
 }
 
 interface SavedCheckpoints {
@@ -84,10 +84,10 @@ function verifyFile(
   options: VerifyOptions,
 ): Verdict {
   if (!("records" in body)) {
-    const way = `folio export ${body["prefix"]} | folio verify - --checkpoint ${path}`;
+    const advice = `folio export ${body["prefix"]} | folio verify - --checkpoint ${path}`;
     throw new CommandFailure(
       exitCode.usage,
-      `${path} is a report without its records. Check it with an export: ${way}`,
+      `${path} is a report without its records. Check it with an export: ${advice}`,
     );
   }
   const report = verifyAuditorFile(text, body, { others, trustedKey: options.key });
@@ -100,7 +100,7 @@ async function verifyExport(
   { part }: VerifyOptions,
 ): Promise<Verdict> {
   const chain = new ExportCheck(
-    saved.flatMap((one) => one.checkpoints),
+    saved.flatMap((file) => file.checkpoints),
     part === true,
   );
   const zone = (name: string) => expandZone(name).zoneTransitions;
@@ -119,7 +119,7 @@ async function verifyExport(
   const found = chain.end();
   if (found.prefix === "") {
     const hint = "Only NDJSON exports can be verified, not CSV or xlsx: folio export PREFIX FILE.ndjson";
-    throw new CommandFailure(exitCode.usage, `${path} has no records of an export. ${hint}`);
+    throw new CommandFailure(exitCode.usage, `${path} contains no exported records. ${hint}`);
   }
   const relevant = reports.filter(({ own }) => own.prefix === found.prefix);
   const covered = relevant.filter(({ check }) => !part || !((found.first ?? 1) > Math.max(1, check.firstRecord)));
@@ -129,7 +129,7 @@ async function verifyExport(
   const notes = (faults.length > 0 ? [] : relevant).flatMap((one) =>
     covered.includes(one)
       ? confirmation(one.report)
-      : ["The report's figures were not checked: that needs a complete export."],
+      : ["The report's figures were not checked, because that requires a complete export."],
   );
   return { report: { ...found, faults: [...found.faults, ...faults] }, checked: covered.length, notes };
 }
@@ -145,13 +145,13 @@ function confirmation(saved: SavedReport): readonly string[] {
   ];
 }
 
-/** undefined if the file is no report. */
+/** undefined if the file isn't a report. */
 async function readReport(path: string): Promise<{ text: string; body: SavedReport } | undefined> {
   const text = await readFile(path, "utf8").catch((error: unknown) => {
-    const way = `is too large to read at once. Verify an export, with the report as its --checkpoint`;
+    const advice = `is too large to read at once. Verify an export, with the report as its --checkpoint`;
     const isTooLarge = error instanceof RangeError || Object(error).code === "ERR_STRING_TOO_LONG";
     throw isTooLarge
-      ? new CommandFailure(exitCode.usage, `${path} ${way}`)
+      ? new CommandFailure(exitCode.usage, `${path} ${advice}`)
       : asCommandFailure(explainFileError(path, error));
   });
   try {
@@ -159,7 +159,7 @@ async function readReport(path: string): Promise<{ text: string; body: SavedRepo
     return isReport(body) ? { text, body } : undefined;
   } catch {
     if (!text.includes('"checkpoints"')) return undefined;
-    throw new CommandFailure(exitCode.conflict, `${path} is no longer valid JSON: it was edited or cut off`);
+    throw new CommandFailure(exitCode.conflict, `${path} is no longer valid JSON: it was edited or truncated`);
   }
 }
 
@@ -174,15 +174,15 @@ async function verifyBackup(path: string, checkpoints: readonly SignedCheckpoint
     throw asCommandFailure(explainFileError(path, error));
   }
   const { entries, last, provenTo, faults } = found.end();
-  const isSound = faults.length === 0;
-  if (!isSound) process.exitCode = exitCode.conflict;
+  const isValid = faults.length === 0;
+  if (!isValid) process.exitCode = exitCode.conflict;
   if (output === "json") {
     const proven = { last_entry: last ?? null, proven_to_entry: provenTo ?? null };
-    writeJson({ valid: isSound, entries, ...proven, faults });
+    writeJson({ valid: isValid, entries, ...proven, faults });
     return;
   }
   for (const fault of faults) writeLine(fault);
-  if (!isSound) writeLine(`${entries} entries up to ${last ?? 0}, ${faults.length} faults.`);
+  if (!isValid) writeLine(`${entries} entries up to ${last ?? 0}, ${faults.length} faults.`);
   else writeVerdict({ what: `${entries} entries`, unit: "entry", provenTo, last: last ?? 0 });
 }
 
@@ -195,9 +195,9 @@ function writeVerdict(found: {
 }): void {
   const { what, unit, provenTo, last } = found;
   writeLine(`${what}, complete up to ${unit} ${last}; only a newer checkpoint can show whether more followed.`);
-  if (provenTo === undefined) writeLine("No checkpoint: a rewrite of all records would go unnoticed.");
-  else if (provenTo === last) writeLine("The checkpoint proves them.");
-  else writeLine(`The checkpoint proves those up to ${provenTo}. A rewrite of the later ones would go unnoticed.`);
+  if (provenTo === undefined) writeLine("No checkpoint was given, so a rewrite of all records can't be detected.");
+  else if (provenTo === last) writeLine("The checkpoint covers all of them.");
+  else writeLine(`The checkpoint covers those up to ${provenTo}. A rewrite of later ones can't be detected.`);
 }
 
 /** The first bytes of a file, which show its kind. */
@@ -212,11 +212,11 @@ async function readStart(path: string): Promise<string> {
   }
 }
 
-function added(file: string, before: readonly string[]): readonly string[] {
+function collect(file: string, before: readonly string[]): readonly string[] {
   return [...before, file];
 }
 
-async function checkpointsIn(path: string, key: string | undefined): Promise<SavedCheckpoints> {
+async function loadCheckpoints(path: string, key: string | undefined): Promise<SavedCheckpoints> {
   try {
     const text = await readFile(path, "utf8");
     const checkpoints = readCheckpoints(text, key);
@@ -228,9 +228,9 @@ async function checkpointsIn(path: string, key: string | undefined): Promise<Sav
   }
 }
 
-function jsonOf({ accounts, faults, ...report }: ExportReport, isSound: boolean): object {
+function toJson({ accounts, faults, ...report }: ExportReport, isValid: boolean): object {
   return {
-    valid: isSound,
+    valid: isValid,
     prefix: report.prefix,
     records: report.records,
     first_record: report.first ?? null,
@@ -255,9 +255,9 @@ function writeReport(report: ExportReport): void {
   const { faults, accounts, prefix, records, first, last = 0, provenTo, unproven, earlier, isBeginningProven } = report;
   if (faults.length > 0) {
     writeRows(faults, [
-      ["FOUND", "kind"],
+      ["FAULT", "kind"],
       ["LINE", "line"],
-      ["WHAT", "detail"],
+      ["DETAIL", "detail"],
     ]);
   }
   const series = accounts.map(({ missing, ...account }) => ({
@@ -269,7 +269,7 @@ function writeReport(report: ExportReport): void {
   if (series.length > 0) {
     writeRows(series, [
       ["PERIOD", "period"],
-      ["OF", "scopeKey"],
+      ["SCOPE", "scopeKey"],
       ["FROM", "first"],
       ["TO", "last"],
       ["NOT ACCOUNTED FOR", "missing"],
@@ -279,10 +279,9 @@ function writeReport(report: ExportReport): void {
   if (faults.length > 0) writeLine(`${what}, ${faults.length} faults.`);
   else if (records === 0) writeLine(`${what}.`);
   else writeVerdict({ what, unit: "record", provenTo, last });
-  if (unproven > 0)
-    writeLine(`${unproven} earlier records are from before there were chains: nothing here proves them.`);
+  if (unproven > 0) writeLine(`${unproven} earlier records predate the hash chain and can't be verified.`);
   if (unproven === 0 && provenTo !== undefined && !isBeginningProven) {
-    writeLine("The checkpoint does not show whether there were records from before there were chains.");
+    writeLine("The checkpoint does not show whether any records predate the hash chain.");
   }
-  if (earlier > 0) writeLine(`It also proves ${earlier} earlier records, from before there were chains.`);
+  if (earlier > 0) writeLine(`It also covers ${earlier} earlier records that predate the hash chain.`);
 }

@@ -44,14 +44,14 @@ export async function pruneBackups(folder: string, latest: Backup, keep: number)
   const earlier = own.filter(({ header }) => header.position.index <= position.index);
   if (own.length < others.length) {
     notice(
-      `${folder} has ${others.length - own.length} backups of another cluster, which are never deleted. ` +
-        `If cluster ${clusterId} started empty after losing its data, it issues numbers again: stop it and restore one of them`,
+      `${folder} has ${others.length - own.length} backups from another cluster, which are never deleted automatically. ` +
+        `If cluster ${clusterId} started empty after losing its data, it is issuing duplicate numbers: stop it and restore one of those backups`,
     );
   }
   if (earlier.length < own.length) {
     notice(
       `${folder} has ${own.length - earlier.length} backups that are ahead of the cluster. ` +
-        "If its disks were rolled back, it issues numbers again: stop it and restore the newest of them",
+        "If its disks were rolled back, it is issuing duplicate numbers: stop it and restore the newest backup",
     );
     return 0;
   }
@@ -70,21 +70,22 @@ export async function sweepPartials(folder: string): Promise<void> {
   }
 }
 
-/** @throws CommandFailure unless all backups are of one cluster: the newest could be of one that started empty */
+/** @throws CommandFailure if the backups are from several clusters, because the newest could be from one that started empty */
 export async function newestBackup(folder: string): Promise<string> {
   const backups = await listBackups(folder);
   const newest = backups.filter(
     (backup) => backups.find(({ header }) => header.clusterId === backup.header.clusterId) === backup,
   );
   const [only] = newest;
-  if (only === undefined) throw new CommandFailure(exitCode.usage, `${folder} has no backups: name a file`);
+  if (only === undefined)
+    throw new CommandFailure(exitCode.usage, `${folder} contains no backups: specify a backup file`);
   if (newest.length === 1) return only.path;
   const lines = newest.map(
     ({ path, header }) => `${path} (cluster ${header.clusterId}, ${header.position.index} log entries)`,
   );
   throw new CommandFailure(
     exitCode.usage,
-    `${folder} has backups of ${newest.length} clusters, so name a file. The newest of each: ${lines.join("; ")}`,
+    `${folder} has backups of ${newest.length} clusters, so specify a file. The newest from each cluster: ${lines.join("; ")}`,
   );
 }
 
@@ -99,8 +100,8 @@ async function listBackups(folder: string): Promise<readonly Backup[]> {
         break;
       }
     } catch (error) {
-      notice(`${path} is skipped, because it can't be read: ${(error as Error).message}`);
+      notice(`skipping unreadable backup ${path}: ${(error as Error).message}`);
     }
   }
-  return backups.sort((one, other) => other.header.position.index - one.header.position.index);
+  return backups.sort((a, b) => b.header.position.index - a.header.position.index);
 }

@@ -30,11 +30,11 @@ export function backupCommand(): Command {
     .description("back up the cluster to a file while it runs (administrators)")
     .argument(
       "<file>",
-      "the file to create; it is complete and verified before it gets this name. " +
-        "With --every or --keep: a folder for backups named by their time",
+      "the file to create; it only appears once the backup is complete and verified. " +
+        "With --every or --keep, a folder for timestamped backups",
     )
     .option("--force", "replace an existing file")
-    .option("--every <period>", "keep running and make a backup every period: 30m, 24h, 7d", period)
+    .option("--every <period>", "keep running and take a backup at this interval, such as 30m, 24h or 7d", period)
     .option("--keep <count>", "keep only this many of this cluster's backups in the folder", count);
   return addServerOptions(command, [
     'FOLIO_API_KEY="$ADMIN_KEY" folio backup folio-$(date +%F).backup',
@@ -71,7 +71,7 @@ async function backUpRepeatedly(folder: string, everyMs: number, options: Backup
   for (let due = performance.now() + everyMs; ; due += everyMs) {
     await pause(Math.max(0, due - performance.now()));
     await backUpInto(folder, options).catch((error: Error) => {
-      notice(`${new Date().toISOString()}: no backup: ${error.message}`);
+      notice(`${new Date().toISOString()}: backup failed: ${error.message}`);
     });
   }
 }
@@ -79,7 +79,7 @@ async function backUpRepeatedly(folder: string, everyMs: number, options: Backup
 /** Each backup handles signals while it runs. Without this, a signal arriving just as it finishes would be lost. */
 function exitOnSignal(): void {
   const end = (signal: NodeJS.Signals): void => {
-    for (const one of stopSignals) process.off(one, end);
+    for (const stopSignal of stopSignals) process.off(stopSignal, end);
     exitWithSignal(signal);
   };
   for (const signal of stopSignals) process.on(signal, end);
@@ -127,7 +127,7 @@ async function reportToCluster(body: { index: number; bytes: number }, options: 
   await connect(options)
     .call(call)
     .catch((error: Error) => {
-      notice(`the backup is good, but could not be reported to the cluster: ${error.message}`);
+      notice(`the backup succeeded, but could not be reported to the cluster: ${error.message}`);
     });
 }
 

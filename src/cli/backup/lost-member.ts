@@ -25,7 +25,7 @@ export interface FormerMember {
 }
 
 export const WITHOUT_MAJORITY =
-  "without a majority of all voters, continue with a survivor (folio recover --new-cluster) or a backup (folio restore)";
+  "if a majority of voters is lost, recover from a surviving node (folio recover --new-cluster) or a backup (folio restore)";
 
 const DESCRIBE_MS = 3000;
 
@@ -42,11 +42,11 @@ export async function requireLost(
   const entries = await namesIn(dataDir);
   // A damaged claim file is one of the reasons for a repair.
   const claim = await readClaim(dataDir).catch(() => undefined);
-  const owner = claim?.nodeId ?? (await ownerOf(dataDir, entries));
+  const owner = claim?.nodeId ?? (await findOwner(dataDir, entries));
   // A leaving node writes a claim file whatever its id.
   const isAssigned = claim !== undefined && claim.stage !== "leaving";
   if (owner !== undefined && owner !== nodeId) {
-    throw refused(`${dataDir} belongs to node ${owner}, not to node ${nodeId}: check --data-dir and --node-id`);
+    throw conflict(`${dataDir} belongs to node ${owner}, not to node ${nodeId}: check --data-dir and --node-id`);
   }
   const configurations = await configurationsAt(addresses, calls);
   const known = configurations.flatMap(({ members }) => members.filter(({ id }) => id === nodeId));
@@ -55,34 +55,36 @@ export async function requireLost(
     if (owner === nodeId || entries.some((name) => name.startsWith(SET_ASIDE)))
       return { member: undefined, isAssigned };
     const ids = new Set(configurations.flatMap(({ members }) => members.map(({ id }) => id)));
-    throw refused(`node ${nodeId} is not a member; members are ${[...ids].sort((a, b) => a - b).join(", ")}`);
+    throw conflict(`node ${nodeId} is not a member; members are ${[...ids].sort((a, b) => a - b).join(", ")}`);
   }
   for (const member of known) await requireDown(member, calls);
   // A node that is behind may not have heard of a promotion yet.
   return { member: known.find(({ kind }) => kind === "voter") ?? known[0], isAssigned };
 }
 
-function refused(sentence: string): CommandFailure {
+function conflict(sentence: string): CommandFailure {
   return new CommandFailure(exitCode.conflict, `nothing was changed: ${sentence}`);
 }
 
 async function requireDown({ id, storeId, address }: Member, calls: PeerCalls): Promise<void> {
   const found = await describe(address, calls);
   if (found instanceof PeerCallFailure || found.nodeId !== id || found.storeId !== storeId) return;
-  throw refused(`node ${id} is up at ${address}, with the store that the cluster knows: it is not lost`);
+  throw conflict(`node ${id} is running at ${address} with its original data, so it doesn't need repair`);
 }
 
 /** The configurations of the nodes that respond and belong to a cluster. */
 async function configurationsAt(addresses: readonly string[], calls: PeerCalls): Promise<readonly Configuration[]> {
   const found = await Promise.all(addresses.map((address) => describe(address, calls)));
-  const reported = found.flatMap((answer) =>
-    answer instanceof PeerCallFailure || answer.configuration === undefined ? [] : [answer.configuration],
+  const reported = found.flatMap((response) =>
+    response instanceof PeerCallFailure || response.configuration === undefined ? [] : [response.configuration],
   );
   if (reported.length > 0) return reported;
-  const why = found.map((answer) => (answer instanceof PeerCallFailure ? answer.message : "it has no membership"));
+  const why = found.map((response) =>
+    response instanceof PeerCallFailure ? response.message : "the node is not in a cluster",
+  );
   throw new CommandFailure(
     exitCode.notExecuted,
-    `nothing was changed: no member was found (${why.join("; ")}); ${WITHOUT_MAJORITY}`,
+    `nothing was changed: no cluster member could be reached (${why.join("; ")}); ${WITHOUT_MAJORITY}`,
   );
 }
 
@@ -96,7 +98,7 @@ async function describe(address: string, calls: PeerCalls): Promise<Description 
 }
 
 /** The id of the node whose stores are in the folder, from any that can still be read; undefined if none can. */
-export async function ownerOf(dataDir: string, entries: readonly string[]): Promise<number | undefined> {
+export async function findOwner(dataDir: string, entries: readonly string[]): Promise<number | undefined> {
   for (const name of entries.filter(isStoreName).sort()) {
     const owner = await ownerOfStore(join(dataDir, name));
     if (owner !== undefined) return owner;

@@ -10,7 +10,7 @@ import { writeRows } from "../output/tables.js";
 
 export function peerAddress(text: string): string {
   if (isPeerAddress(text)) return text;
-  throw new InvalidArgumentError("It must be host:port, an IPv6 host in brackets, such as [::1]:7070.");
+  throw new InvalidArgumentError("Expected host:port. Put an IPv6 host in brackets, such as [::1]:7070.");
 }
 
 /** Writes a warning or hint for the operator to stderr. */
@@ -43,7 +43,7 @@ export function clusterReport({
 function skippingReminder(distance: number): string {
   return (
     `New sequences, sites and periods skip ${distance > 0 ? distance : "the lost"} numbers at their first draw, because the lost data may have used them. ` +
-    "Once those that were in use have drawn again, run `folio end-skipping --reason TEXT`. Otherwise next year starts with a gap."
+    "Once every existing sequence and site has drawn a number again, run `folio end-skipping --reason TEXT`. Otherwise next year starts with a gap."
   );
 }
 
@@ -69,7 +69,7 @@ function seriesReport({ prefix, period, scopeKey, isKnown, outcome }: SkippedSer
 
 export function writeSeries(report: ReturnType<typeof clusterReport>): void {
   if (report.series.length === 0) return;
-  writeLine("Skipped numbers, as the audit trail records them:");
+  writeLine("Skipped numbers (also recorded in the audit trail):");
   writeRows(report.series, [
     ["SEQUENCE", "prefix"],
     ["PERIOD", "period"],
@@ -85,8 +85,7 @@ export function writeSeries(report: ReturnType<typeof clusterReport>): void {
 export function eventsNotice({ lastCursor }: Pick<RecoveryReport, "lastCursor">): string {
   if (lastCursor === undefined) return "";
   return `
-Programs that have read events beyond ${lastCursor} have seen some that are lost.
-They get a 400, and must resume with after=${lastCursor}.`;
+Events after ${lastCursor} are lost. Consumers that read past that point get a 400 and must resume with after=${lastCursor}.`;
 }
 
 /**
@@ -109,9 +108,9 @@ export function nextSteps(at: {
 Start the node (with its HOST, PORT, GRPC_PORT and keys as before):
   NODE_ID=${nodeId} PEERS=${named} ADVERTISE_ADDRESS=${host} PEER_PORT=${port} DATA_DIR=${dataDir} folio node
 
-It leads alone. Add others, each with its own id and an empty folder. They become voters by themselves:
+It starts as a single-node cluster. Add more nodes, each with its own id and an empty folder. They become voters automatically:
   NODE_ID=... JOIN=${address} DATA_DIR=... folio node
 
-Once they have joined, list ${instead} in this node's PEERS. If it is alone there and loses its folder,
-it creates another cluster, which counts from 1 again.`;
+Once they have joined, list ${instead} in this node's PEERS. If PEERS lists only
+this node and its data is lost, it creates a new cluster that starts counting from 1 again.`;
 }

@@ -33,8 +33,8 @@ interface RecoverOptions {
 
 export function recoverCommand(): Command {
   const command = new Command("recover")
-    .description("continue with one surviving node after losing the majority for good")
-    .requiredOption("--new-cluster", "required, because data that only the lost nodes had is lost")
+    .description("rebuild the cluster from one surviving node after permanently losing the majority")
+    .requiredOption("--new-cluster", "required: confirms that data held only by the lost nodes is discarded")
     .requiredOption("--data-dir <folder>", "the surviving node's folder; the node must be stopped")
     .requiredOption("--node-id <id>", "the surviving node's id", nodeId)
     .option("--address <host:port>", "its peer address, if it has changed", peerAddress)
@@ -43,14 +43,14 @@ export function recoverCommand(): Command {
         .argParser(safetyDistance)
         .default(0),
     )
-    .option("--yes", "do not ask");
+    .option("--yes", "skip the confirmation prompt");
   return addOutputOption(command)
     .addHelpText("after", HELP)
     .action(async (options: RecoverOptions) => {
       const report = await run(options).catch((error: unknown) => {
         throw asCommandFailure(error);
       });
-      if (options.output === "json") writeJson(reportOf(report));
+      if (options.output === "json") writeJson(toJson(report));
       else writeReport(report, options);
     });
 }
@@ -90,9 +90,9 @@ async function run(options: RecoverOptions): Promise<RecoveryReport> {
 function writeSurvey(known: Survey, losses: readonly string[]): void {
   const { nodeId, kind, configuration, term, logEnd, applied, newestTime } = known;
   const lines = [
-    `node ${nodeId}, ${kind ?? "no member"} in cluster ${configuration.clusterId} of ${configuration.members.length}`,
+    `node ${nodeId}, ${kind ?? "not a member"} in cluster ${configuration.clusterId} (members: ${configuration.members.length})`,
     `log ends at entry ${logEnd.index} of term ${logEnd.term}; newest term known: ${term}`,
-    `state has applied entry ${applied.index}; newest entry is of ${new Date(newestTime).toISOString()}`,
+    `state has applied entry ${applied.index}; newest entry is from ${new Date(newestTime).toISOString()}`,
     "",
     "What may be lost:",
     ...losses.map((loss) => `- ${loss}`),
@@ -107,7 +107,7 @@ function writeInterrupted(interrupted: RecoveryPlan, safetyDistance: number): vo
   const slots = Math.max(safetyDistance, interrupted.safetyDistance);
   notice(
     `resuming an interrupted run: numbers drawn since ${new Date(knownUntil).toISOString()} may be unknown here, and every series ` +
-      `skips ${slots} slots, the larger of its safety distance, ${interrupted.safetyDistance}, and of this run's, ${safetyDistance}`,
+      `skips ${slots} numbers, the larger of that run's safety distance (${interrupted.safetyDistance}) and this run's (${safetyDistance})`,
   );
 }
 
@@ -115,21 +115,21 @@ async function confirm(): Promise<void> {
   if (!process.stdin.isTTY) {
     throw new CommandFailure(
       exitCode.usage,
-      "nothing was changed: confirm with --yes, since there is no terminal to ask in",
+      "nothing was changed: pass --yes to confirm when not running in a terminal",
     );
   }
   if ((await ask('Continue with only this node\'s data? Type "yes": ')) === "yes") return;
-  throw new CommandFailure(exitCode.usage, "nothing was changed: that was not a yes");
+  throw new CommandFailure(exitCode.usage, "nothing was changed: not confirmed");
 }
 
-function reportOf(report: RecoveryReport) {
+function toJson(report: RecoveryReport) {
   const { configuration, logEnd, applied } = report.before;
   const before = { cluster_id: configuration.clusterId, log_end: logEnd.index, applied: applied.index };
   return { ...clusterReport(report), before };
 }
 
 function writeReport(report: RecoveryReport, options: RecoverOptions): void {
-  const { before: _, series: __, revoked_keys: ___, members, reminder, ...cluster } = reportOf(report);
+  const { before: _, series: __, revoked_keys: ___, members, reminder, ...cluster } = toJson(report);
   writeLine(`Node ${options.nodeId} is the only member of a new cluster:`);
   writeProperties(cluster);
   writeSeries(clusterReport(report));

@@ -31,7 +31,7 @@ export function repairCommand(): Command {
     .description("replace a node's damaged or lost data")
     .requiredOption("--rejoin", "required: removes the node, sets its data aside and lets it rejoin")
     .requiredOption("--data-dir <folder>", "the node's folder; the node must be stopped")
-    .requiredOption("--node-id <id>", "of the node", nodeId)
+    .requiredOption("--node-id <id>", "the node's id", nodeId)
     .requiredOption("--join <addresses>", "peer addresses of other members, host:port, comma-separated", addresses)
     .addOption(
       new Option("--peer-tls-dir <folder>", "the folder of the node's certificate, if the nodes use TLS").env(
@@ -52,8 +52,8 @@ export function repairCommand(): Command {
 
 const HELP = `
 A majority of all voters must be up without this node, because the cluster removes it. Nothing is deleted. If the command is
-interrupted, run it again. Without a majority, continue with a survivor (folio recover --new-cluster) or a backup (folio restore).
-A single node can only be restored.
+interrupted, run it again. Without a majority, recover from a surviving node (folio recover --new-cluster) or a backup (folio restore).
+A single-node cluster can only be restored from a backup.
 
 Example:
   $ folio repair --rejoin --data-dir ./data/node-3 --node-id 3 --join 10.0.0.1:7070,10.0.0.2:7070
@@ -112,7 +112,7 @@ async function removeMember(nodeId: number, { calls, join }: Cluster, deadlineMs
     case "refused": {
       const members = answer.reply.configuration?.members;
       if (members?.every(({ id }) => id !== nodeId) === true) return;
-      throw new CommandFailure(exitCode.conflict, `the cluster does not remove the node: ${answer.reply.reason}`);
+      throw new CommandFailure(exitCode.conflict, `the cluster rejected the removal: ${answer.reply.reason}`);
     }
     case "unheard":
       throw new CommandFailure(
@@ -120,13 +120,16 @@ async function removeMember(nodeId: number, { calls, join }: Cluster, deadlineMs
         `nothing was changed: no leader was found (${answer.why}); ${WITHOUT_MAJORITY}`,
       );
     case "unknown":
-      throw new CommandFailure(exitCode.outcomeUnknown, `the node may be removed or not, run it again: ${answer.why}`);
+      throw new CommandFailure(
+        exitCode.outcomeUnknown,
+        `the node may or may not have been removed; run the command again: ${answer.why}`,
+      );
   }
 }
 
 function writeReport({ report, former }: Repair, { nodeId, join, dataDir }: RepairOptions): void {
   writeLine(
-    `Node ${nodeId} ${report.seat === "freed" ? "is removed from the cluster" : "was removed from the cluster already"}.`,
+    `Node ${nodeId} ${report.seat === "freed" ? "was removed from the cluster" : "had already been removed from the cluster"}.`,
   );
   if (report.set_aside === null) writeLine(`There was nothing in ${dataDir} to set aside.`);
   else writeLine(`The data was moved to ${report.set_aside}; delete it when you no longer need it.`);
@@ -145,26 +148,28 @@ export function rejoinSteps({ nodeId, dataDir, join }: LostMember, { member, isA
     `DATA_DIR=${dataDir}`,
   ];
   const steps = `
-Start the node (with ${asBefore} as before); ${becomes(member?.kind)}${assigned}:
+Start the node (with ${asBefore} as before); ${describeRole(member?.kind)}${assigned}:
   ${variables.join(" ")} folio node`;
-  // Only founders have PEERS, and they are voters with fixed ids.
-  return isLearner || isAssigned ? steps : `${steps}\n${byHand(nodeId, member?.address ?? "HOST:PEER_PORT")}`;
+  // Only initial members have PEERS, and they are voters with fixed ids.
+  return isLearner || isAssigned
+    ? steps
+    : `${steps}\n${manualRejoinSteps(nodeId, member?.address ?? "HOST:PEER_PORT")}`;
 }
 
-function becomes(kind: Member["kind"] | undefined): string {
+function describeRole(kind: Member["kind"] | undefined): string {
   switch (kind) {
     case "voter":
-      return "it becomes a voter by itself";
+      return "it becomes a voter automatically";
     case "learner":
       return "it stays a learner";
     case undefined:
-      return "it becomes a voter by itself (with VOTER=false, if it was a learner, it stays one)";
+      return "it becomes a voter automatically (if it was a learner, set VOTER=false)";
   }
 }
 
-/** The steps for a founder, which can't simply add JOIN to its PEERS. */
-function byHand(nodeId: number, address: string): string {
+/** The steps for an initial member, which can't simply add JOIN to its PEERS. */
+function manualRejoinSteps(nodeId: number, address: string): string {
   return `
-Where PEERS stay in its environment, as a founder's in docker-compose.yml, start it as it is, and let it in through any member:
+If PEERS has to stay in its environment, as in docker-compose.yml, start it unchanged and add it through any member:
   FOLIO_API_KEY=KEY folio members add ${nodeId} ${address} --voter --server HOST:PORT`;
 }

@@ -11,16 +11,16 @@ import { OfflineNode } from "../../node/recovery/offline-node.js";
 import { endOf } from "../../node/recovery/stores.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { asideOrder, requireUnused, setAside } from "../base/data-dir.js";
-import { ownerOf } from "./lost-member.js";
+import { findOwner } from "./lost-member.js";
 import { notice } from "./new-cluster.js";
 
-// The nodes' data that `folio restore --replace` takes the place of.
+// The nodes' data that `folio restore --replace` replaces.
 
 /** The restored data is built here, inside the data folder, so that nothing is moved until it is complete. */
 const STAGING = "restore-in-progress";
 
 /**
- * Reads how far each series has come in a stopped node's folder. If an earlier restore has emptied the folder, it reads
+ * Reads the position of each series from a stopped node's folder. If an earlier restore has emptied the folder, it reads
  * the data that was moved aside. Data that can't be read is reported and left out: damage is a reason to restore.
  */
 export async function readReplaced(dataDir: string): Promise<readonly Reach[]> {
@@ -34,7 +34,7 @@ async function readNode(dataDir: string): Promise<readonly Reach[]> {
   if ((await storesIn(dataDir)).length === 0) return [];
   try {
     return await onMirror(dataDir, async (mirror) => {
-      const nodeId = await ownerOf(mirror, await readdir(mirror));
+      const nodeId = await findOwner(mirror, await readdir(mirror));
       if (nodeId === undefined) throw new StorageFailure("DAMAGED", "its stores can't be opened");
       return runOn(await openToRecover({ dataDir: mirror, nodeId, notice: () => undefined }), async (stores) => {
         // Entries that hadn't committed count too: skipping their numbers does no harm.

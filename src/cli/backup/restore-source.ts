@@ -33,7 +33,7 @@ import { notice } from "./new-cluster.js";
 // What `folio restore` reads: a backup file, or an archive.
 
 export interface Source {
-  /** Verifies the source as far as that takes no disk space. @returns a file's description; undefined for an archive */
+  /** Verifies the source as far as possible without using disk space. @returns a file's description; undefined for an archive */
   verify(): Promise<BackupFacts | undefined>;
   /** Runs a restore, and again on an earlier full backup if the newest turns out to be damaged. */
   load<Result>(run: (source: RestoreSource, file: string) => Promise<Result>): Promise<Result>;
@@ -135,7 +135,7 @@ export async function readFromBackupTo(clusterIds: readonly string[], after: num
       if (newest !== undefined) return await readLater(target, catalog, { from, newest, after });
     }
     if (current.length > 0)
-      notice(`${target.name} holds cluster ${listClusters(current)}, which this data is not from`);
+      notice(`${target.name} holds cluster ${listClusters(current)}, but this data is from a different cluster`);
     return undefined;
   } finally {
     target.close();
@@ -215,7 +215,7 @@ const FILE_LEAD_MAX_MS = 60_000;
 
 function chooseCluster(target: ArchiveTarget, catalog: Catalog, named: string | undefined): ArchivedCluster {
   const usage = (message: string) => new CommandFailure(exitCode.usage, message);
-  if (catalog.clusters.length === 0) throw usage(`${target.name} holds no archive`);
+  if (catalog.clusters.length === 0) throw usage(`${target.name} contains no archive`);
   const fitting = named === undefined ? currentClusters(catalog) : catalog.clusters.filter(({ id }) => id === named);
   const [only] = fitting;
   if (only === undefined || fitting.length > 1) {
@@ -225,8 +225,8 @@ function chooseCluster(target: ArchiveTarget, catalog: Catalog, named: string | 
   const stamp = catalog.backupFile?.replace(/^folio-(....)(..)(..)T(..)(..)(..)Z.*/, "$1-$2-$3T$4:$5:$6Z");
   if (named === undefined && Date.parse(stamp ?? "") > only.end.time + FILE_LEAD_MAX_MS) {
     throw usage(
-      `the archive in ${target.name} ends at ${iso(only.end.time)}, and ${catalog.backupFile} beside it is newer. ` +
-        `Name that file, or add --cluster ${only.id} for the archive`,
+      `the archive in ${target.name} ends at ${iso(only.end.time)}, but ${catalog.backupFile} in the same folder is newer. ` +
+        `Specify that file, or add --cluster ${only.id} to use the archive`,
     );
   }
   return only;
@@ -251,7 +251,7 @@ function isBroken(error: unknown): error is ArchiveBroken | DigestMismatch {
 
 function explainArchiveError(error: unknown): unknown {
   if (isBroken(error)) {
-    const advice = `To restore what comes before that, add --until ${iso(error.soundUntil)}`;
+    const advice = `To restore up to that point, add --until ${iso(error.soundUntil)}`;
     return new CommandFailure(exitCode.unexpected, `nothing was restored: ${error.message}. ${advice}`);
   }
   return error instanceof ArchiveDamaged ? new CommandFailure(exitCode.unexpected, error.message) : error;
@@ -319,7 +319,7 @@ async function replayCluster(target: ArchiveTarget, cluster: ArchivedCluster, af
   } catch (error) {
     if (!isBroken(error) && !(error instanceof ArchiveDamaged)) throw error;
     notice(
-      `some numbers that the archive holds are unknown, and only the safety distance skips them: ${error.message}`,
+      `part of the archive is unreadable, so only the safety distance protects its numbers from reuse: ${error.message}`,
     );
     const known = isBroken(error)
       ? await replay(error.soundUntil)

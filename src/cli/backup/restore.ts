@@ -52,23 +52,29 @@ const NODE_FLAGS = { dataDir: "--data-dir <folder>", nodeId: "--node-id <id>", a
 
 export function restoreCommand(): Command {
   const command = new Command("restore")
-    .description("create a new cluster with one node from an archive or a backup")
-    .argument("<source>", "an archive (BACKUP_TO), a file made by folio backup, or a folder of them for the newest")
+    .description("create a new single-node cluster from an archive or a backup")
+    .argument(
+      "<source>",
+      "an archive (BACKUP_TO), a file from folio backup, or a folder of backups (the newest is used)",
+    )
     .option(NODE_FLAGS.dataDir, "the new node's folder; it must be empty or not exist, unless you add --replace")
     .option(NODE_FLAGS.nodeId, "the new node's id", nodeId)
     .option(NODE_FLAGS.address, "the address of its peer port, as other nodes reach it", peerAddress)
     .addOption(
       new Option(
         "--safety-distance <count>",
-        "how many numbers each counter skips: more than were drawn since the backup, or auto for the proposal; " +
-          "required for an archive, 0 for a file if omitted",
+        "how many numbers each counter skips; choose more than were drawn since the backup, or auto for the suggested value; " +
+          "required for an archive; default for a file: 0",
       ).argParser((text) => (text === "auto" ? text : safetyDistance(text))),
     )
-    .option("--until <time>", "leave out later entries of the archive; their numbers are skipped", untilTime)
-    .option("--cluster <id>", "which cluster of the archive, if it has several")
-    .option("--replace [folders...]", "move the data in --data-dir, and in these other nodes' folders, aside")
-    .option("--compare-with <folders...>", "refuse if these stopped nodes know numbers that would be issued again")
-    .option("--keep-keys", "keep the backup's API keys; without it all are revoked")
+    .option("--until <time>", "restore the archive up to this time; numbers issued later are skipped", untilTime)
+    .option("--cluster <id>", "the cluster to restore, if the archive has several")
+    .option("--replace [folders...]", "move aside the existing data in --data-dir and in these other nodes' folders")
+    .option(
+      "--compare-with <folders...>",
+      "fail if these stopped nodes hold numbers that the restore would issue again",
+    )
+    .option("--keep-keys", "keep the backup's API keys; by default they are revoked")
     .option("--no-next-steps", "don't explain how to start the node")
     .option("--dry-run", "only verify the source and describe it");
   return addOutputOption(command)
@@ -89,10 +95,10 @@ Stop the old cluster first, or both would issue the same numbers: its members ar
 folders are unchanged. If it is interrupted, no node starts a cluster there until you run it again.
 
 --replace first checks that the safety distance covers every number in the data that it replaces. It keeps that data in
-before-restore-*. A file's restore also skips the numbers in BACKUP_TO, if that is set. A dry run of an archive, and --until, build a trial copy in TMPDIR.
+before-restore-*. Restoring a file also skips the numbers in BACKUP_TO, if that is set. A dry run of an archive, and --until, build a trial copy in TMPDIR.
 
 The backup's API keys are revoked, since keys that were revoked after it was taken would work again. Start the node with
-ADMIN_API_KEYS to get in and create new ones. If none was revoked since, --keep-keys saves you that.
+ADMIN_API_KEYS and create new ones. If no key has been revoked since, use --keep-keys instead.
 
 Examples:
   $ folio restore s3://backups/folio --dry-run
@@ -102,7 +108,7 @@ ${exitCodeHelp}`;
 
 function untilTime(text: string): number {
   const time = Date.parse(until(text));
-  if (Number.isNaN(time)) throw new InvalidArgumentError("Write a time such as 2026-12-18T14:30:00Z.");
+  if (Number.isNaN(time)) throw new InvalidArgumentError("Expected a time such as 2026-12-18T14:30:00Z.");
   return time;
 }
 
@@ -138,7 +144,7 @@ async function dryRun(source: Source, options: RestoreOptions): Promise<void> {
 async function run(source: Source, node: FirstNode, options: RestoreOptions): Promise<void> {
   if (source.archive !== undefined && options.safetyDistance === undefined) {
     await dryRun(source, options);
-    const advice = "add --safety-distance auto to accept the proposal, or give a number";
+    const advice = "add --safety-distance auto to accept the suggested value, or pass a number";
     throw new CommandFailure(exitCode.usage, `nothing was changed: ${advice}`);
   }
   const { dataDir } = node;
@@ -169,7 +175,7 @@ async function comparedFolders(options: RestoreOptions): Promise<readonly string
   const folders = [...otherFolders(options), ...compareWith];
   for (const folder of folders) {
     if (await isFolder(folder)) continue;
-    throw new CommandFailure(exitCode.usage, `nothing was changed: there is no folder ${folder}`);
+    throw new CommandFailure(exitCode.usage, `nothing was changed: folder ${folder} does not exist`);
   }
   if (dataDir === undefined || !(await isFolder(dataDir))) return folders;
   return replace !== undefined || findReplacedData(dataDir) !== undefined ? [dataDir, ...folders] : folders;
@@ -182,8 +188,11 @@ async function prepare(source: Source, compared: readonly string[], options: Res
   for (const folder of compared) replaced.push({ folder, reaches: await readReplaced(folder) });
   const later = await source.later();
   if (later?.isComplete === false && safetyDistance === "auto" && !isDryRun) {
-    const why = "the proposal can't cover numbers that the archive has lost";
-    throw new CommandFailure(exitCode.usage, `nothing was changed: give --safety-distance a number, because ${why}`);
+    const why = "auto can't account for numbers that are missing from the archive";
+    throw new CommandFailure(
+      exitCode.usage,
+      `nothing was changed: pass a number for --safety-distance, because ${why}`,
+    );
   }
   const knowledge = { replaced, later };
   return ({ dataDir, nodeId, address }: FirstNode) =>
@@ -213,8 +222,8 @@ function repeatWarning({ backup, knownUntil, safetyDistance }: RestoreReport, is
   const stale = isStale ? " The backup may be stale: its node could not confirm that it was up to date." : "";
   const missing =
     safetyDistance > 0
-      ? `and are issued again if there were more than ${safetyDistance}`
-      : "and are issued again, since --safety-distance is 0";
+      ? `and will be issued again if there were more than ${safetyDistance}`
+      : "and will be issued again, because --safety-distance is 0";
   // Not the time of the backup itself: a node that was cut off lacks draws from before then.
   return (
     `Stop the nodes of the old cluster ${backup.clusterId} before you start this one: both would issue the same numbers.` +
@@ -240,7 +249,7 @@ function writeResult({ file, report, moved }: Restored, { archive }: Source, nod
   const { series: _, revoked_keys: revoked, members: __, reminder, ...shown } = cluster;
   writeProperties(shown);
   writeSeries(cluster);
-  if (moved.length > 0) writeLine(`\nThe old data is in ${moved.join(", ")}, until you delete it.`);
+  if (moved.length > 0) writeLine(`\nThe old data is in ${moved.join(", ")}. Delete it when you no longer need it.`);
   writeLine(`\n${warning}`);
   if (reminder !== undefined) writeLine(`\n${reminder}`);
   writeLine(eventsNotice(report));
@@ -250,23 +259,23 @@ function writeResult({ file, report, moved }: Restored, { archive }: Source, nod
 
 function keysAdvice(names: readonly string[]): string {
   return `The API keys of ${names.join(", ")} were revoked, since any that were revoked after the backup was taken would work again.
-To get in, start the node with ADMIN_API_KEYS=KEY, a key of your choice. Then give each caller a new key:
+To regain access, start the node with ADMIN_API_KEYS=KEY, a key of your choice. Then give each caller a new key:
   folio keys rotate ${names[0]} --api-key KEY`;
 }
 
-interface AfreshOptions {
+interface StartAfreshOptions {
   readonly keep?: string;
   readonly yes?: true;
 }
 
 export function startAfreshCommand(): Command {
   return new Command("start-afresh")
-    .description("give up the numbers in an archive, so that a new cluster may count from 1")
+    .description("abandon the clusters in an archive, so that a new cluster can start counting from 1")
     .argument("[archive]", "a folder or s3://bucket/path; default: BACKUP_TO")
-    .option("--keep <cluster-id>", "give up all clusters but this one")
-    .option("--yes", "do not ask")
+    .option("--keep <cluster-id>", "abandon all clusters except this one")
+    .option("--yes", "skip the confirmation prompt")
     .addHelpText("after", AFRESH_HELP)
-    .action((text: string | undefined, options: AfreshOptions) =>
+    .action((text: string | undefined, options: StartAfreshOptions) =>
       startAfresh(text ?? process.env["BACKUP_TO"] ?? "", options).catch((error: unknown) => {
         throw asCommandFailure(error);
       }),
@@ -274,14 +283,14 @@ export function startAfreshCommand(): Command {
 }
 
 const AFRESH_HELP = `
-Nothing is deleted, and \`folio restore --cluster ID\` can still restore what you gave up. Waiting nodes continue within seconds.
+Nothing is deleted, and \`folio restore --cluster ID\` can still restore an abandoned cluster. Waiting nodes continue within seconds.
 
 Examples:
   $ folio start-afresh s3://backups/folio
 ${exitCodeHelp}`;
 
-async function startAfresh(text: string, { keep, yes }: AfreshOptions): Promise<void> {
-  if (text === "") throw new CommandFailure(exitCode.usage, "name the archive, or set BACKUP_TO");
+async function startAfresh(text: string, { keep, yes }: StartAfreshOptions): Promise<void> {
+  if (text === "") throw new CommandFailure(exitCode.usage, "specify the archive, or set BACKUP_TO");
   if (keep !== undefined && !/^[0-9a-f]{32}$/.test(keep)) {
     throw new CommandFailure(exitCode.usage, "--keep needs a cluster id of 32 hexadecimal digits");
   }
@@ -289,14 +298,14 @@ async function startAfresh(text: string, { keep, yes }: AfreshOptions): Promise<
   try {
     const clusters = catalog.clusters.filter(({ id, isRetired }) => id !== keep && !isRetired);
     const what = clusters.length > 0 ? `cluster ${listClusters(clusters)}` : catalog.backupFile;
-    if (what === undefined) return writeLine(`${target.name} holds nothing to give up.`);
+    if (what === undefined) return writeLine(`${target.name} contains nothing to abandon.`);
     if (yes === undefined) {
-      const unchanged = `nothing was changed: confirm with --yes to give up ${what}`;
+      const unchanged = `nothing was changed: confirm with --yes to abandon ${what}`;
       if (!isInteractive()) throw new CommandFailure(exitCode.usage, unchanged);
-      await requireYes(`The numbers of ${what} may then be issued again. Give them up?`, "nothing was changed");
+      await requireYes(`The numbers of ${what} may then be issued again. Continue?`, "nothing was changed");
     }
     await retire(target, catalog, keep);
-    writeLine(`Gave up ${what}. Nothing was deleted.`);
+    writeLine(`Abandoned ${what}. Nothing was deleted.`);
   } finally {
     target.close();
   }

@@ -75,18 +75,18 @@ export class BackupTarget {
 
 /** A file only gets its name once it is verified. A pipe's reader would use the data before that. */
 const NO_STDOUT =
-  "- is not the name of a file, and a backup is not written to stdout: it is verified before it counts. " +
-  "GET /api/v1/cluster/backup streams the same bytes; ./- is a file of that name";
+  "cannot write a backup to stdout, because it must be verified first. " +
+  "To stream it, use GET /api/v1/cluster/backup. For a file named -, use ./-";
 
 async function requireWritablePath(path: string, replaces: boolean): Promise<void> {
-  if (path === "") throw usageError("the name of the file is empty: say where the backup goes");
+  if (path === "") throw usageError("the file name is empty: specify where to write the backup");
   if (path === "-") throw usageError(NO_STDOUT);
   const target = await ifExists(stat(path));
   if (target?.isDirectory() === true || [sep, "/"].some((end) => path.endsWith(end)))
     throw usageError(`${path} is a folder, not a file`);
   const folder = dirname(path);
   const above = await ifExists(stat(folder));
-  if (above?.isDirectory() !== true) throw usageError(`there is no folder ${folder}: ${path} cannot be written`);
+  if (above?.isDirectory() !== true) throw usageError(`cannot write ${path}: folder ${folder} does not exist`);
   if ((await ifExists(lstat(path))) === undefined) return;
   if (!replaces) throw alreadyExists(path);
   if (target?.isFile() === false) throw usageError(`${path} is not a regular file, so it can't be replaced`);
@@ -105,5 +105,8 @@ function usageError(sentence: string): CommandFailure {
 }
 
 function alreadyExists(path: string): CommandFailure {
-  return new CommandFailure(exitCode.conflict, `${path} exists: choose another name, or replace it with --force`);
+  return new CommandFailure(
+    exitCode.conflict,
+    `${path} already exists: choose another name, or replace it with --force`,
+  );
 }

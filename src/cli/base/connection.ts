@@ -36,7 +36,9 @@ export function addServerOptions(command: Command, examples: readonly string[], 
       ).env(variable),
     )
     .addOption(
-      new Option("--ca <file>", "the certificate authority to trust, such as ca.crt of `folio certs`").env("FOLIO_CA"),
+      new Option("--ca <file>", "the certificate authority to trust, such as ca.crt from `folio certs`").env(
+        "FOLIO_CA",
+      ),
     )
     .addOption(
       new Option(
@@ -98,7 +100,8 @@ function readCertificate(path: string): string {
 
 /** The value that makes the command prompt for the key, or read it from stdin: `--api-key - < key.txt`. */
 const FROM_STDIN = "-";
-const HELP = "sent as X-API-Key; other users can see a command's options, so prefer FOLIO_API_KEY, or - to be prompted";
+const HELP =
+  "sent as X-API-Key; other users can see command-line options, so prefer FOLIO_API_KEY, or pass - to be prompted";
 
 /** Adds --api-key. @param preset the default key */
 export function addKeyOption(command: Command, preset?: string): Command {

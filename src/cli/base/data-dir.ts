@@ -9,7 +9,7 @@ import { fileStamp, MARKS } from "../../node/data-dir/markers.js";
 import { isLevelLocked } from "../../raft/storage/leveldb/lock.js";
 
 /** Lists a folder. Returns nothing if the path is missing or not a folder. */
-async function entriesOf(folder: string): Promise<readonly string[]> {
+async function listEntries(folder: string): Promise<readonly string[]> {
   try {
     return await readdir(folder);
   } catch (error) {
@@ -21,11 +21,8 @@ async function entriesOf(folder: string): Promise<readonly string[]> {
 
 /** @throws CommandFailure if the folder contains any of a node's files */
 export async function requireEmpty(dataDir: string, otherwise = ""): Promise<void> {
-  if (ownNames(await entriesOf(dataDir)).length === 0) return;
-  throw new CommandFailure(
-    exitCode.conflict,
-    `${dataDir} is not empty: choose a folder that is, or does not exist yet${otherwise}`,
-  );
+  if (ownNames(await listEntries(dataDir)).length === 0) return;
+  throw new CommandFailure(exitCode.conflict, `${dataDir} is not empty: choose an empty or new folder${otherwise}`);
 }
 
 /** @throws CommandFailure if there is no such folder */
@@ -37,14 +34,14 @@ export async function requireFolder(dataDir: string): Promise<void> {
   if (found?.isDirectory() === true) return;
   throw new CommandFailure(
     exitCode.usage,
-    `nothing was changed: there is no folder ${dataDir}; check --data-dir, or make an empty one if the node's is lost`,
+    `nothing was changed: folder ${dataDir} does not exist; check --data-dir, or create an empty folder if the node's data is lost`,
   );
 }
 
 /** @throws CommandFailure if the folder has no Raft log */
 export async function requireStores(dataDir: string): Promise<void> {
-  if ((await entriesOf(dataDir)).includes("log")) return;
-  throw new CommandFailure(exitCode.usage, `${dataDir} holds no data of a node: there is no log in it`);
+  if ((await listEntries(dataDir)).includes("log")) return;
+  throw new CommandFailure(exitCode.usage, `${dataDir} is not a node's data folder: it has no Raft log`);
 }
 
 /**
@@ -52,11 +49,11 @@ export async function requireStores(dataDir: string): Promise<void> {
  * @throws CommandFailure if a process has the stores open
  */
 export async function requireUnused(dataDir: string): Promise<void> {
-  for (const name of (await entriesOf(dataDir)).filter(isStoreName)) {
+  for (const name of (await listEntries(dataDir)).filter(isStoreName)) {
     const directory = join(dataDir, name);
-    if (!(await entriesOf(directory)).includes("LOCK")) continue;
+    if (!(await listEntries(directory)).includes("LOCK")) continue;
     if (await isLevelLocked(directory)) {
-      throw new CommandFailure(exitCode.conflict, `${dataDir} is in use: stop the node that runs on it first`);
+      throw new CommandFailure(exitCode.conflict, `${dataDir} is in use: stop the node that is using it first`);
     }
   }
 }
@@ -76,7 +73,7 @@ export function asideOrder(names: readonly string[]): readonly string[] {
  * @returns the subfolder, or undefined if there was nothing to move
  */
 export async function setAside(dataDir: string, now: Date, prefix = SET_ASIDE): Promise<string | undefined> {
-  const entries = ownNames(await entriesOf(dataDir)).filter((name) => !name.startsWith(SET_ASIDE));
+  const entries = ownNames(await listEntries(dataDir)).filter((name) => !name.startsWith(SET_ASIDE));
   if (entries.length === 0) return undefined;
   const aside = join(dataDir, `${prefix}${fileStamp(now)}`);
   await mkdir(aside);

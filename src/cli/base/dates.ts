@@ -28,9 +28,9 @@ const WITH_ZONE = /^\d{4}-\d{2}-\d{2}t.*(?:z|[+-]\d{2}:\d{2})$/;
 const PERIOD = /^(?:\d{4}(?:-[QW]?\d{1,2}(?:-\d{2})?)?)?$/;
 const MONTH_AND_YEAR = /^(\d{1,2}|[a-z]{3,9})(?:[./ -]+(\d{4}))?$/;
 
-const DAY_EXPECTED = "Write a day as 2026-12-18, 18.12.2026 or 18/12/2026, or yesterday, today or tomorrow.";
+const DAY_EXPECTED = "Expected a date such as 2026-12-18, 18.12.2026 or 18/12/2026, or yesterday, today or tomorrow.";
 
-const PERIOD_EXPECTED = "Write a period as 2026-11, November 2026, 2026, 2026-Q4, 2026-W47 or 2026-11-20.";
+const PERIOD_EXPECTED = "Expected a period such as 2026-11, November 2026, 2026, 2026-Q4, 2026-W47 or 2026-11-20.";
 
 /** @returns YYYY-MM-DD */
 export function day(text: string): string {
@@ -70,7 +70,7 @@ function instant(text: string, dayOffset: 0 | 1): string {
   const { year, month, day } = parseDay(date);
   if (hours === undefined) return local(year, month, day + dayOffset);
   if (Number(hours) > 23 || Number(minutes) > 59 || Number(seconds) > 59) {
-    throw new InvalidArgumentError("Write a time as 14:30 or 14:30:15.");
+    throw new InvalidArgumentError("Expected a time such as 14:30 or 14:30:15.");
   }
   return local(year, month, day, Number(hours), Number(minutes), Number(seconds));
 }
@@ -91,14 +91,12 @@ function parseDay(text: string): CivilDate {
   const dayOffset = RELATIVE.get(written);
   if (dayOffset !== undefined) return civilFromDays(daysFromCivil(today()) + dayOffset);
   const readings = possibleDates(written);
-  const [one, other] = readings.filter(isCivilDate);
-  if (one === undefined) {
-    throw new InvalidArgumentError(readings.length === 0 ? DAY_EXPECTED : `There is no such day. ${DAY_EXPECTED}`);
+  const [first, second] = readings.filter(isCivilDate);
+  if (first === undefined) {
+    throw new InvalidArgumentError(readings.length === 0 ? DAY_EXPECTED : `That date does not exist. ${DAY_EXPECTED}`);
   }
-  if (other === undefined) return one;
-  throw new InvalidArgumentError(
-    `It may be ${formatCivilDate(one)} or ${formatCivilDate(other)}: write the one you mean.`,
-  );
+  if (second === undefined) return first;
+  throw new InvalidArgumentError(`The date is ambiguous: use ${formatCivilDate(first)} or ${formatCivilDate(second)}.`);
 }
 
 function today(): CivilDate {

@@ -9,10 +9,10 @@ import { SnapshotDamaged } from "../../raft/storage/snapshot/header.js";
 export function explainFileError(path: string, error: unknown): unknown {
   if (error instanceof SnapshotDamaged) {
     const finding = `${error.message.charAt(0).toLowerCase()}${error.message.slice(1)}`;
-    return new CommandFailure(exitCode.usage, `${path} is not a sound backup: ${finding}`);
+    return new CommandFailure(exitCode.usage, `${path} is not a valid backup: ${finding}`);
   }
   const { code } = Object(error) as NodeJS.ErrnoException;
-  if (code === "ENOENT") return new CommandFailure(exitCode.usage, `there is no file ${path}`);
+  if (code === "ENOENT") return new CommandFailure(exitCode.usage, `file ${path} does not exist`);
   if (code === "EISDIR") return new CommandFailure(exitCode.usage, `${path} is a folder, not a file`);
   return error;
 }

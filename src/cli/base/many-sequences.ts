@@ -52,7 +52,7 @@ export function addDryRun(command: Command): Command {
 
 /** @throws CommandFailure for --dry-run without a pattern, which would otherwise make the change */
 export function rejectDryRun({ dryRun }: ManyOptions): void {
-  if (dryRun) throw new CommandFailure(exitCode.usage, "--dry-run needs a pattern, such as 'acme:*'");
+  if (dryRun) throw new CommandFailure(exitCode.usage, "--dry-run requires a pattern, such as 'acme:*'");
 }
 
 /**
@@ -78,7 +78,10 @@ export async function forEachSequence(pattern: string, options: ManyOptions, tas
     if (task.question !== undefined && !options.yes) {
       print();
       if (!isInteractive())
-        throw new CommandFailure(exitCode.usage, "nothing was changed: without a terminal, add --yes");
+        throw new CommandFailure(
+          exitCode.usage,
+          "nothing was changed: pass --yes to confirm when not running in a terminal",
+        );
       await requireYes(task.question(planned), "nothing was changed");
     }
     await eachPlanned("finished", rows, failures, async (sequence, row) => {
@@ -119,12 +122,15 @@ async function eachPlanned(
   }
 }
 
-/** Where file names ignore case, a rerun would take INV's file for that of inv. */
+/** Where file names ignore case, a rerun would mistake INV's file for inv's. */
 function claimFileName(stems: Map<string, string>, prefix: string): void {
   const stem = fileStem(prefix).toLowerCase();
   const other = stems.get(stem);
   if (other !== undefined) {
-    throw new CommandFailure(exitCode.conflict, `its file name would clash with that of ${other}: name it on its own`);
+    throw new CommandFailure(
+      exitCode.conflict,
+      `the file name collides with that of ${other}: run the command for this sequence separately`,
+    );
   }
   stems.set(stem, prefix);
 }

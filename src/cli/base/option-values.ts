@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "commander";
 
-/** Parsers of option and argument values: they reject what the server could only misread. */
+/** Parsers for option and argument values. They reject input that the server might misinterpret. */
 
 export function counter(text: string): number {
   return integer(text, 0, Number.MAX_SAFE_INTEGER);
@@ -47,14 +47,14 @@ export function period(text: string): number {
   const [, count, unit = ""] = /^([1-9]\d{0,4})([mhd])$/.exec(text) ?? [];
   const value = Number(count) * (PERIOD_MS[unit] ?? Number.NaN);
   if (value <= PERIOD_DAYS_MAX * 86_400_000) return value;
-  throw new InvalidArgumentError(`It must be a time such as 30m, 24h or 7d, at most ${PERIOD_DAYS_MAX}d.`);
+  throw new InvalidArgumentError(`It must be a duration such as 30m, 24h or 7d, at most ${PERIOD_DAYS_MAX}d.`);
 }
 
 /** Stricter than Number(), which also accepts "", "1e3" and "0x10". */
-function integer(text: string, least: number, most: number): number {
+function integer(text: string, min: number, max: number): number {
   const value = /^-?\d+$/.test(text) ? Number(text) : Number.NaN;
-  if (Number.isSafeInteger(value) && value >= least && value <= most) return value;
-  throw new InvalidArgumentError(`It must be an integer from ${least} to ${most}.`);
+  if (Number.isSafeInteger(value) && value >= min && value <= max) return value;
+  throw new InvalidArgumentError(`It must be an integer from ${min} to ${max}.`);
 }
 
 /** At most 90 days. */

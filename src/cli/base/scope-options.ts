@@ -15,9 +15,9 @@ export interface AuthorOptions {
 /** Adds the options that choose one of a sequence's counters. */
 export function addScopeOptions(command: Command): Command {
   return command
-    .option("--site <text>", "the site, if the sequence has a counter for each")
-    .option("--partition <text>", "the partition, if the sequence has a counter for each")
-    .option("--document-type <text>", "the document type, if the sequence has a counter for each");
+    .option("--site <text>", "the site, if the sequence has one counter per site")
+    .option("--partition <text>", "the partition, if the sequence has one counter per partition")
+    .option("--document-type <text>", "the document type, if the sequence has one counter per type");
 }
 
 export function scopeFields({ site, partition, documentType }: ScopeOptions) {

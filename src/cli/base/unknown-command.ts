@@ -13,7 +13,7 @@ export function rejectUnknownCommand(group: Command): void {
     .visibleCommands(group)
     .map((command) => command.name())
     .filter((other) => other !== "help");
-  const sentence = `error: there is no command '${group.name()} ${name}'; there are ${shown.join(", ")}`;
+  const sentence = `error: unknown command '${group.name()} ${name}'; available commands: ${shown.join(", ")}`;
   group.error(sentence, { code: "commander.unknownCommand" });
 }
 
@@ -58,7 +58,7 @@ export function withHint(message: string): string {
   const [, name = ""] = /^error: unknown command '(.*?)'/.exec(message) ?? [];
   if (!Object.hasOwn(GUESSES, name)) return message;
   const [purpose, command] = GUESSES[name] ?? [];
-  return `error: there is no command '${name}'; ${purpose}: ${PROGRAM_NAME} ${command}\n`;
+  return `error: unknown command '${name}'; ${purpose}: ${PROGRAM_NAME} ${command}\n`;
 }
 
 /** Commands that are safe to run by mistake. New commands count as unsafe until they are added here. */

@@ -25,7 +25,7 @@ export function certsCommand(): Command {
     .argument("<folder>", "where to write ca.crt, ca.key and a folder for each node")
     .option("--peers <list>", "the nodes, as in PEERS: id=host:port, comma-separated", LOCAL)
     .option("--hosts <list>", "other names and addresses that clients use, comma-separated", "")
-    .option("--joiners", "also create one for all nodes with NODE_ID=auto")
+    .option("--joiners", "also create a shared certificate for nodes with NODE_ID=auto")
     .option("--days <count>", "how long the nodes' certificates are valid", days, 365)
     .addHelpText("after", HELP)
     .action(async (folder: string, options: CertsOptions) => {
@@ -33,13 +33,13 @@ export function certsCommand(): Command {
       try {
         const { isNew, validUntil } = await issueCertificates(folder, { nodes, days: options.days, now: Date.now() });
         writeLine(
-          `${isNew ? "A new authority" : "The authority that was there"} has certified ${nodes.filter(({ id }) => id !== "auto").length} nodes, until ${day(validUntil)}:`,
+          `${isNew ? "A new CA" : "The existing CA"} issued certificates for ${nodes.filter(({ id }) => id !== "auto").length} nodes, valid until ${day(validUntil)}:`,
         );
         for (const { id } of nodes) {
           const whose = id === "auto" ? "nodes with NODE_ID=auto" : `node ${id}`;
           writeLine(`  ${folder}/node-${id}   for PEER_TLS_DIR and TLS_DIR of ${whose}`);
         }
-        writeLine(`Callers trust ${folder}/ca.crt. Keep ${folder}/ca.key for the next ones, and away from the nodes.`);
+        writeLine(`Give clients ${folder}/ca.crt. Keep ${folder}/ca.key for renewals, and don't copy it to the nodes.`);
       } catch (error) {
         if (error instanceof CertificateError) throw new CommandFailure(exitCode.usage, error.message);
         throw asCommandFailure(error);
@@ -48,36 +48,36 @@ export function certsCommand(): Command {
 }
 
 const HELP = `
-Nodes read new files by themselves within a minute. The authority stays the same as long as its two files are there.
+Nodes reload changed certificates within a minute. The CA is reused as long as ca.crt and ca.key exist.
 
 Examples:
   $ folio certs ./certs
   $ folio certs ./certs --peers 1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070 --hosts folio.example
 
 Exit codes:
-  0  they are there
+  0  success
   1  a file could not be written
-  2  the command or a value is not valid`;
+  2  invalid command or value`;
 
 function nodesIn({ peers, hosts, joiners }: CertsOptions): readonly NodeToCertify[] {
-  const further = plainList(hosts).map((text) => {
+  const extraHosts = plainList(hosts).map((text) => {
     const host = hostOf(text);
     if (host === undefined) {
       throw new CommandFailure(
         exitCode.usage,
-        `--hosts holds ${JSON.stringify(text)}; expected names and addresses without a port`,
+        `--hosts contains ${JSON.stringify(text)}; expected names and addresses without a port`,
       );
     }
     return host;
   });
   try {
-    const founders = parsePeers(peers);
-    if (founders.length === 0) throw new CommandFailure(exitCode.usage, "--peers names no node");
-    const named = founders.map(({ id, address }) => {
+    const members = parsePeers(peers);
+    if (members.length === 0) throw new CommandFailure(exitCode.usage, "--peers is empty");
+    const named = members.map(({ id, address }) => {
       const own = hostOf(address.slice(0, address.lastIndexOf(":"))) ?? "";
-      return { id, hosts: [own, ...OWN_HOSTS, ...further] };
+      return { id, hosts: [own, ...OWN_HOSTS, ...extraHosts] };
     });
-    return joiners ? [...named, { id: "auto", hosts: [...OWN_HOSTS, ...further] }] : named;
+    return joiners ? [...named, { id: "auto", hosts: [...OWN_HOSTS, ...extraHosts] }] : named;
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     throw new CommandFailure(exitCode.usage, error.message.replace("PEERS", "--peers"));

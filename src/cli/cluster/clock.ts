@@ -20,9 +20,9 @@ interface SetBackOptions extends ConnectionOptions {
 
 function setBackCommand(): Command {
   const command = new Command("set-back")
-    .description("set it to the leader's clock; correct the clocks of all nodes first")
-    .requiredOption("--reason <text>", "why, for the audit trail (required)")
-    .option("--client-id <text>", "who sets it back, for the audit trail");
+    .description("reset cluster time to the leader's clock; correct the clocks of all nodes first")
+    .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
+    .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio clock set-back --reason 'a wrong time server'",
   ]).action(async ({ reason, clientId, ...options }: SetBackOptions) => {

@@ -32,7 +32,7 @@ const ROLES_HELP = `\nRoles (each includes the ones above it):\n${roles}`;
 /** `folio keys [list|create|rotate|change|revoke]`. The former names `make` and `end` still work. */
 export function keysCommand(): Command {
   return new Command("keys")
-    .description("manage API keys and what they may do (administrators)")
+    .description("manage API keys and their permissions (administrators)")
     .addCommand(listCommand(), { isDefault: true })
     .addCommand(createCommand("create"))
     .addCommand(rotateCommand())
@@ -56,7 +56,7 @@ function listCommand(): Command {
   );
 }
 
-interface Allowed {
+interface Permissions {
   readonly yes?: true;
   readonly role?: string;
   readonly prefixes?: string;
@@ -64,20 +64,24 @@ interface Allowed {
   readonly callsPerMinute?: number;
 }
 
-function allows(command: Command): Command {
+function addPermissionOptions(command: Command): Command {
   return command
-    .addOption(new Option("--role <role>", "what it may do").choices(ROLES))
+    .addOption(new Option("--role <role>", "the client's role").choices(ROLES))
     .option(
       "--prefixes <list>",
-      "the sequences it may change and read, comma-separated, such as INV or 'acme:*'; empty: all",
+      "the sequences that the client can access, comma-separated, such as INV or 'acme:*'; empty for all",
     )
-    .option("--sites <list>", "the sites it may change numbers for, comma-separated; empty: all")
-    .option("--calls-per-minute <count>", "the limit per node; 0: no limit of its own", counter)
-    .option("-y, --yes", "don't ask before keys become mandatory");
+    .option("--sites <list>", "the sites that the client can change numbers for, comma-separated; empty for all")
+    .option(
+      "--calls-per-minute <count>",
+      "the client's rate limit on each node; 0 for no client-specific limit",
+      counter,
+    )
+    .option("-y, --yes", "skip the confirmation prompt if this makes API keys mandatory");
 }
 
 function createCommand(commandName: string): Command {
-  const command = allows(
+  const command = addPermissionOptions(
     new Command(commandName)
       .description("create a client's first key and show it once")
       .argument("<name>", "the client's name in the audit trail"),
@@ -87,7 +91,7 @@ function createCommand(commandName: string): Command {
     .action(
       async (
         name: string,
-        { role = "drawer", prefixes, sites, callsPerMinute, ...options }: ConnectionOptions & Allowed,
+        { role = "drawer", prefixes, sites, callsPerMinute, ...options }: ConnectionOptions & Permissions,
       ) => {
         await warnOfLockout(role, options);
         const body = { name, role, ...limits({ prefixes, sites, callsPerMinute }) };
@@ -98,30 +102,30 @@ function createCommand(commandName: string): Command {
 
 function rotateCommand(): Command {
   const command = new Command("rotate")
-    .description("create a new key for a caller and show it once; older keys stay valid for a while")
-    .argument("<name>", "the caller")
-    .option("--overlap <hours>", "how long older keys stay valid; 0: they expire at once", overlapHours, 24);
+    .description("create a new key for a client and show it once; older keys stay valid during the overlap")
+    .argument("<name>", "the client")
+    .option("--overlap <hours>", "how long older keys stay valid; 0 expires them immediately", overlapHours, 24);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys rotate erp --overlap 48"]).action(
     async (name: string, { overlap, ...options }: ConnectionOptions & { readonly overlap: number }) => {
       const body = { overlap_seconds: overlap * 3600 };
-      writeKey(options, await change(options, { method: "POST", path: `${pathOf(name)}/rotate`, body }));
+      writeKey(options, await change(options, { method: "POST", path: `${keyPath(name)}/rotate`, body }));
     },
   );
 }
 
 function changeCommand(): Command {
-  const command = allows(
+  const command = addPermissionOptions(
     new Command("change")
-      .description("give a caller another name, role or other sequences; its keys stay valid")
-      .argument("<name>", "the caller")
+      .description("change a client's name, role or permissions; its keys stay valid")
+      .argument("<name>", "the client")
       .option("--name <name>", "the client's new name; it keeps its keys and history"),
   );
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys change erp --name erp-emea"]).action(
-    async (name: string, given: ConnectionOptions & Allowed & { readonly name?: string }) => {
+    async (name: string, given: ConnectionOptions & Permissions & { readonly name?: string }) => {
       const { name: newName, role, prefixes, sites, callsPerMinute, ...options } = given;
       await warnOfLockout(role, options);
       const body = { new_name: newName, role, ...limits({ prefixes, sites, callsPerMinute }) };
-      writeHolder(options, await change(options, { method: "POST", path: pathOf(name), body }), "is changed");
+      writeHolder(options, await change(options, { method: "POST", path: keyPath(name), body }), "was updated");
     },
   );
 }
@@ -129,16 +133,16 @@ function changeCommand(): Command {
 function revokeCommand(commandName: string): Command {
   const command = new Command(commandName)
     .description("revoke all keys of a client immediately")
-    .argument("<name>", "the caller");
+    .argument("<name>", "the client");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys revoke erp"]).action(
     async (name: string, options: ConnectionOptions) => {
-      writeHolder(options, await change(options, { method: "DELETE", path: pathOf(name) }), "has no key any more");
+      writeHolder(options, await change(options, { method: "DELETE", path: keyPath(name) }), "no longer has any keys");
     },
   );
 }
 
-/** The first key below an administrator's locks out every caller that has none. @throws CommandFailure if that is declined */
-async function warnOfLockout(role: string | undefined, options: ConnectionOptions & Allowed): Promise<void> {
+/** Creating the first non-administrator key locks out every client without a key. @throws CommandFailure if that is declined */
+async function warnOfLockout(role: string | undefined, options: ConnectionOptions & Permissions): Promise<void> {
   if (role === undefined || role === "administrator") return;
   const keys = await get<"listKeys">(connect(options), "/keys", { with_keyless: true }).catch((error: unknown) => {
     if (!isUnknownCall(error)) throw error;
@@ -149,15 +153,19 @@ async function warnOfLockout(role: string | undefined, options: ConnectionOption
   if (isInteractive() && !options.yes) await requireYes("Make keys mandatory?", "nothing was changed");
 }
 
-function pathOf(name: string): string {
+function keyPath(name: string): string {
   return `/keys/${encodeURIComponent(name)}`;
 }
 
-function limits({ prefixes, sites, callsPerMinute }: { [Name in keyof Allowed]: Allowed[Name] | undefined }): object {
-  return { prefixes: listed(prefixes), sites: listed(sites), calls_per_minute: callsPerMinute };
+function limits({
+  prefixes,
+  sites,
+  callsPerMinute,
+}: { [Name in keyof Permissions]: Permissions[Name] | undefined }): object {
+  return { prefixes: parseList(prefixes), sites: parseList(sites), calls_per_minute: callsPerMinute };
 }
 
-function listed(names: string | undefined): readonly string[] | undefined {
+function parseList(names: string | undefined): readonly string[] | undefined {
   return names === undefined ? undefined : plainList(names).filter((name) => name !== "");
 }
 
@@ -170,7 +178,7 @@ function change(options: ConnectionOptions, call: Pick<RestCall, "method" | "pat
 function writeKey(options: ConnectionOptions, body: unknown): void {
   if (options.output === "table") {
     const { name, role, key } = body as Body<"makeKey">;
-    process.stderr.write(`The key of ${name} (${role}), shown only once:\n`);
+    process.stderr.write(`API key for ${name} (${role}), shown only once:\n`);
     writeLine(key);
   } else writeRecord(options.output, body);
 }

@@ -8,10 +8,10 @@ import { probeNodes } from "../doctor/probe-nodes.js";
 
 export const WAIT_MS = 60_000;
 const POLL_MS = 200;
-const ANSWER_MS = 2000;
+const PROBE_TIMEOUT_MS = 2000;
 
 /**
- * Waits until every member says itself that it is ready, as in /ready, and has caught up. The leader's list is not enough: it
+ * Waits until every member reports that it is ready, as in /ready, and has caught up. The leader's list is not enough: it
  * shows a killed node as reachable for another moment.
  *
  * @param select the members to wait for; default: all
@@ -27,18 +27,18 @@ export async function waitForMembers(
   // Under load a follower is always a little behind, so it is measured against the previous round.
   let committed: number | undefined;
   for (;;) {
-    const looks = await probeNodes(options, { isBrief: true, timeoutMs: ANSWER_MS });
-    const views = clusterViews(looks);
+    const reports = await probeNodes(options, { isBrief: true, timeoutMs: PROBE_TIMEOUT_MS });
+    const views = clusterViews(reports);
     const leader = views.find((view) => view.node_id === view.leader_id);
     const commitIndex = leader?.commit_index;
     const view = leader ?? views[0];
     const missing =
       view === undefined
-        ? looks.map(failureOf)
-        : unreadyMembers(view, select(view), looks, committed ?? commitIndex ?? 0);
+        ? reports.map(describeFailure)
+        : unreadyMembers(view, select(view), reports, committed ?? commitIndex ?? 0);
     if (leader !== undefined && missing.length === 0) return leader;
     if (performance.now() >= deadline) {
-      const reasons = missing.length > 0 ? missing : ["no leader answers"];
+      const reasons = missing.length > 0 ? missing : ["no leader is reachable"];
       throw new CommandFailure(
         exitCode.notExecuted,
         `not all members are ready after ${waitMs} ms: ${reasons.join("; ")}`,
@@ -52,40 +52,41 @@ export async function waitForMembers(
 /** @throws CommandFailure if no node answers and one rejects the key, since waiting wouldn't help */
 function clusterViews(reports: readonly NodeReport[]): readonly Cluster[] {
   const views = reports.flatMap(({ cluster }) => cluster ?? []);
-  const refusal = reports.find(({ failure }) => /^it returned HTTP 40[13]/.test(failure));
-  if (views.length === 0 && refusal !== undefined) throw new CommandFailure(exitCode.forbidden, failureOf(refusal));
+  const rejected = reports.find(({ failure }) => /^it returned HTTP 40[13]/.test(failure));
+  if (views.length === 0 && rejected !== undefined)
+    throw new CommandFailure(exitCode.forbidden, describeFailure(rejected));
   return views;
 }
 
-function failureOf({ address, failure }: NodeReport): string {
+function describeFailure({ address, failure }: NodeReport): string {
   return `${address}: ${failure}`;
 }
 
 function unreadyMembers(
   view: Cluster,
   members: readonly Member[],
-  looks: readonly NodeReport[],
+  reports: readonly NodeReport[],
   committed: number,
 ): readonly string[] {
-  const answers = looks.filter(({ cluster }) => cluster?.cluster_id === view.cluster_id);
+  const sameCluster = reports.filter(({ cluster }) => cluster?.cluster_id === view.cluster_id);
   return members.flatMap((member) => {
     const id = member.id;
-    const own = answers.find(({ cluster }) => cluster?.node_id === id)?.cluster;
-    const fault = own === undefined ? whyAbsent(member, looks) : faultOf(own, member, committed);
+    const own = sameCluster.find(({ cluster }) => cluster?.node_id === id)?.cluster;
+    const fault = own === undefined ? whyAbsent(member, reports) : whyNotReady(own, member, committed);
     return fault === undefined ? [] : [`node ${id} ${fault}`];
   });
 }
 
-function whyAbsent(member: Member, looks: readonly NodeReport[]): string {
-  const look = looks.find(({ address }) => address === member.rest_address);
-  if (look === undefined) return "does not answer";
-  if (look.cluster === undefined) return `does not answer at ${failureOf(look)}`;
-  return `is not the node at ${look.address}. ${look.cluster.reason}`.trimEnd();
+function whyAbsent(member: Member, reports: readonly NodeReport[]): string {
+  const report = reports.find(({ address }) => address === member.rest_address);
+  if (report === undefined) return "is unreachable";
+  if (report.cluster === undefined) return `is unreachable at ${describeFailure(report)}`;
+  return `was expected at ${report.address}, but a different node responded. ${report.cluster.reason}`.trimEnd();
 }
 
-function faultOf(own: Cluster, member: Member, committed: number): string | undefined {
+function whyNotReady(own: Cluster, member: Member, committed: number): string | undefined {
   if (!own.ready) return `is not ready: ${own.reason}`;
-  if (!member.reachable) return "is cut off from other nodes";
+  if (!member.reachable) return "can't be reached by the other nodes";
   const applied = own.applied_index;
   return applied >= committed ? undefined : `has applied ${applied} of ${committed} log entries`;
 }

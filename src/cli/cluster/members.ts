@@ -31,12 +31,12 @@ const columns: readonly Column[] = [
   ["LEVEL", "newest_level"],
 ];
 
-/** As long as a container takes to start on a busy machine. */
-const ADDING_MS = 60_000;
+/** Long enough for a container to start on a busy machine. */
+const ADD_TIMEOUT_MS = 60_000;
 
 export function membersCommand(): Command {
   return new Command("members")
-    .description("show, add and remove nodes (changes: administrators)")
+    .description("show, add and remove nodes (changes require an administrator)")
     .addCommand(listCommand(), { isDefault: true })
     .addCommand(addCommand())
     .addCommand(promoteCommand())
@@ -52,11 +52,11 @@ export function membersCommand(): Command {
 function listCommand(): Command {
   const command = new Command("list")
     .description(
-      "show the cluster's nodes: role, term, indices, how many entries each is behind the leader, version and newest level",
+      "list the nodes with their role, term, log indexes, replication lag, version and newest supported level",
     )
     .option(
       "--wait",
-      `first wait until every member is ready and has caught up, for ${WAIT_MS / 1000} s or --deadline`,
+      `first wait until every member is ready and has caught up (timeout: ${WAIT_MS / 1000} s, or --deadline)`,
     );
   return addServerOptions(command, [
     "folio members list",
@@ -70,7 +70,7 @@ function listCommand(): Command {
 
 function writeNodes(body: Cluster): void {
   const { nodes, level } = body;
-  const leader = body.leader_id ?? "none known";
+  const leader = body.leader_id ?? "unknown";
   const health = body.healthy ? "healthy" : "not healthy";
   writeLine(
     `cluster ${body.cluster_id}: ${health}, leader ${leader}, term ${body.term}` +
@@ -86,7 +86,7 @@ function writeNodes(body: Cluster): void {
 function addCommand(): Command {
   const command = new Command("add")
     .description(
-      "add a node that was started with PEERS, as a learner (a node started with JOIN joins by itself). " +
+      "add a node that was started with PEERS, as a learner (a node started with JOIN joins automatically). " +
         "Waits up to a minute, or --deadline, for a node that is still starting",
     )
     .argument("<id>", "the node's NODE_ID", nodeId)
@@ -95,7 +95,7 @@ function addCommand(): Command {
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members add 4 10.0.0.4:7070 --voter"]).action(
     async (id: number, address: string, options: ConnectionOptions & { readonly voter?: true }) => {
       const body = { id, address, voter: options.voter === true };
-      await change(options, { method: "POST", path: "/cluster/members", body }, ADDING_MS);
+      await change(options, { method: "POST", path: "/cluster/members", body }, ADD_TIMEOUT_MS);
     },
   );
 }
@@ -115,7 +115,10 @@ function removeCommand(): Command {
   const command = new Command("remove")
     .description("remove a node, running or not")
     .argument("<id>", "the node", nodeId)
-    .option("--final", "keep it from rejoining by itself, even with AUTO_REJOIN; `members add` undoes that");
+    .option(
+      "--final",
+      "prevent the node from rejoining automatically, even with AUTO_REJOIN; `members add` undoes that",
+    );
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members remove 4 --server 10.0.0.1:8080"]).action(
     async (id: number, options: ConnectionOptions & { readonly final?: true }) => {
       const query = options.final ? { final: true } : {};
@@ -127,10 +130,10 @@ function removeCommand(): Command {
 function dismissCommand(): Command {
   const command = new Command("dismiss")
     .description(
-      "resume issuing numbers although an older cluster at the same addresses has called. " +
-        "Only if its numbers don't count: this cluster may issue them again",
+      "resume issuing numbers after a node from an older cluster at the same addresses made contact. " +
+        "Use this only if the older cluster's numbers don't matter, because they may be issued again",
     )
-    .argument("<cluster-id>", "the older cluster, as `folio doctor` names it");
+    .argument("<cluster-id>", "the older cluster, as shown by `folio doctor`");
   const example = "FOLIO_API_KEY=admin-demo folio members dismiss 5f0c2a9e41d7483b9a6e0d1c7b38f254";
   return addServerOptions(command, [example]).action(async (clusterId: string, options: ConnectionOptions) => {
     await change(options, { method: "POST", path: "/cluster/dismiss", body: { cluster_id: clusterId } });
@@ -171,10 +174,10 @@ function transferCommand(): Command {
 function trustCommand(): Command {
   const command = new Command("trust")
     .description(
-      "declare a voter's data right, when nodes differ and no majority can decide. " +
-        "The nodes that differ from it are out until their data is replaced",
+      "mark a voter's data as correct when nodes have diverged and no majority agrees. " +
+        "Nodes that differ from it stop serving until their data is replaced",
     )
-    .argument("<id>", "the node whose data is right", nodeId);
+    .argument("<id>", "the node whose data is correct", nodeId);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members trust 1"]).action(
     async (id: number, options: ConnectionOptions) => {
       await change(options, { method: "POST", path: `/cluster/members/${id}/trust` });
@@ -219,7 +222,7 @@ async function resize(size: number, options: ConnectionOptions): Promise<Cluster
   const endsAt = performance.now() + (options.deadline ?? WAIT_MS);
   for (;;) {
     const deadline = Math.max(1, Math.round(endsAt - performance.now()));
-    const view = await waitForMembers({ ...options, deadline }, (view) => staying(view, size));
+    const view = await waitForMembers({ ...options, deadline }, (view) => membersToKeep(view, size));
     const ids = voters(view).map((voter) => voter.id);
     if (ids.length === size) return view;
     const obstacle =
@@ -240,7 +243,7 @@ function voters(view: Cluster): readonly Member[] {
 }
 
 /** Includes learners with lower ids: one that is replacing a lost voter isn't ready until it has its vote back. */
-function staying(view: Cluster, size: number): readonly Member[] {
+function membersToKeep(view: Cluster, size: number): readonly Member[] {
   const last = voters(view).slice(0, size).at(-1);
   return last === undefined ? [] : view.nodes.slice(0, view.nodes.indexOf(last) + 1);
 }

@@ -2,7 +2,7 @@ import { Argument, Command } from "commander";
 
 export function completionCommand(): Command {
   return new Command("completion")
-    .description("print a script for your shell that completes commands with Tab")
+    .description("print a shell completion script")
     .addArgument(new Argument("<shell>").choices(Object.keys(COMPLETION_SCRIPTS)))
     .addHelpText(
       "after",
@@ -11,11 +11,11 @@ To install it permanently:
   $ folio completion bash > ~/.local/share/bash-completion/completions/folio
   $ folio completion zsh > "\${fpath[1]}/_folio"
   $ folio completion fish > ~/.config/fish/completions/folio.fish
-For this bash only:
+For the current bash session only:
   $ source <(folio completion bash)`,
     )
     .action((shell: keyof typeof COMPLETION_SCRIPTS, _options: object, command: Command) => {
-      if (command.parent === null) throw new Error("it is a command of folio");
+      if (command.parent === null) throw new Error("the completion command has no parent command");
       process.stdout.write(COMPLETION_SCRIPTS[shell](collectWords(command.parent)));
     });
 }

@@ -33,8 +33,8 @@ export function debugCommand(version: string): Command {
 function bundleCommand(version: string): Command {
   const command = new Command("bundle")
     .description(
-      "pack the status and metrics of all nodes, versions, settings and the end of the logs into one ZIP file. " +
-        "It has no keys or people's names, but does name sequences, sites and machines",
+      "collect node status, metrics, versions, settings and recent logs into a ZIP file. " +
+        "It excludes keys and user names, but includes sequence, site and host names",
     )
     .argument("[file]", "default: folio-debug-TIME.zip")
     .option("--data-dir <folder>", "include its file names and sizes, and the last 2 MiB of each log")
@@ -51,7 +51,10 @@ function bundleCommand(version: string): Command {
     const path = file ?? `folio-debug-${fileStamp(now)}.zip`;
     await writeFile(path, bytes, { flag: "wx", mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
       const code = error.code === "EEXIST" ? exitCode.conflict : exitCode.usage;
-      throw new CommandFailure(code, error.code === "EEXIST" ? `${path} exists: choose another name` : error.message);
+      throw new CommandFailure(
+        code,
+        error.code === "EEXIST" ? `${path} already exists: choose another name` : error.message,
+      );
     });
     writeRecord(options.output, {
       file: path,

@@ -13,7 +13,7 @@ import { onMirror } from "../../node/data-dir/mirror.js";
 import { checkStores } from "../../node/data-dir/stores.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { typoRemedy } from "../../sequence/prefix-typos.js";
-import { ownerOf } from "../backup/lost-member.js";
+import { findOwner } from "../backup/lost-member.js";
 import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
 import { requireStores, requireUnused } from "../base/data-dir.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
@@ -34,14 +34,14 @@ const FINDINGS: Listing = {
 
 export function doctorCommand(): Command {
   const command = new Command("doctor")
-    .description("check a cluster or a node's folder, and whether the cluster is secure; changes nothing")
+    .description("check a cluster's health and security, and optionally a node's data folder (read-only)")
     .option("--data-dir <folder>", "also check a node's data");
   return addServerOptions(addMonitoringKeyOption(command), [
     "folio doctor",
     "FOLIO_API_KEY=KEY folio doctor --server https://10.0.0.1:8080,https://10.0.0.2:8080 --ca ca.crt",
     "folio doctor --data-dir /var/lib/folio",
   ])
-    .addHelpText("after", "\nExit codes: 0 everything is fine, 1 there are problems, 6 no node answered.")
+    .addHelpText("after", "\nExit codes: 0 everything is fine, 1 there are problems, 6 no node responded.")
     .action(async ({ dataDir, ...options }: DoctorOptions) => {
       const reports = await probeNodes(options);
       const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
@@ -80,7 +80,7 @@ async function mistypedPrefixes(options: ProbeOptions): Promise<readonly Finding
   const typos = await readTypos(connect(options)).catch(() => []);
   return typos.map((typo) => ({
     about: `sequence ${typo.prefix}`,
-    problem: `a draw created it, and it looks like a typo for ${typo.meant}`,
+    problem: `was created by a draw and looks like a typo for ${typo.meant}`,
     remedy: typoRemedy(typo),
   }));
 }
@@ -98,7 +98,7 @@ async function numbersIssuedTwice(options: ConnectionOptions): Promise<readonly 
     return page.series.map((series) => ({
       about: `sequence ${series.prefix}`,
       problem: series.problems.join("; "),
-      remedy: "folio find NUMBER names both documents: give one of them another number, and inform its recipient",
+      remedy: "run folio find NUMBER to see both documents, then renumber one of them and inform its recipient",
     }));
   } catch (error) {
     if (isUnknownCall(error)) return [];
@@ -107,7 +107,7 @@ async function numbersIssuedTwice(options: ConnectionOptions): Promise<readonly 
       {
         about: "the cluster",
         problem,
-        remedy: "run folio validate --issued-twice with a key that reads all sequences",
+        remedy: "run folio validate --issued-twice with a key that can read all sequences",
       },
     ];
   }
@@ -125,7 +125,7 @@ const FREE_SHARE_MIN = 0.1;
 async function diagnoseFolder(dataDir: string): Promise<readonly Finding[]> {
   const found = await stat(dataDir).catch((error: NodeJS.ErrnoException) => error);
   if (found instanceof Error) {
-    const why = found.code === "ENOENT" ? "there is no such folder" : found.message;
+    const why = found.code === "ENOENT" ? "folder does not exist" : found.message;
     throw new CommandFailure(exitCode.usage, `--data-dir ${dataDir}: ${why}`);
   }
   return [...(await checkSpace(dataDir)), ...(await checkFiles(dataDir))];
@@ -135,8 +135,8 @@ async function checkSpace(about: string): Promise<readonly Finding[]> {
   const { bavail, blocks, bsize } = await statfs(about);
   const free = bavail * bsize;
   if (free >= FREE_BYTES_MIN && bavail / blocks >= FREE_SHARE_MIN) return [];
-  const problem = `its disk has ${Math.floor(free / 1024 ** 2)} MiB free`;
-  return [{ about, problem, remedy: "free space: a node that cannot write stops" }];
+  const problem = `its disk has only ${Math.floor(free / 1024 ** 2)} MiB free`;
+  return [{ about, problem, remedy: "free up disk space, because the node stops if it cannot write" }];
 }
 
 async function checkFiles(about: string): Promise<readonly Finding[]> {
@@ -150,16 +150,18 @@ async function checkFiles(about: string): Promise<readonly Finding[]> {
       { about, problem: error.message, remedy: "check --data-dir, or replace the node's data: folio repair --rejoin" },
     ];
   }
-  const refusal = await onMirror(about, async (mirror) => (await findStartupError(mirror))?.replaceAll(mirror, about));
+  const startupError = await onMirror(about, async (mirror) =>
+    (await findStartupError(mirror))?.replaceAll(mirror, about),
+  );
   // A node that started meanwhile may have changed the files during the check.
-  if (refusal === undefined || (await isInUse(about))) return [];
-  return [{ about, problem: refusal, remedy: 'see "A node does not start" in docs/troubleshooting.md' }];
+  if (startupError === undefined || (await isInUse(about))) return [];
+  return [{ about, problem: startupError, remedy: 'see "A node does not start" in docs/troubleshooting.md' }];
 }
 
 /** The error that a node would fail to start with, found on a mirror of its folder. */
 async function findStartupError(mirror: string): Promise<string | undefined> {
   try {
-    const nodeId = (await readClaim(mirror))?.nodeId ?? (await ownerOf(mirror, await readdir(mirror))) ?? 1;
+    const nodeId = (await readClaim(mirror))?.nodeId ?? (await findOwner(mirror, await readdir(mirror))) ?? 1;
     await checkStores({ dataDir: mirror, nodeId, notice: () => undefined });
     return undefined;
   } catch (error) {

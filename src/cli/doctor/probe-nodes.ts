@@ -13,7 +13,7 @@ export interface ProbeOptions extends ConnectionOptions {
 
 /** Adds --monitoring-key, for commands that probe nodes. */
 export function addMonitoringKeyOption(command: Command): Command {
-  const about = "one of the nodes' MONITORING_KEYS, for their metrics and health; default: that of --api-key";
+  const about = "one of the nodes' MONITORING_KEYS, for their metrics and health; default: the value of --api-key";
   return command.addOption(
     new Option("--monitoring-key <key>", about).env("FOLIO_MONITORING_KEY").argParser(plainText),
   );
@@ -94,7 +94,7 @@ async function readBody(response: Response): Promise<string> {
   let bytes = 0;
   for await (const part of (response.body ?? []) as AsyncIterable<Uint8Array>) {
     bytes += part.length;
-    if (bytes > RESPONSE_BYTES_MAX) throw new Error(`it answers with more than ${RESPONSE_BYTES_MAX} bytes`);
+    if (bytes > RESPONSE_BYTES_MAX) throw new Error(`the response is larger than ${RESPONSE_BYTES_MAX} bytes`);
     parts.push(part);
   }
   return Buffer.concat(parts).toString("utf8");

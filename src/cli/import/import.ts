@@ -37,13 +37,13 @@ interface ImportOptions extends ConnectionOptions, ReadOptions {
 
 export function importCommand(): Command {
   const command = new Command("import")
-    .description("import the numbers of an old system (operators); without --write, only preview the import")
+    .description("import numbers from a previous system (operators); without --write, only preview the import")
     .argument("<prefix>", "the sequence, with the format of the old numbers")
-    .option("--write", "import the numbers, and correct the dates of those that Folio has; needs a --reason")
-    .option("--reason <text>", "why, for the audit trail")
-    .option("--client-id <text>", "who does it, for the audit trail")
+    .option("--write", "import the numbers, and correct the dates of existing ones; requires --reason")
+    .option("--reason <text>", "the reason to record in the audit trail")
+    .option("--client-id <text>", "the client id to record in the audit trail")
     .addOption(new Option("--close <mode>", "also close past periods").choices(CLOSING_MODES))
-    .option("--no-documents", "ignore what the numbers were used for")
+    .option("--no-documents", "ignore the list's document references")
     .option("--no-dates", "ignore the list's dates")
     .option("--skip-others", "ignore numbers that don't fit the sequence's format");
   return addServerOptions(addListOptions(command), [
@@ -57,7 +57,7 @@ export function importCommand(): Command {
 async function importNumbers(prefix: string, path: string, more: readonly string[], given: ImportOptions) {
   const { write: isWritten = false, reason = "", close, output } = given;
   if (isWritten && reason.trim() === "") {
-    throw new CommandFailure(exitCode.usage, "--write needs a --reason, for the audit trail");
+    throw new CommandFailure(exitCode.usage, "--write requires --reason for the audit trail");
   }
   const client = connect(given);
   const { formats, timeZone } = await readFormats(client, prefix);
@@ -100,9 +100,9 @@ async function importNumbers(prefix: string, path: string, more: readonly string
 function findMisfits({ series, misfits }: ImportPlan, { skipOthers }: ImportOptions): string | undefined {
   if (misfits.length > 0 && skipOthers !== true) {
     const subject = misfits.length === 1 ? "1 number doesn't" : `${misfits.length} numbers don't`;
-    return `${subject} belong to the sequence: correct the list, or leave them out with --skip-others`;
+    return `${subject} belong to the sequence: correct the list, or ignore them with --skip-others`;
   }
-  return series.length === 0 ? "it has no numbers" : undefined;
+  return series.length === 0 ? "the list contains no numbers" : undefined;
 }
 
 /** The part of the report that -o csv prints. */
@@ -123,23 +123,23 @@ export interface Outcome {
 
 function summarize({ isWritten, counts, corrections, closed }: Outcome, voids: number): string {
   if (counts === undefined) {
-    return "Nothing was written: --write takes the numbers over. With an operator's key in FOLIO_API_KEY, this command also checks whether the sequence accepts them.";
+    return "Nothing was written. Add --write to import the numbers. With an operator's key in FOLIO_API_KEY, this command also checks whether the sequence accepts them.";
   }
   const { takenOver, repeated } = counts;
   const unless = (isNone: boolean, text: string) => (isNone ? "" : text);
   const dates = `${corrections.length} ${corrections.length === 1 ? "date" : "dates"}`;
   const parts = isWritten
     ? [
-        `${takenOver} numbers were taken over${unless(repeated === 0, `; ${repeated} were there already`)}.`,
+        `${takenOver} numbers were imported${unless(repeated === 0, `; ${repeated} already existed`)}.`,
         unless(voids === 0, ` Void: ${voids}.`),
         unless(corrections.length === 0, ` Corrected: ${dates}.`),
         unless(closed.length === 0, ` Closed: ${closed.join(", ")}.`),
       ]
     : [
-        `Nothing was written: --write takes ${takenOver} numbers over`,
+        `Nothing was written: --write imports ${takenOver} numbers`,
         unless(voids === 0, ` and voids ${voids}`),
         unless(corrections.length === 0, ` and corrects ${dates}`),
-        unless(repeated === 0, `; ${repeated} are there already`),
+        unless(repeated === 0, `; ${repeated} already exist`),
         `${unless(closed.length === 0, `, and closes ${closed.join(", ")}`)}.`,
       ];
   return parts.join("");
@@ -236,7 +236,7 @@ async function sendImport(
     if (!(error instanceof FolioError)) throw error;
     throw new CommandFailure(
       exitCodeOf(error.code),
-      `the numbers are imported, but not all are voided: ${error.message}`,
+      `the numbers were imported, but some could not be voided: ${error.message}`,
     );
   });
   progress.done({ isResult: false });
@@ -253,7 +253,7 @@ async function correctDates(
     return client.call({ method: "POST", path: `/dates/${segment(prefix)}`, body, repeatability: "read" });
   }).catch((error: unknown) => {
     if (!(error instanceof FolioError)) throw error;
-    const message = `the numbers are imported, but not all dates are corrected: ${error.message}`;
+    const message = `the numbers were imported, but some dates could not be corrected: ${error.message}`;
     throw new CommandFailure(exitCodeOf(error.code), message);
   });
   if (rejected !== undefined) throw new CommandFailure(exitCode.conflict, rejected);
@@ -262,11 +262,11 @@ async function correctDates(
 function explainFailure(error: FolioError, batch: readonly ImportRun[], prefix: string, isPart: boolean): string {
   const sentence = `${batch.at(0)?.fullNumber} to ${batch.at(-1)?.fullNumber}: ${error.message}`;
   if (error.code !== "CONFLICT") {
-    return isPart ? `${sentence}; the numbers before those are imported: run the command again to continue` : sentence;
+    return isPart ? `${sentence}; earlier numbers were imported: run the command again to continue` : sentence;
   }
   // Retrying won't help, so say what will.
   if (error.field.endsWith("document_ref"))
-    return `${sentence}. If the list names documents differently than your draws do, use --no-documents`;
+    return `${sentence}. If the list uses different document ids than your draws, use --no-documents`;
   if (!/\bdrawn\b/.test(error.message)) return sentence;
   return `${sentence}. folio reconcile ${prefix} FILE compares the list with Folio's numbers, and folio correct-date changes a date`;
 }

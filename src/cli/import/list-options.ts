@@ -23,11 +23,11 @@ import { ask, isInteractive } from "../base/prompt.js";
 import { formatCell } from "../output/tables.js";
 
 const MEANINGS = {
-  number: "the full numbers; give it twice for a number in two columns",
+  number: "the full numbers; repeat it if a number spans two columns",
   last: "the last number of each row's range",
   counter: "the counters, if there are no full numbers",
   date: "the documents' dates",
-  document: "what a number was used for",
+  document: "the document references",
   site: "the site of each counter",
   partition: "the partition of each counter",
   type: "the document type of each counter",
@@ -50,16 +50,16 @@ export function addListOptions(command: Command): Command {
     .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
     .argument("[files...]", "more files, read as one list")
     .option("--only <column=value>", "only read these rows, such as Serie=A; repeatable", collect)
-    .option("--skip <column=value>", "leave these rows out, such as Type=quote; repeatable", collect)
-    .option(
-      "--void <column=value>",
-      "the numbers of these rows are void, such as Status=cancelled; repeatable",
-      collect,
+    .option("--skip <column=value>", "skip these rows, such as Type=quote; repeatable", collect)
+    .option("--void <column=value>", "void the numbers in these rows, such as Status=cancelled; repeatable", collect)
+    .addOption(
+      new Option("--date-order <order>", "the order of day, month and year in dates such as 01/02/2025").choices(
+        DATE_ORDERS,
+      ),
     )
-    .addOption(new Option("--date-order <order>", "what 01/02/2025 means").choices(DATE_ORDERS))
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
     .option("--separator <character>", "the column separator of a text file; `tab` for a tab")
-    .option("--sheet <name>", "a workbook's sheet; repeatable; default: all that have the list", collect);
+    .option("--sheet <name>", "the sheet to read; repeatable; default: all sheets that contain the list", collect);
 }
 
 /**
@@ -78,7 +78,7 @@ export async function readList<Options extends ReadOptions>(
     const bytes = await withFileName(path, () => readListFile(path));
     length += bytes.length;
     if (length > LIST_BYTES_MAX)
-      throw new CommandFailure(exitCode.usage, "the files have more than 256 MB together: use fewer at a time");
+      throw new CommandFailure(exitCode.usage, "the files total more than 256 MB: use fewer at a time");
     files.push({ name: displayName(path), bytes });
   }
   for (let options = given; ; ) {

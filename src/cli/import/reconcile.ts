@@ -26,7 +26,7 @@ export function reconcileCommand(): Command {
   const command = new Command("reconcile")
     .description("compare a list, for example from your ERP, with the issued numbers")
     .argument("<prefix>", "the sequence")
-    .option("--as-of <time>", "when the list was made, RFC 3339; later numbers may be missing")
+    .option("--as-of <time>", "when the list was exported (RFC 3339); later numbers aren't expected in it")
     .option(
       "--period <period>",
       "the year, quarter, month, week or day that the list covers, such as 2026-02, by document date",
@@ -66,7 +66,7 @@ async function reconcile(
     if (findings.length > 0) writeRows(findings.map(toRow), COLUMNS);
     for (const line of dateAdvice(prefix, findings, reconciliation.isImportable)) writeLine(line);
     for (const hint of suggestOptions(reconciliation, findings, options, numbers)) writeLine(hint);
-    writeLine(`${numbersListed} numbers in the list, ${numbersIssued} handed out: ${summarize(findings)}.`);
+    writeLine(`${numbersListed} numbers in the list, ${numbersIssued} issued: ${summarize(findings)}.`);
   });
   // Like diff, exit with a failure if the two differ.
   if (findings.length > 0) process.exitCode = exitCode.conflict;
@@ -77,7 +77,7 @@ function parsePeriod(definition: Definition, name: string): Days {
   if (days !== undefined) return days;
   throw new CommandFailure(
     exitCode.usage,
-    `--period ${name} is not a period; expected one such as 2026, 2026-Q1 or 2026-02`,
+    `--period ${name} is not a valid period; expected a value such as 2026, 2026-Q1 or 2026-02`,
   );
 }
 
@@ -91,14 +91,16 @@ function suggestOptions(
   const hints: string[] = [];
   const has = (kind: Finding["kind"]) => findings.some((finding) => finding.kind === kind);
   if (named === undefined && month !== undefined && has("absent")) {
-    hints.push(`All dates in the list are in ${month}: --period ${month} leaves out numbers of other months.`);
+    hints.push(`All dates in the list are in ${month}: use --period ${month} to ignore other months.`);
   }
   if (skipOthers === undefined && findings.some(({ kind, reason }) => kind === "unknown" && reason !== "")) {
-    hints.push("Some numbers cannot be of this sequence: --skip-others leaves them out.");
+    hints.push("Some numbers don't belong to this sequence: use --skip-others to ignore them.");
   }
   if (hasOtherDocuments && columns.document !== undefined) {
     const { document } = columns;
-    hints.push(`The column ${document} hardly has the documents that Folio knows: --document-column compares it.`);
+    hints.push(
+      `Column ${document} was not compared, because few of its values match Folio's documents. Select it with --document-column to compare it anyway.`,
+    );
   }
   return hints;
 }
@@ -109,7 +111,7 @@ function summarize(findings: readonly Finding[]): string {
     return { what, count: found.reduce((sum, { count }) => sum + count, 0) };
   });
   const phrases = counts.filter(({ count }) => count > 0).map(({ what, count }) => `${count} ${what}`);
-  return phrases.length === 0 ? "they agree" : phrases.join(", ");
+  return phrases.length === 0 ? "no differences" : phrases.join(", ");
 }
 
 function toJson(finding: Finding): object {
@@ -138,13 +140,13 @@ const FINDINGS: Listing = {
 };
 
 const COLUMNS = [
-  ["FOUND", "what"],
+  ["FINDING", "what"],
   ["FROM", "first"],
   ["TO", "last"],
   ["LINES", "lines"],
-  ["DOCUMENT THERE", "there"],
-  ["DOCUMENT HERE", "here"],
-  ["HANDED OUT", "time"],
+  ["LIST DOCUMENT", "there"],
+  ["FOLIO DOCUMENT", "here"],
+  ["ISSUED", "time"],
   ["REASON", "reason"],
 ] as const;
 

@@ -20,11 +20,11 @@ import {
   ControlServer,
   type Members,
   saveMembers,
-  saveOrCheckFounding,
+  saveOrCheckLayout,
 } from "./control.js";
 import { LaunchError, NoSuchNode, PortTaken } from "./errors.js";
 import { LocalCluster } from "./launcher.js";
-import { howEnded, type NodeExit } from "./node-process.js";
+import { describeExitCause, type NodeExit } from "./node-process.js";
 import {
   inventoryPorts,
   localPorts,
@@ -47,7 +47,7 @@ interface Layout {
   readonly stockOffset: number;
 }
 
-interface Standing {
+interface BannerInfo {
   readonly serving: readonly number[];
   readonly timeZone: string;
   /** The folder with ca.crt; undefined without TLS. */
@@ -55,7 +55,7 @@ interface Standing {
   readonly services: ServicePorts;
 }
 
-function counted(nodes: number): string {
+function formatNodeCount(nodes: number): string {
   return nodes === 1 ? "1 node" : `${nodes} nodes`;
 }
 
@@ -67,9 +67,9 @@ function stockRows({ stores, stockOffset }: Layout): string {
   if (stores === 0) return "";
   const at = (port: number) => `http://127.0.0.1:${port}`;
   const { stock, metrics } = inventoryPorts(stockOffset);
-  const rows = Array.from({ length: stores }, (_, place) => {
-    const { store, page } = storePorts(place + 1, stockOffset);
-    return `  store s${place + 1}            ${at(page)}/   calls ${at(store)}/v1/store/\n`;
+  const rows = Array.from({ length: stores }, (_, index) => {
+    const { store, page } = storePorts(index + 1, stockOffset);
+    return `  store s${index + 1}            ${at(page)}/   API ${at(store)}/v1/store/\n`;
   });
   return `
   Stock               ${at(stock)}/v1/inventory   metrics ${at(metrics)}/metrics
@@ -78,7 +78,7 @@ ${rows.join("")}  Sample products     ${PROGRAM_NAME} stock import --samples --s
 }
 
 /** The text that `folio cluster` prints once it is ready. */
-function banner(cluster: LocalCluster, { serving, timeZone, certs, services }: Standing, options: Layout): string {
+function banner(cluster: LocalCluster, { serving, timeZone, certs, services }: BannerInfo, options: Layout): string {
   const { dataDir } = options;
   const rows = serving.map((id) => row(cluster, id) + services.description(id));
   const [first, second = first] = serving.map((id) => cluster.rest(id));
@@ -88,15 +88,15 @@ function banner(cluster: LocalCluster, { serving, timeZone, certs, services }: S
   const canFailOver = serving.length >= 3 && !/false|0/i.test(process.env["DEMO_ENABLED"] ?? "");
   const demo = `\nKill the leader and watch the numbers continue:\n  ${first}/console/#/demos?key=${adminKey}\n`;
   return `
-Folio is up: ${serving.length < members ? `${serving.length} of ` : ""}${counted(members)}, one cluster. Ctrl-C stops it. Your data is kept in ${dataDir}.
+Folio is up: ${serving.length < members ? `${serving.length} of ` : ""}${formatNodeCount(members)}, one cluster. Ctrl-C stops it. Your data is kept in ${dataDir}.
 
   Console             ${first}/console/
 
 ${rows.join("\n")}
 ${stockRows(options)}
   API documentation   ${first}/swagger
-  Keys                calls that draw need ${nodeEnvironment(process.env)["API_KEYS"] ? "a key of API_KEYS" : "none"}; administrators send X-API-Key: ${adminKey}
-  Reached from        this machine only; to allow others, see docs/security.md
+  Keys                draws need ${nodeEnvironment(process.env)["API_KEYS"] ? "a key from API_KEYS" : "no key"}; administrators send X-API-Key: ${adminKey}
+  Reachable from      this machine only; to allow others, see docs/security.md
   Time zone           ${timeZone}
 
 Try:
@@ -109,9 +109,9 @@ ${canFailOver ? demo : ""}`;
 
 const CLUSTER_EXIT_CODES = `
 Exit codes:
-  0  done; of the cluster itself: stopped by a signal
+  0  success, or the cluster was stopped by a signal
   1  failed; the message says why
-  2  the command or a value is not valid`;
+  2  invalid command or value`;
 
 /** The help of subcommands only shows the one option of `folio cluster` that applies to them. */
 const SHOWS_DATA_DIR: HelpConfiguration = {
@@ -125,7 +125,7 @@ export function clusterCommand(): Command {
     .description("run a local cluster, one process per node, with sample sequences; Ctrl-C stops it")
     .addOption(new Option("--nodes <count>", "how many nodes").choices(["3", "5"]).default(3).argParser(nodeCount))
     .option("--data-dir <folder>", "where the nodes keep their data and logs", CLUSTER_FOLDER)
-    .addOption(new Option("--port-offset <number>", "added to every port").default(0).argParser(portOffset))
+    .addOption(new Option("--port-offset <number>", "an offset to add to every port").default(0).argParser(portOffset))
     .option("--tls", "use TLS between nodes and for clients, with certificates created in --data-dir")
     .addOption(
       new Option("--stores <count>", "also start this many stores, on the ports the old inventory system used")
@@ -141,7 +141,7 @@ export function clusterCommand(): Command {
         "\n(LOG_LEVEL, API_KEYS, ELECTION_TIMEOUT_MS, ...) are taken from the environment. The administrator's key is " +
         `${adminKey}.\n\n` +
         "With --stores, stock is on 8081 and its metrics on 9080, stores are on 8083 to 8086 and their pages on 3010 to " +
-        `\n3013; the ports of the nodes are ${NODES_MOVE_BY} higher then.\n${CLUSTER_EXIT_CODES}`,
+        `\n3013; the node ports then move up by ${NODES_MOVE_BY}.\n${CLUSTER_EXIT_CODES}`,
     )
     .addCommand(addCommand())
     .addCommand(removeCommand())
@@ -171,7 +171,7 @@ function removeCommand(): Command {
     .configureHelp(SHOWS_DATA_DIR)
     .addHelpText(
       "after",
-      "\nIt runs on where too few of the voters that would be left answer: first start or remove those that do not." +
+      "\nThe node is not removed if too few of the remaining voters are reachable. Start or remove the unreachable ones first." +
         `\n${CLUSTER_EXIT_CODES}`,
     )
     .action(async (id: number, _options: object, command: Command) => {
@@ -179,10 +179,10 @@ function removeCommand(): Command {
     });
 }
 
-async function sendRequest(command: Command, wanted: ControlRequest): Promise<number> {
+async function sendRequest(command: Command, request: ControlRequest): Promise<number> {
   const { dataDir } = command.optsWithGlobals<ClusterOptions>();
   try {
-    say(await askLauncher(dataDir, wanted));
+    say(await askLauncher(dataDir, request));
     return 0;
   } catch (error) {
     if (!(error instanceof LaunchError)) throw error;
@@ -230,14 +230,14 @@ const NODES_CERTIFIED = 20;
 /** Three folders above dist/src/cli, and above dist/bin/folio. */
 const samples = fileURLToPath(new URL("../../../cluster/sequences.yaml", import.meta.resolve("#folio")));
 /** Variables that the launcher sets for each node. All others are passed on from this command's environment. */
-const decidedHere: readonly string[] = [
+const launcherVariables: readonly string[] = [
   ...["NODE_ID", "HOST", "ADVERTISE_ADDRESS", "PORT", "GRPC_PORT", "PEER_PORT", "PEERS", "JOIN", "VOTER", "LEAVE"],
   ...["OTHER_PEERS", "DATA_DIR", "ADMIN_API_KEYS", "PEER_TLS_DIR", "TLS_DIR"],
   ...["STORE_ID", "STORE_PORT", "STORE_PAGE_PORT", ...SERVICE_PORTS],
 ];
 
 function nodeSettings(): NodeJS.ProcessEnv {
-  const names = variableNames.filter((name) => !decidedHere.includes(name) && process.env[name] !== undefined);
+  const names = variableNames.filter((name) => !launcherVariables.includes(name) && process.env[name] !== undefined);
   return {
     LOG_LEVEL: "info",
     DEMO_ENABLED: "true",
@@ -252,9 +252,9 @@ async function runCluster(chosen: ClusterOptions): Promise<number> {
   const stockOffset = chosen.portOffset;
   const options = { ...chosen, stockOffset, portOffset: stockOffset + (chosen.stores > 0 ? NODES_MOVE_BY : 0) };
   try {
-    const members = saveOrCheckFounding(options.dataDir, options);
-    const certified = options.tls === true ? await certify(options.dataDir) : undefined;
-    return await new ClusterRun(options, members, certified).untilStopped();
+    const members = await saveOrCheckLayout(options.dataDir, options);
+    const certificates = options.tls === true ? await createCertificates(options.dataDir) : undefined;
+    return await new ClusterRun(options, members, certificates).untilStopped();
   } catch (error) {
     const isUsage = error instanceof FolderFailure;
     if (!(error instanceof LaunchError || error instanceof FolioError || isUsage)) throw error;
@@ -269,21 +269,21 @@ function portAdvice({ portOffset, stores }: ClusterOptions): string {
   const { rest } = localPorts(1, stores > 0 ? portOffset + NODES_MOVE_BY : portOffset);
   const other = `--port-offset ${portOffset + 100} --data-dir ./data/other`;
   return `.
-If a Folio cluster runs there already, use it: ${PROGRAM_NAME} members --server 127.0.0.1:${rest}
-To start another one beside it: ${PROGRAM_NAME} cluster ${other}`;
+If a Folio cluster is already running there, use it: ${PROGRAM_NAME} members --server 127.0.0.1:${rest}
+To start a second cluster: ${PROGRAM_NAME} cluster ${other}`;
 }
 
-interface Certified {
+interface Certificates {
   readonly folder: string;
   /** In PEM. */
   readonly ca: string;
 }
 
 /** Creates new certificates at each start, for as many nodes as a local cluster can have. */
-async function certify(dataDir: string): Promise<Certified> {
+async function createCertificates(dataDir: string): Promise<Certificates> {
   const folder = resolve(dataDir, "certs");
-  const nodes = Array.from({ length: NODES_CERTIFIED }, (_, place) => ({
-    id: place + 1,
+  const nodes = Array.from({ length: NODES_CERTIFIED }, (_, index) => ({
+    id: index + 1,
     hosts: ["localhost", "127.0.0.1", "::1"],
   }));
   const { issueCertificates } = await import("../../lib/tls/issue-certificates.js");
@@ -292,14 +292,14 @@ async function certify(dataDir: string): Promise<Certified> {
 }
 
 /** Here `portOffset` applies to the nodes, and `stockOffset` to stock and stores. */
-interface PlacedOptions extends ClusterOptions {
+interface ResolvedOptions extends ClusterOptions {
   readonly stockOffset: number;
 }
 
 /** One run of a local cluster, from starting the nodes until a signal stops them. */
 class ClusterRun {
-  readonly #options: PlacedOptions;
-  readonly #certified: Certified | undefined;
+  readonly #options: ResolvedOptions;
+  readonly #certificates: Certificates | undefined;
   readonly #cluster: LocalCluster;
   readonly #supervisor: Supervisor;
   readonly #stores: LocalStores | undefined;
@@ -317,13 +317,13 @@ class ClusterRun {
   readonly #stopped: Promise<void>;
 
   /** @param certified undefined without TLS */
-  constructor(options: PlacedOptions, members: Members, certified: Certified | undefined) {
+  constructor(options: ResolvedOptions, members: Members, certificates: Certificates | undefined) {
     this.#options = options;
-    this.#certified = certified;
+    this.#certificates = certificates;
     this.#control = new ControlServer(
       options.dataDir,
-      (wanted) => this.#changeMembers(wanted),
-      certified && join(certified.folder, "ca.crt"),
+      (request) => this.#changeMembers(request),
+      certificates && join(certificates.folder, "ca.crt"),
     );
     this.#stopped = new Promise((resolve) => {
       this.#finish = resolve;
@@ -338,12 +338,12 @@ class ClusterRun {
       env: (id) => ({
         ...nodeSettings(),
         ADMIN_API_KEYS: adminKey,
-        ...securityOf(id, certified),
+        ...tlsVariables(id, certificates),
         ...this.#services.variables(id),
-        ...stockOf(id, options),
+        ...stockVariables(id, options),
       }),
-      ...(certified === undefined ? {} : { ca: certified.ca }),
-      onLeftOut: (id) => this.#say(leftOut(id, options.dataDir)),
+      ...(certificates === undefined ? {} : { ca: certificates.ca }),
+      onLeftOut: (id) => this.#say(formerMemberNotice(id, options.dataDir)),
       onWaiting: (id, why) => this.#say(`Waiting for node ${id}: ${why}`),
       onUnexpectedExit: (exit) => this.#nodeEnded(exit),
     });
@@ -352,18 +352,18 @@ class ClusterRun {
       isMissing: (id) => this.#cluster.ids.includes(id) && this.#cluster.pid(id) === undefined,
       onRestart: (id, how) => this.#say(`Node ${id} ${how}. Restarting it; the other nodes keep serving.`),
       onRecovered: (id) => this.#say(`Node ${id} is serving again.`),
-      onGivenUp: (id, how, starts) => this.#givenUp(id, how, starts),
+      onGivenUp: (id, how, starts) => this.#reportGivenUp(id, how, starts),
       ...(options.restart ? {} : { pausesMs: [] }),
     });
     this.#stores = options.stores === 0 ? undefined : this.#localStores(options);
   }
 
-  #localStores({ stores: count, dataDir, portOffset, stockOffset, restart: restarts }: PlacedOptions): LocalStores {
+  #localStores({ stores: count, dataDir, portOffset, stockOffset, restart: restarts }: ResolvedOptions): LocalStores {
     return new LocalStores({
       count,
       dataDir,
       restarts,
-      ports: (place) => ({ ...localPorts(STORE_NODES + place, portOffset), ...storePorts(place, stockOffset) }),
+      ports: (index) => ({ ...localPorts(STORE_NODES + index, portOffset), ...storePorts(index, stockOffset) }),
       env: { ...nodeSettings(), ADMIN_API_KEYS: adminKey },
       contacts: () => this.#cluster.ids.map((id) => `127.0.0.1:${localPorts(id, portOffset).peer}`),
       say: (text) => this.#say(text),
@@ -372,12 +372,12 @@ class ClusterRun {
 
   async untilStopped(): Promise<number> {
     process.once("exit", () => this.#output.flushSync());
-    for (const signal of stopSignals) process.on(signal, () => this.#signalled());
+    for (const signal of stopSignals) process.on(signal, () => this.#onSignal());
     try {
       for (const { given, meant } of misspeltVariables(nodeEnvironment(process.env))) {
-        this.#say(`${given} is set, but no node reads it: did you mean ${meant}?`);
+        this.#say(`${given} is set, but is not a known setting: did you mean ${meant}?`);
       }
-      this.#say(`Starting ${counted(this.#cluster.ids.length)}, data in ${this.#options.dataDir} ...`);
+      this.#say(`Starting ${formatNodeCount(this.#cluster.ids.length)}, data in ${this.#options.dataDir} ...`);
       await Promise.race([this.#serve(), this.#stopped]);
       await this.#stopped;
       this.#say("Stopped. Your data is kept.");
@@ -400,7 +400,7 @@ class ClusterRun {
     if (this.#stores !== undefined) {
       const { stock, metrics } = inventoryPorts(this.#options.stockOffset);
       await requireFreePort(stock, "stock", "127.0.0.1");
-      await requireFreePort(metrics, "the metrics of stock", "127.0.0.1");
+      await requireFreePort(metrics, "stock metrics", "127.0.0.1");
       await this.#stores.requirePorts();
     }
     await this.#services.require(this.#cluster.ids, (id) => localPorts(id, this.#options.portOffset), "127.0.0.1");
@@ -410,19 +410,19 @@ class ClusterRun {
     const serving = this.#cluster.ids.filter((id) => absent.every((absence) => absence.id !== id));
     this.#phase = "serving";
     await this.#control.open();
-    const timeZone = await timeZoneOf(
+    const timeZone = await fetchTimeZone(
       serving.map((id) => this.#cluster.rest(id)),
-      this.#certified?.ca,
+      this.#certificates?.ca,
     );
     this.#say(
       banner(
         this.#cluster,
-        { serving, timeZone, certs: this.#certified?.folder, services: this.#services },
+        { serving, timeZone, certs: this.#certificates?.folder, services: this.#services },
         this.#options,
       ),
     );
     // Printed last, so that it doesn't scroll away.
-    for (const absence of absent) this.#say(this.#withoutIt(absence));
+    for (const absence of absent) this.#say(this.#describeAbsence(absence));
     for (const exit of this.#endedEarly) {
       if (serving.includes(exit.id)) this.#nodeEnded(exit);
       else this.#supervisor.retry(exit.id);
@@ -430,9 +430,9 @@ class ClusterRun {
   }
 
   /** Handles `folio cluster add` and `remove`. */
-  async #changeMembers(wanted: ControlRequest): Promise<string> {
+  async #changeMembers(request: ControlRequest): Promise<string> {
     if (this.#phase !== "serving") throw new LaunchError("the cluster is being stopped");
-    const done = wanted.kind === "add" ? await this.#add() : await this.#remove(wanted.id);
+    const done = request.kind === "add" ? await this.#add() : await this.#remove(request.id);
     this.#say(done);
     return done;
   }
@@ -447,32 +447,32 @@ class ClusterRun {
   async #remove(id: number): Promise<string> {
     const isLeaving = (other: number) => other === id;
     const members = await this.#supervisor.hold(isLeaving, () => this.#cluster.removeNode(id));
-    return `Node ${id} was stopped and is no member any more; members are ${members.join(", ")}.`;
+    return `Node ${id} was stopped and removed; the members are now ${members.join(", ")}.`;
   }
 
-  #withoutIt({ id, why }: Absence): string {
+  #describeAbsence({ id, why }: Absence): string {
     const runs = this.#cluster.pid(id) !== undefined;
-    return `The others go on without node ${id}${runs ? ", which is running and may still become ready" : ""}: ${why}\n${this.#remedy(id)}`;
+    return `Continuing without node ${id}${runs ? ", which is running and may still become ready" : ""}: ${why}\n${this.#remedy(id)}`;
   }
 
   #remedy(id: number): string {
-    const place = `--data-dir ${this.#options.dataDir}`;
+    const flag = `--data-dir ${this.#options.dataDir}`;
     return `
 If its data is damaged or lost, replace the node. Its folder is kept:
-  ${PROGRAM_NAME} cluster remove ${id} ${place}
-  ${PROGRAM_NAME} cluster add ${place}
+  ${PROGRAM_NAME} cluster remove ${id} ${flag}
+  ${PROGRAM_NAME} cluster add ${flag}
 `;
   }
 
   #nodeEnded(exit: NodeExit): void {
     // During startup, the start itself reports nodes that exit.
     if (this.#phase === "starting") this.#endedEarly.push(exit);
-    if (this.#phase === "serving") this.#supervisor.ended(exit.id, howEnded(exit));
+    if (this.#phase === "serving") this.#supervisor.ended(exit.id, describeExitCause(exit));
   }
 
-  #givenUp(id: number, how: string, starts: number): void {
+  #reportGivenUp(id: number, how: string, starts: number): void {
     const tries =
-      starts === 0 ? "It is not restarted" : `It exited after each of ${starts} starts and is not restarted again`;
+      starts === 0 ? "It won't be restarted" : `It exited on each of ${starts} attempts and won't be restarted again`;
     this.#say(`Node ${id} ${how}. ${tries}; its log is ${this.#cluster.logPath(id)}`);
     if (starts > 0) this.#say(this.#remedy(id));
     const isAnyoneLeft = this.#cluster.ids.some((other) => this.#cluster.pid(other) !== undefined);
@@ -482,7 +482,7 @@ If its data is damaged or lost, replace the node. Its folder is kept:
   }
 
   /** The first signal stops the nodes gracefully, a second one immediately. */
-  #signalled(): void {
+  #onSignal(): void {
     if (this.#phase === "stopping") {
       this.#cluster.killAll();
       this.#stores?.killAll();
@@ -499,34 +499,34 @@ If its data is damaged or lost, replace the node. Its folder is kept:
   }
 }
 
-function leftOut(id: number, dataDir: string): string {
+function formerMemberNotice(id: number, dataDir: string): string {
   return (
-    `Node ${id} is no longer a member of the cluster (after folio recover or folio members remove). It is not started any more, and ` +
+    `Node ${id} is no longer a member of the cluster (after folio recover or folio members remove). It won't be started again, and ` +
     `its folder is kept. To add another node, run: ${PROGRAM_NAME} cluster add --data-dir ${dataDir}`
   );
 }
 
 /** The cluster's actual time zone. TIME_ZONE only applies to a new cluster. */
-async function timeZoneOf(servers: readonly string[], ca: string | undefined): Promise<string> {
+async function fetchTimeZone(servers: readonly string[], ca: string | undefined): Promise<string> {
   const client = new FolioRestClient({ servers, apiKey: adminKey, ...(ca === undefined ? {} : { ca }) });
   const cluster = await get<"getCluster">(client, "/cluster");
   return cluster.time_zone || "UTC (default; set TIME_ZONE for a new cluster to change it)";
 }
 
-function securityOf(id: number, certified: Certified | undefined): NodeJS.ProcessEnv {
-  if (certified === undefined) return {};
-  const folder = join(certified.folder, `node-${id}`);
+function tlsVariables(id: number, certificates: Certificates | undefined): NodeJS.ProcessEnv {
+  if (certificates === undefined) return {};
+  const folder = join(certificates.folder, `node-${id}`);
   return { PEER_TLS_DIR: folder, TLS_DIR: folder };
 }
 
 /** With stores, the inventory port is fixed. */
-function givenPorts({ stores }: PlacedOptions): NodeJS.ProcessEnv {
+function givenPorts({ stores }: ResolvedOptions): NodeJS.ProcessEnv {
   const env = nodeEnvironment(process.env);
   return stores === 0 ? env : { ...env, INVENTORY_PORT: "", INVENTORY_METRICS_PORT: "" };
 }
 
 /** The first node serves the inventory port. */
-function stockOf(id: number, { stores, stockOffset }: PlacedOptions): NodeJS.ProcessEnv {
+function stockVariables(id: number, { stores, stockOffset }: ResolvedOptions): NodeJS.ProcessEnv {
   if (stores === 0 || id !== 1) return {};
   const { stock, metrics } = inventoryPorts(stockOffset);
   return { INVENTORY_PORT: String(stock), INVENTORY_METRICS_PORT: String(metrics) };

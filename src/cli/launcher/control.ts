@@ -1,9 +1,9 @@
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage, request, type Server, type ServerResponse } from "node:http";
 import { join } from "node:path";
-import { makeFolders } from "../../lib/atomic-file.js";
+import { makeFolders, writeFileAtomic } from "../../lib/atomic-file.js";
 import { LaunchError, NoSuchNode } from "./errors.js";
 import { localPorts } from "./ports.js";
 
@@ -16,7 +16,7 @@ export type ControlHandler = (request: ControlRequest) => Promise<string>;
 const host = "127.0.0.1";
 const bodyBytesMax = 1000;
 /** Long, because a joining node copies the whole state. */
-const answerMsMax = 120_000;
+const requestTimeoutMs = 120_000;
 
 interface ControlFile {
   readonly port: number;
@@ -42,7 +42,7 @@ export class ControlServer {
     this.#path = join(dataDir, CONTROL_FILE);
     this.#handle = handle;
     this.#server = createServer((incoming, response) => {
-      this.#answer(incoming, response).catch((error: Error) => response.destroy(error));
+      this.#respond(incoming, response).catch((error: Error) => response.destroy(error));
     });
   }
 
@@ -50,7 +50,7 @@ export class ControlServer {
     this.#server.listen({ port: 0, host });
     await once(this.#server, "listening");
     const address = this.#server.address();
-    if (address === null || typeof address === "string") throw new Error("a TCP listener has an address with a port");
+    if (address === null || typeof address === "string") throw new Error("the control server has no TCP port");
     const control: ControlFile = { port: address.port, token: this.#token, ca: this.#ca };
     writeFileSync(this.#path, `${JSON.stringify(control)}\n`, { mode: 0o600 });
     this.#isOpen = true;
@@ -64,18 +64,20 @@ export class ControlServer {
     this.#server.close();
   }
 
-  async #answer(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #respond(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const send = (status: number, message: string) =>
       response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify({ message }));
-    const wanted = isToken(incoming.headers["x-token"], this.#token) ? requestOf(await bodyOf(incoming)) : undefined;
+    const wanted = isToken(incoming.headers["x-token"], this.#token)
+      ? parseRequest(await readBody(incoming))
+      : undefined;
     if (wanted === undefined) {
-      send(403, "this launcher does not know you, or not what you want");
+      send(403, "invalid token or request");
       return;
     }
-    const turn = this.#last.then(() => this.#handle(wanted));
-    this.#last = turn.catch(() => undefined);
+    const result = this.#last.then(() => this.#handle(wanted));
+    this.#last = result.catch(() => undefined);
     try {
-      send(200, await turn);
+      send(200, await result);
     } catch (error) {
       if (!(error instanceof LaunchError)) throw error;
       send(error instanceof NoSuchNode ? 404 : 409, error.message);
@@ -91,7 +93,7 @@ function isToken(given: unknown, token: string): boolean {
   );
 }
 
-async function bodyOf(incoming: IncomingMessage): Promise<string> {
+async function readBody(incoming: IncomingMessage): Promise<string> {
   let text = "";
   for await (const chunk of incoming) {
     text += String(chunk);
@@ -100,7 +102,7 @@ async function bodyOf(incoming: IncomingMessage): Promise<string> {
   return text;
 }
 
-function requestOf(text: string): ControlRequest | undefined {
+function parseRequest(text: string): ControlRequest | undefined {
   try {
     const { kind, id } = Object(JSON.parse(text)) as { readonly kind?: unknown; readonly id?: unknown };
     if (kind === "add") return { kind };
@@ -120,23 +122,23 @@ export async function askLauncher(dataDir: string, wanted: ControlRequest): Prom
   const { port, token } = readControlFile(dataDir);
   const body = JSON.stringify(wanted);
   const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(body), "x-token": token };
-  const call = request({ host, port, method: "POST", headers, timeout: answerMsMax });
-  call.on("timeout", () => call.destroy(new Error("it did not answer in time")));
+  const call = request({ host, port, method: "POST", headers, timeout: requestTimeoutMs });
+  call.on("timeout", () => call.destroy(new Error("the request timed out")));
   call.end(body);
   try {
     const [response] = (await once(call, "response")) as [IncomingMessage];
-    const { message } = JSON.parse(await bodyOf(response)) as { readonly message: string };
+    const { message } = JSON.parse(await readBody(response)) as { readonly message: string };
     if (response.statusCode === 200) return message;
     if (response.statusCode === 404) throw new NoSuchNode(message);
     throw new LaunchError(message);
   } catch (error) {
     if (error instanceof LaunchError) throw error;
-    throw new LaunchError(`the folio cluster of ${dataDir} cannot be reached: ${(error as Error).message}`);
+    throw new LaunchError(`cannot reach the local cluster in ${dataDir}: ${(error as Error).message}`);
   }
 }
 
 /** The certificate authority of the nodes running on this data folder; undefined if none run or they use no TLS. */
-export function authorityOf(dataDir: string): string | undefined {
+export function readCaPath(dataDir: string): string | undefined {
   const { ca } = readControlFile(dataDir);
   return ca;
 }
@@ -146,12 +148,12 @@ function readControlFile(dataDir: string): ControlFile {
     return JSON.parse(readFileSync(join(dataDir, CONTROL_FILE), "utf8")) as ControlFile;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-    throw new LaunchError(`no folio cluster runs on ${dataDir}: start it, or name its --data-dir`);
+    throw new LaunchError(`no local cluster is running in ${dataDir}: start it, or pass its --data-dir`);
   }
 }
 
-/** The settings a local cluster was created with. They can't change, because its log holds the founders' addresses. */
-export interface Founding {
+/** The settings a local cluster was created with. They can't change, because its log holds the initial members' addresses. */
+export interface ClusterLayout {
   readonly nodes: number;
   readonly portOffset: number;
 }
@@ -171,9 +173,9 @@ export const CONTROL_FILE = "control.json";
 /**
  * The initial settings and current members of the cluster in this folder; undefined if there is none.
  *
- * @throws LaunchError if that is damaged
+ * @throws LaunchError if the file is corrupt
  */
-export function readFounding(dataDir: string): (Founding & Members) | undefined {
+export function readClusterFile(dataDir: string): (ClusterLayout & Members) | undefined {
   const path = join(dataDir, fileName);
   let text: string;
   try {
@@ -183,32 +185,34 @@ export function readFounding(dataDir: string): (Founding & Members) | undefined 
     throw error;
   }
   try {
-    const shape = (JSON.parse(text) ?? {}) as Partial<Founding & Members>;
+    const shape = (JSON.parse(text) ?? {}) as Partial<ClusterLayout & Members>;
     const { nodes, portOffset } = shape;
     if (Number.isInteger(nodes) && Number.isInteger(portOffset)) {
-      // If no members are saved, they are still the founders.
-      const { ids = foundersOf(nodes as number), joined = [] } = shape;
-      if (isListOfIds(ids) && isListOfIds(joined)) return { nodes, portOffset, ids, joined } as Founding & Members;
+      // If no members are saved, they are still the initial ones.
+      const { ids = initialMemberIds(nodes as number), joined = [] } = shape;
+      if (isListOfIds(ids) && isListOfIds(joined)) return { nodes, portOffset, ids, joined } as ClusterLayout & Members;
     }
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  throw new LaunchError(`${path} is damaged: it should say how many nodes the cluster has and its port offset`);
+  throw new LaunchError(`${path} is corrupt: expected the cluster's node count and port offset`);
 }
 
 function isListOfIds(ids: unknown): boolean {
   return Array.isArray(ids) && ids.every((id) => Number.isInteger(id) && id > 0);
 }
 
-export function foundersOf(nodes: number): readonly number[] {
-  return Array.from({ length: nodes }, (_, place) => place + 1);
+export function initialMemberIds(nodes: number): readonly number[] {
+  return Array.from({ length: nodes }, (_, index) => index + 1);
 }
 
-/** Atomic: a killed process leaves either the old shape or the new one. */
-function writeClusterFile(dataDir: string, shape: Founding & Partial<Members>): void {
-  const path = join(dataDir, fileName);
-  writeFileSync(`${path}.partial`, `${JSON.stringify(shape)}\n`);
-  renameSync(`${path}.partial`, path);
+/** Nodes can leave at the same time, and overlapping writes would share one temporary file. */
+let lastWrite: Promise<unknown> = Promise.resolve();
+
+function writeClusterFile(dataDir: string, shape: ClusterLayout & Partial<Members>): Promise<void> {
+  const write = lastWrite.then(() => writeFileAtomic(join(dataDir, fileName), `${JSON.stringify(shape)}\n`, 0o644));
+  lastWrite = write.catch(() => undefined);
+  return write;
 }
 
 /**
@@ -217,23 +221,27 @@ function writeClusterFile(dataDir: string, shape: Founding & Partial<Members>): 
  * @throws FolderFailure if the folder can't be created; LaunchError if the settings differ, because the nodes wouldn't
  * find each other
  */
-export function saveOrCheckFounding(dataDir: string, { nodes, portOffset }: Founding): Members {
-  const founded = readFounding(dataDir);
-  if (founded === undefined) {
+export async function saveOrCheckLayout(dataDir: string, { nodes, portOffset }: ClusterLayout): Promise<Members> {
+  const saved = readClusterFile(dataDir);
+  if (saved === undefined) {
     makeFolders(dataDir);
-    writeClusterFile(dataDir, { nodes, portOffset });
-    return { ids: foundersOf(nodes), joined: [] };
+    await writeClusterFile(dataDir, { nodes, portOffset });
+    return { ids: initialMemberIds(nodes), joined: [] };
   }
-  if (founded.nodes === nodes && founded.portOffset === portOffset) return founded;
+  if (saved.nodes === nodes && saved.portOffset === portOffset) return saved;
   throw new LaunchError(
-    `${dataDir} holds a cluster of ${founded.nodes} nodes with port offset ${founded.portOffset}: ` +
-      `start it with --nodes ${founded.nodes} --port-offset ${founded.portOffset}, or choose another --data-dir`,
+    `${dataDir} holds a cluster of ${saved.nodes} nodes with port offset ${saved.portOffset}: ` +
+      `start it with --nodes ${saved.nodes} --port-offset ${saved.portOffset}, or choose another --data-dir`,
   );
 }
 
 /** Saves the members for the next start. */
-export function saveMembers(dataDir: string, { nodes, portOffset }: Founding, { ids, joined }: Members): void {
-  writeClusterFile(dataDir, { nodes, portOffset, ids, joined });
+export function saveMembers(
+  dataDir: string,
+  { nodes, portOffset }: ClusterLayout,
+  { ids, joined }: Members,
+): Promise<void> {
+  return writeClusterFile(dataDir, { nodes, portOffset, ids, joined });
 }
 
 /** The default data folder of `folio cluster`. */
@@ -255,8 +263,8 @@ interface LocalServers {
 function runningIn(folder: string) {
   if (!existsSync(join(folder, CONTROL_FILE))) return undefined;
   try {
-    const founded = readFounding(folder);
-    return founded && { ...founded, ca: authorityOf(folder) };
+    const saved = readClusterFile(folder);
+    return saved && { ...saved, ca: readCaPath(folder) };
   } catch (error) {
     // The folder is damaged, which `folio cluster` reports.
     if (error instanceof LaunchError) return undefined;

@@ -5,7 +5,7 @@ import { makeFolders } from "../../lib/atomic-file.js";
 import { ownProcessors, workerCountFor } from "../../node/config/worker-count.js";
 import { fileStamp } from "../../node/data-dir/markers.js";
 import { majority } from "../../raft/core/quorum.js";
-import { foundersOf, type Members } from "./control.js";
+import { initialMemberIds, type Members } from "./control.js";
 import { LaunchError, NoSuchNode } from "./errors.js";
 import {
   foreignEnvironment,
@@ -18,6 +18,7 @@ import {
 import { type NodePorts, requireFreePorts } from "./ports.js";
 import {
   type Absence,
+  type Condition,
   checkMembership,
   fetchBestClusterView,
   isOut,
@@ -25,10 +26,9 @@ import {
   type KnownCluster,
   type NodeAccess,
   type OtherMembers,
-  type Question,
   removalOrder,
   removeMember,
-  type Standing,
+  type StartOutcome,
   serves,
   waitForEnough,
   waitForNode,
@@ -68,13 +68,13 @@ export class LocalCluster {
 
   constructor(options: LocalClusterOptions) {
     this.#options = options;
-    this.#ids = new Set(options.members?.ids ?? foundersOf(options.nodes));
+    this.#ids = new Set(options.members?.ids ?? initialMemberIds(options.nodes));
     this.#joined = new Set(options.members?.joined ?? []);
   }
 
   /** The ids of all members, running or not, ascending. */
   get ids(): readonly number[] {
-    return [...this.#ids].sort((one, other) => one - other);
+    return [...this.#ids].sort((a, b) => a - b);
   }
 
   /** The members, for starting the same cluster again later. */
@@ -123,8 +123,8 @@ export class LocalCluster {
    * @throws LaunchError after stopping the nodes, if too few serve
    */
   startMajority(): Promise<readonly Absence[]> {
-    const isFounding = this.ids.every((id) => !existsSync(this.#nodeDir(id)));
-    return this.#startAll(isFounding ? (members) => members : majority);
+    const isFirstStart = this.ids.every((id) => !existsSync(this.#nodeDir(id)));
+    return this.#startAll(isFirstStart ? (members) => members : majority);
   }
 
   async #startAll(needed: (members: number) => number): Promise<readonly Absence[]> {
@@ -139,7 +139,7 @@ export class LocalCluster {
       return await waitForEnough({
         ids: this.ids,
         needed,
-        standing: (id, late) => this.#waitUntilServing(id, late),
+        outcome: (id, late) => this.#waitUntilServing(id, late),
         lateMs: this.#options.lateMs ?? lateMsDefault,
       });
     } catch (error) {
@@ -165,8 +165,8 @@ export class LocalCluster {
     let id = 1;
     while (this.#ids.has(id)) id += 1;
     await requireFreePorts([id], this.#options.ports, host);
-    const obstacle = whyNoQuorum(await this.#knownTo(this.ids), this.#isDown);
-    if (obstacle !== undefined) throw new LaunchError(`no node can be added now: ${obstacle}`);
+    const obstacle = whyNoQuorum(await this.#fetchView(this.ids), this.#isDown);
+    if (obstacle !== undefined) throw new LaunchError(`cannot add a node: ${obstacle}`);
     this.#setAside(id);
     this.#ids.add(id);
     try {
@@ -183,7 +183,7 @@ export class LocalCluster {
   async #withdraw(id: number): Promise<string> {
     const running = this.#running.get(id);
     if (running !== undefined) await this.#stopNode(running);
-    this.#forget(id);
+    await this.#forget(id);
     this.#setAside(id);
     return withdraw(id, this.#others(id, this.ids));
   }
@@ -195,9 +195,9 @@ export class LocalCluster {
    */
   async rejoin(id: number): Promise<void> {
     this.#joined.add(id);
-    this.#options.onMembers?.(this.members);
+    await this.#options.onMembers?.(this.members);
     await this.restart(id);
-    await this.#waitForNode(id, "become a voter", isVoter(this.#asked(id), id));
+    await this.#waitForNode(id, "become a voter", isVoter(this.#access(id), id));
   }
 
   /**
@@ -206,12 +206,12 @@ export class LocalCluster {
    * @throws LaunchError if it can't be removed; it then stays a member, and runs if it did before
    */
   async removeNode(id: number): Promise<readonly number[]> {
-    if (!this.#ids.has(id)) throw new NoSuchNode(`there is no node ${id} here: the nodes are ${this.ids.join(", ")}`);
+    if (!this.#ids.has(id)) throw new NoSuchNode(`node ${id} not found: the nodes are ${this.ids.join(", ")}`);
     const others = this.ids.filter((other) => other !== id);
-    if (others.length === 0) throw new LaunchError(`node ${id} is the last one: stop the cluster instead`);
+    if (others.length === 0) throw new LaunchError(`node ${id} is the last node: stop the cluster instead`);
     await this.#starting.get(id);
     const members = await this.#release(id, others);
-    this.#forget(id);
+    await this.#forget(id);
     this.#setAside(id);
     return members;
   }
@@ -219,13 +219,11 @@ export class LocalCluster {
   async #release(id: number, others: readonly number[]): Promise<readonly number[]> {
     const free = () =>
       removeMember(id, this.#others(id, others), this.#options.removalMs ?? removalMsDefault).catch((error: Error) => {
-        throw error instanceof LaunchError
-          ? new LaunchError(`the others do not remove node ${id}: ${error.message}`)
-          : error;
+        throw error instanceof LaunchError ? new LaunchError(`could not remove node ${id}: ${error.message}`) : error;
       });
     const running = this.#running.get(id);
     if (running === undefined) return free();
-    const known = await this.#knownTo(others);
+    const known = await this.#fetchView(others);
     if (removalOrder(id, known, this.#isDown) === "remove first") {
       const members = await free();
       await this.#stopNode(running);
@@ -240,17 +238,17 @@ export class LocalCluster {
       const again = await this.#startNode(id)
         .then(() => this.ready(id))
         .then(
-          () => "It runs again",
-          (failure: Error) => `It was started again, but ${failure.message}`,
+          () => "The node was restarted",
+          (failure: Error) => `The node was restarted, but ${failure.message}`,
         );
       throw new LaunchError(`${error.message}. ${again}`);
     }
   }
 
-  #forget(id: number): void {
+  async #forget(id: number): Promise<void> {
     this.#ids.delete(id);
     this.#joined.delete(id);
-    this.#options.onMembers?.(this.members);
+    await this.#options.onMembers?.(this.members);
   }
 
   /** Resolves when the node is ready. @throws LaunchError if it exits or takes too long */
@@ -260,28 +258,28 @@ export class LocalCluster {
 
   /**
    * Waits until a node serves. One that was removed (by `folio recover` or `folio members remove`) never would: once
-   * the serving nodes say so, it is stopped and left out, and its folder stays. For a founder, they are asked during
+   * the serving nodes say so, it is stopped and left out, and its folder stays. For an initial member, they are asked during
    * the wait. A node that joined may still be joining, so they are only asked once it has exited or is late.
    * @throws LaunchError if it is a member, as far as is known, and doesn't serve
    */
-  async #waitUntilServing(id: number, late: AbortSignal): Promise<Standing> {
+  async #waitUntilServing(id: number, late: AbortSignal): Promise<StartOutcome> {
     const endsAt = performance.now() + this.#readyMs;
     const others = () =>
-      this.ids.filter((other) => other !== id && this.#running.has(other)).map((other) => this.#asked(other));
-    let standing: Standing = "serves";
+      this.ids.filter((other) => other !== id && this.#running.has(other)).map((other) => this.#access(other));
+    let outcome: StartOutcome = "serves";
     let waitsSince = performance.now();
-    const question: Question = async () => {
+    const condition: Condition = async () => {
       const why = await serves(this.rest(id), this.#options.ca)();
       if (why === undefined || performance.now() < waitsSince + waitingMs) return why;
       waitsSince = performance.now();
-      if (!this.#joined.has(id) && (await checkMembership(id, others())) === "out") standing = "out";
-      if (standing === "out") return undefined;
+      if (!this.#joined.has(id) && (await checkMembership(id, others())) === "out") outcome = "out";
+      if (outcome === "out") return undefined;
       this.#options.onWaiting?.(id, why);
       return why;
     };
     try {
-      await this.#waitForNode(id, "serve", question, late);
-      if (standing === "serves") return standing;
+      await this.#waitForNode(id, "serve", condition, late);
+      if (outcome === "serves") return outcome;
     } catch (error) {
       const isOver = () => this.#stopRequested || late.aborted || performance.now() >= endsAt;
       if (!(error instanceof LaunchError && (await isOut(id, { others, isOver })))) throw error;
@@ -293,14 +291,14 @@ export class LocalCluster {
   async #leaveOut(id: number): Promise<void> {
     const running = this.#running.get(id);
     if (running !== undefined) await this.#stopNode(running);
-    this.#forget(id);
+    await this.#forget(id);
     this.#options.onLeftOut?.(id);
   }
 
-  async #waitForNode(id: number, what: string, question: Question, late?: AbortSignal): Promise<void> {
+  async #waitForNode(id: number, what: string, condition: Condition, late?: AbortSignal): Promise<void> {
     const node = this.#running.get(id);
     if (node === undefined) throw new LaunchError(`node ${id} is not running`);
-    await waitForNode(node, { what, question, withinMs: this.#readyMs, late });
+    await waitForNode(node, { what, condition, withinMs: this.#readyMs, late });
   }
 
   /** Sends a signal; resolves when the process has ended, or at once after a signal that it survives. */
@@ -344,7 +342,7 @@ export class LocalCluster {
   }
 
   async #startNode(id: number): Promise<void> {
-    if (this.#running.has(id) || this.#starting.has(id)) throw new LaunchError(`node ${id} is running already`);
+    if (this.#running.has(id) || this.#starting.has(id)) throw new LaunchError(`node ${id} is already running`);
     const started = this.#spawn(id).finally(() => this.#starting.delete(id));
     this.#starting.set(id, started);
     await started;
@@ -385,12 +383,12 @@ export class LocalCluster {
     return { addresses: this.#peers(ids), tlsDir: this.#environment(id)["PEER_TLS_DIR"] };
   }
 
-  #knownTo(ids: readonly number[]): Promise<KnownCluster | undefined> {
-    return fetchBestClusterView(ids.map((id) => this.#asked(id)));
+  #fetchView(ids: readonly number[]): Promise<KnownCluster | undefined> {
+    return fetchBestClusterView(ids.map((id) => this.#access(id)));
   }
 
   /** The API may need a key, and an administrator's always works. */
-  #asked(id: number): NodeAccess {
+  #access(id: number): NodeAccess {
     const [apiKey = ""] = this.#environment(id)["ADMIN_API_KEYS"]?.split(",") ?? [];
     return { origin: this.rest(id), apiKey, ca: this.#options.ca };
   }
@@ -413,8 +411,8 @@ export interface LocalClusterOptions {
   readonly env?: NodeJS.ProcessEnv | ((id: number) => NodeJS.ProcessEnv);
   /** The authority of the nodes' certificates for clients, in PEM; absent without TLS. */
   readonly ca?: string;
-  /** Called when a node joins or leaves, early enough for a later start to resume with the same members. */
-  readonly onMembers?: (members: Members) => void;
+  /** Called when a node joins or leaves, early enough for a later start to resume with the same members. Awaited. */
+  readonly onMembers?: (members: Members) => unknown;
   /** Called when a started node is left out because it is no longer a member. */
   readonly onLeftOut?: (id: number) => void;
   /** Called periodically while a started node doesn't serve yet, with the reason from its /ready. */
@@ -429,7 +427,7 @@ export interface LocalClusterOptions {
   readonly graceMs?: number;
   /** How long the others may take to remove a node. Default 20 000. */
   readonly removalMs?: number;
-  /** Program and parameters that run a node; the default is `folio node` as compiled beside this file. */
+  /** Program and arguments that run a node; the default is `folio node` as compiled beside this file. */
   readonly command?: readonly string[];
   /** Runs a node; by default in its own process. */
   readonly run?: (options: NodeProcessOptions) => Promise<NodeRun>;
@@ -439,7 +437,7 @@ export interface LocalClusterOptions {
 export const host = "127.0.0.1";
 
 /** The launcher's options that a node's configuration depends on. */
-export type Surroundings = Pick<LocalClusterOptions, "nodes" | "dataDir" | "ports" | "env">;
+export type NodeLayout = Pick<LocalClusterOptions, "nodes" | "dataDir" | "ports" | "env">;
 
 function findDataDir(dataDir: string, id: number): string {
   return join(dataDir, `node-${id}`);
@@ -452,19 +450,19 @@ function peerAddress(id: number, ports: LocalClusterOptions["ports"]): string {
 
 /**
  * The whole environment of a node's process.
- * @param contacts the JOIN addresses of a node that joined; undefined for a founder
+ * @param contacts the JOIN addresses of a node that joined; undefined for an initial member
  */
 function nodeEnvironment(
   id: number,
-  { nodes, dataDir, ports, env }: Surroundings,
+  { nodes, dataDir, ports, env }: NodeLayout,
   contacts: readonly number[] | undefined,
 ): NodeJS.ProcessEnv {
   const { rest, grpc, peer } = ports(id);
-  const introduction =
+  const discovery =
     contacts === undefined
       ? {
-          PEERS: foundersOf(nodes)
-            .map((founder) => `${founder}=${peerAddress(founder, ports)}`)
+          PEERS: initialMemberIds(nodes)
+            .map((member) => `${member}=${peerAddress(member, ports)}`)
             .join(","),
         }
       : { JOIN: contacts.map((contact) => peerAddress(contact, ports)).join(",") };
@@ -475,7 +473,7 @@ function nodeEnvironment(
     PORT: String(rest),
     GRPC_PORT: String(grpc),
     PEER_PORT: String(peer),
-    ...introduction,
+    ...discovery,
     // The nodes share this machine's processors, unless the user sets a count for all of them.
     FRONT_PROCESSES: process.env["FRONT_PROCESSES"] ?? String(workerCountFor(ownProcessors() / nodes)),
     DATA_DIR: findDataDir(dataDir, id),

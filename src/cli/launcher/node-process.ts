@@ -6,7 +6,7 @@ import { variableNames } from "../../node/config/config.js";
 
 export interface NodeProcessOptions {
   readonly id: number;
-  /** Program and parameters, run with this Node. */
+  /** Program and arguments, run with this Node. */
   readonly command: readonly string[];
   /** The whole environment of the process. */
   readonly env: NodeJS.ProcessEnv;
@@ -24,22 +24,22 @@ export interface NodeExit {
 }
 
 /** How and why a node exited, as the rest of a sentence about it. */
-export function howEnded({ code, signal, lastLines }: NodeExit): string {
-  const how = signal === null ? `ended with code ${code}` : `was ended by ${signal}`;
+export function describeExitCause({ code, signal, lastLines }: NodeExit): string {
+  const how = signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
   const reason = findExitReason(lastLines);
   return reason === undefined ? how : `${how}: ${reason}`;
 }
 
 /** A one-line summary of an exit. The log has the details. */
 export function describeExit(exit: NodeExit): string {
-  return `node ${exit.id} ${howEnded(exit)}; its log is ${exit.logPath}`;
+  return `node ${exit.id} ${describeExitCause(exit)}; its log is ${exit.logPath}`;
 }
 
 const lastLinesMax = 20;
 const lastBytesMax = 1_048_576;
 const rotationCheckMs = 1000;
 
-function endOfFile(path: string, start: number): string {
+function readTail(path: string, start: number): string {
   const file = openSync(path, "r");
   try {
     const { size } = fstatSync(file);
@@ -97,7 +97,7 @@ export class NodeProcess {
       });
       await once(child, "spawn");
       const { pid } = child;
-      if (pid === undefined) throw new Error(`node ${options.id} has no process id although it was started`);
+      if (pid === undefined) throw new Error(`node ${options.id} was spawned without a process id`);
       return new NodeProcess(child, pid, options, logStart);
     } finally {
       closeSync(log);
@@ -114,7 +114,7 @@ export class NodeProcess {
   }
 
   lastLines(): readonly string[] {
-    const text = endOfFile(this.logPath, this.#logStart).trimEnd();
+    const text = readTail(this.logPath, this.#logStart).trimEnd();
     return text === "" ? [] : text.split("\n").slice(-lastLinesMax);
   }
 }
@@ -161,19 +161,19 @@ interface LogLine {
  * @returns a sentence; undefined if there is no reason
  */
 export function findExitReason(lines: readonly string[]): string | undefined {
-  return sentenceIn(lines)?.replace(/\.$/, "");
+  return findLastError(lines)?.replace(/\.$/, "");
 }
 
-function sentenceIn(lines: readonly string[]): string | undefined {
-  const entries = lines.map((line) => entryOf(line));
+function findLastError(lines: readonly string[]): string | undefined {
+  const entries = lines.map((line) => parseLogLine(line));
   const fatal = entries.findLast((entry) => entry?.level === "fatal");
-  if (fatal !== undefined) return sentenceOf(fatal);
-  const plain = lines.filter((line, place) => entries[place] === undefined && line.trim() !== "");
+  if (fatal !== undefined) return formatLogLine(fatal);
+  const plain = lines.filter((line, index) => entries[index] === undefined && line.trim() !== "");
   return plain.findLast((line) => ERROR_LINE.test(line)) ?? plain.findLast((line) => !RUNTIME_LINE.test(line));
 }
 
 /** @returns undefined if it is not a JSON log line */
-function entryOf(line: string): LogLine | undefined {
+function parseLogLine(line: string): LogLine | undefined {
   if (!line.startsWith("{")) return undefined;
   try {
     return JSON.parse(line) as LogLine;
@@ -182,7 +182,7 @@ function entryOf(line: string): LogLine | undefined {
   }
 }
 
-function sentenceOf({ msg, err }: LogLine): string {
+function formatLogLine({ msg, err }: LogLine): string {
   const sentence = String(msg);
   const cause = err?.message === undefined ? "" : String(err.message);
   return cause === "" || sentence.includes(cause) ? sentence : `${sentence}: ${cause}`;

@@ -20,9 +20,9 @@ export function inventoryPorts(offset: number): { readonly stock: number; readon
   return { stock: 8081 + offset, metrics: 9080 + offset };
 }
 
-/** The old inventory system's ports for a store and its page. `place` starts at 1. */
-export function storePorts(place: number, offset: number): { readonly store: number; readonly page: number } {
-  return { store: 8082 + place + offset, page: 3009 + place + offset };
+/** The old inventory system's ports for a store and its page. `index` starts at 1. */
+export function storePorts(index: number, offset: number): { readonly store: number; readonly page: number } {
+  return { store: 8082 + index + offset, page: 3009 + index + offset };
 }
 
 /** How far the nodes' ports move up to keep those of stock and stores free. */
@@ -56,8 +56,8 @@ export async function whyPortIsTaken(port: number, host: string): Promise<string
 export async function requireFreePort(port: number, what: string, host: string): Promise<void> {
   const reason = await whyPortIsTaken(port, host);
   if (reason === undefined) return;
-  if (reason === "EADDRINUSE") throw new PortTaken(`port ${port}, for ${what}, is in use already`);
-  throw new LaunchError(`port ${port}, for ${what}, cannot be used (${reason})`);
+  if (reason === "EADDRINUSE") throw new PortTaken(`port ${port} (${what}) is already in use`);
+  throw new LaunchError(`cannot listen on port ${port} (${what}): ${reason}`);
 }
 
 /** @throws LaunchError naming the first port in use, and the node that wants it */
@@ -132,7 +132,7 @@ export class ServicePorts {
         const owner = taken.get(port);
         if (owner !== undefined) {
           throw new LaunchError(
-            `port ${port}, for ${variable} of node ${id}, is one of node ${owner}'s own: choose another`,
+            `port ${port} (${variable} of node ${id}) is already assigned to node ${owner}: choose another`,
           );
         }
         await requireFreePort(port, `${variable} of node ${id}`, host);
@@ -144,8 +144,8 @@ export class ServicePorts {
 /** The smallest step between nodes at which no two ports collide. */
 function stepBetween(ports: readonly number[]): number {
   const distances = ports.flatMap((port) => ports.map((other) => Math.abs(port - other)).filter((apart) => apart > 0));
-  const meets = (step: number) => distances.some((apart) => apart % step === 0 && apart / step < NODES_MAX);
+  const collides = (step: number) => distances.some((apart) => apart % step === 0 && apart / step < NODES_MAX);
   let step = 1;
-  while (meets(step)) step++;
+  while (collides(step)) step++;
   return step;
 }

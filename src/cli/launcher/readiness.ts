@@ -22,10 +22,10 @@ export type IsDown = (id: number) => boolean;
 
 /** Why the membership can't be changed now; undefined if it can. */
 export function whyNoQuorum(known: KnownCluster | undefined, isDown: IsDown): string | undefined {
-  if (known === undefined) return "no node serves";
-  const voters = votersOf(known);
-  const isDecided = known.healthy && answering(voters, isDown).length >= majority(voters.length);
-  return isDecided ? undefined : "no leader is in touch with a quorum";
+  if (known === undefined) return "no node is ready";
+  const voters = listVoters(known);
+  const isDecided = known.healthy && reachableVoters(voters, isDown).length >= majority(voters.length);
+  return isDecided ? undefined : "there is no leader with a quorum";
 }
 
 /**
@@ -33,27 +33,27 @@ export function whyNoQuorum(known: KnownCluster | undefined, isDown: IsDown): st
  * @throws LaunchError if the remaining voters would have no majority
  */
 export function removalOrder(id: number, known: KnownCluster | undefined, isDown: IsDown): RemovalOrder {
-  const stays = `node ${id} runs on, and stays a member`;
+  const stays = `node ${id} was not removed`;
   if (known?.healthy !== true) throw new LaunchError(`${stays}: ${whyNoQuorum(known, isDown)}`);
-  const voters = votersOf(known);
+  const voters = listVoters(known);
   if (voters.every((voter) => voter.id !== id)) return "stop first";
   const left = voters.filter((voter) => voter.id !== id);
   if (left.length === 0) throw new LaunchError(`${stays}: it is the last voter`);
-  const others = answering(left, isDown);
+  const others = reachableVoters(left, isDown);
   if (others.length >= majority(voters.length)) return "stop first";
   if (others.length >= majority(left.length)) return "remove first";
-  const silent = left.filter((voter) => !others.includes(voter)).map((voter) => voter.id);
+  const unreachable = left.filter((voter) => !others.includes(voter)).map((voter) => voter.id);
   throw new LaunchError(
-    `${stays}: ${others.length} of the ${left.length} voters that would be left ${others.length === 1 ? "answers" : "answer"}, ` +
-      `too few to decide anything. First start ${nodes(silent)}, or remove what is lost for good`,
+    `${stays}: only ${others.length} of the ${left.length} remaining voters ${others.length === 1 ? "is" : "are"} reachable, ` +
+      `which is not a majority. First start ${nodes(unreachable)}, or remove any that are permanently lost`,
   );
 }
 
-function votersOf({ nodes: members }: KnownCluster): readonly KnownMember[] {
+function listVoters({ nodes: members }: KnownCluster): readonly KnownMember[] {
   return members.filter(({ kind }) => kind === "voter");
 }
 
-function answering(voters: readonly KnownMember[], isDown: IsDown): readonly KnownMember[] {
+function reachableVoters(voters: readonly KnownMember[], isDown: IsDown): readonly KnownMember[] {
   return voters.filter((voter) => voter.reachable && !isDown(voter.id));
 }
 
@@ -61,7 +61,7 @@ function nodes(ids: readonly number[]): string {
   return `node${ids.length === 1 ? "" : "s"} ${ids.join(", ")}`;
 }
 
-/** The members that can answer for the cluster. */
+/** The members to send membership requests to. */
 export interface OtherMembers {
   /** Their peer addresses. */
   readonly addresses: readonly string[];
@@ -76,7 +76,7 @@ export interface OtherMembers {
  */
 export async function removeMember(id: number, others: OtherMembers, deadlineMs: number): Promise<readonly number[]> {
   const calls = new PeerClient(await loadPeerSecurity(others.tlsDir));
-  const answer = await askLeader(
+  const result = await askLeader(
     { kind: "remove", nodeId: id },
     {
       ask: (address, wanted, attemptMs) => calls.changeMembers(address, wanted, attemptMs),
@@ -84,29 +84,29 @@ export async function removeMember(id: number, others: OtherMembers, deadlineMs:
       deadlineMs,
     },
   );
-  if (answer.kind === "done") return answer.reply.configuration?.members.map((member) => member.id) ?? [];
-  const why = answer.kind === "refused" ? answer.reply.reason : answer.why;
+  if (result.kind === "done") return result.reply.configuration?.members.map((member) => member.id) ?? [];
+  const why = result.kind === "refused" ? result.reply.reason : result.why;
   // The reason becomes part of another sentence.
   throw new LaunchError(why.replace(/\.$/, ""));
 }
 
 /** Removes a node that was stopped while joining, if it is a member. @returns the outcome as a sentence */
 export async function withdraw(id: number, others: OtherMembers): Promise<string> {
-  const stopped = `Node ${id} was stopped, and is not started again`;
+  const stopped = `Node ${id} was stopped and won't be restarted`;
   try {
     await removeMember(id, others, withdrawalMs);
-    return `${stopped}; it is no member.`;
+    return `${stopped}; it is not a member.`;
   } catch (error) {
     if (!(error instanceof LaunchError)) throw error;
     return (
-      `${stopped}; whether it is a member is not known (${error.message}). As soon as the cluster has a quorum, ` +
-      `folio members shows it, and folio members remove ${id} removes it.`
+      `${stopped}; it may or may not be a member (${error.message}). Once the cluster has a quorum, ` +
+      `check with folio members, and remove it with folio members remove ${id}.`
     );
   }
 }
 
 /** Checks once. @returns undefined if the condition holds, otherwise why not */
-export type Question = () => Promise<string | undefined>;
+export type Condition = () => Promise<string | undefined>;
 
 /** Long enough to leave the processor to the nodes that are starting. */
 const pollMs = 100;
@@ -115,13 +115,13 @@ const pollTimeoutMs = 2000;
 const quorumMs = 5000;
 
 /** Whether the node at this origin serves. */
-export function serves(origin: string, ca?: string): Question {
-  const judge = (response: Response, text: string) => (response.ok ? undefined : refusal(response, text));
-  return () => get(`${origin}/ready`, judge, { ca });
+export function serves(origin: string, ca?: string): Condition {
+  const check = (response: Response, text: string) => (response.ok ? undefined : parseReason(response, text));
+  return () => get(`${origin}/ready`, check, { ca });
 }
 
 /** The node's reason, without the JSON around it. */
-function refusal({ status }: Response, text: string): string {
+function parseReason({ status }: Response, text: string): string {
   if (!text.startsWith("{")) return `${status} ${text}`;
   const { reason } = JSON.parse(text) as { readonly reason?: unknown };
   return typeof reason === "string" && reason !== "" ? reason : `${status} ${text}`;
@@ -151,18 +151,18 @@ export interface NodeAccess {
 }
 
 /** Whether the node knows that it is a voter. */
-export function isVoter(asked: NodeAccess, id: number): Question {
+export function isVoter(access: NodeAccess, id: number): Condition {
   return () =>
-    getCluster(asked, ({ nodes }) => {
+    getCluster(access, ({ nodes }) => {
       const kind = nodes.find((node) => node.id === id)?.kind;
-      return kind === "voter" ? undefined : `it is ${kind === undefined ? "no member" : `a ${kind}`} yet`;
+      return kind === "voter" ? undefined : `it is ${kind === undefined ? "not a member yet" : `still a ${kind}`}`;
     });
 }
 
 /** A node's view of its cluster, whether it serves or not; undefined if it doesn't respond. */
-export async function fetchClusterView(asked: NodeAccess): Promise<KnownCluster | undefined> {
+export async function fetchClusterView(access: NodeAccess): Promise<KnownCluster | undefined> {
   let report: KnownCluster | undefined;
-  await getCluster(asked, (cluster) => {
+  await getCluster(access, (cluster) => {
     report = cluster;
     return undefined;
   });
@@ -170,39 +170,39 @@ export async function fetchClusterView(asked: NodeAccess): Promise<KnownCluster 
 }
 
 /** A node's view of its cluster; undefined while it doesn't serve. */
-async function clusterAt(asked: NodeAccess): Promise<KnownCluster | undefined> {
-  const report = await fetchClusterView(asked);
+async function clusterAt(access: NodeAccess): Promise<KnownCluster | undefined> {
+  const report = await fetchClusterView(access);
   return report?.ready === true ? report : undefined;
 }
 
 /** The view of a serving node, preferably one in contact with a quorum; undefined if none serves. */
-export async function fetchBestClusterView(asked: readonly NodeAccess[]): Promise<KnownCluster | undefined> {
+export async function fetchBestClusterView(access: readonly NodeAccess[]): Promise<KnownCluster | undefined> {
   const endsAt = performance.now() + quorumMs;
   for (;;) {
-    const answers = await Promise.all(asked.map((one) => clusterAt(one)));
-    const known = answers.find((answer) => answer?.healthy === true);
+    const views = await Promise.all(access.map((one) => clusterAt(one)));
+    const known = views.find((result) => result?.healthy === true);
     if (known !== undefined) return known;
-    if (performance.now() >= endsAt) return answers.find((answer) => answer !== undefined);
+    if (performance.now() >= endsAt) return views.find((result) => result !== undefined);
     await pause(pollMs);
   }
 }
 
-function getCluster({ origin, apiKey, ca }: NodeAccess, judge: (report: KnownCluster) => string | undefined) {
+function getCluster({ origin, apiKey, ca }: NodeAccess, check: (report: KnownCluster) => string | undefined) {
   return get(
     `${origin}/api/v1/cluster`,
-    (response, text) => (response.ok ? judge(JSON.parse(text) as KnownCluster) : `${response.status} ${text}`),
+    (response, text) => (response.ok ? check(JSON.parse(text) as KnownCluster) : `${response.status} ${text}`),
     { ca, headers: apiKey === "" ? {} : { "x-api-key": apiKey } },
   );
 }
 
 async function get(
   url: string,
-  judge: (response: Response, text: string) => string | undefined,
+  check: (response: Response, text: string) => string | undefined,
   { ca, headers = {} }: { readonly ca?: string | undefined; readonly headers?: Readonly<Record<string, string>> },
 ): Promise<string | undefined> {
   try {
     const response = await trustedFetch(ca)(url, { headers, signal: AbortSignal.timeout(pollTimeoutMs) });
-    return judge(response, await response.text());
+    return check(response, await response.text());
   } catch (error) {
     // The node is not listening yet, or is too busy.
     const { message, cause } = error as { readonly message: string; readonly cause?: NodeJS.ErrnoException };
@@ -216,12 +216,12 @@ async function get(
  * @returns undefined if it holds, otherwise the last reason why not
  */
 export async function poll(
-  question: Question,
+  condition: Condition,
   until: { readonly endsAt: number; readonly gaveUp: AbortSignal },
 ): Promise<string | undefined> {
-  let last: string | undefined = "it did not answer";
+  let last: string | undefined = "no response";
   while (!until.gaveUp.aborted && performance.now() < until.endsAt) {
-    last = await question();
+    last = await condition();
     if (last === undefined) return undefined;
     await pause(pollMs);
   }
@@ -231,14 +231,14 @@ export async function poll(
 export interface NodeWait {
   /** The awaited condition, as a verb for the error message. */
   readonly what: string;
-  readonly question: Question;
+  readonly condition: Condition;
   readonly withinMs: number;
   /** Aborts the wait early. */
   readonly late: AbortSignal | undefined;
 }
 
 /** Waits for a condition. @throws LaunchError if the node exits first, takes too long, or is late */
-export async function waitForNode(node: NodeRun, { what, question, withinMs, late }: NodeWait): Promise<void> {
+export async function waitForNode(node: NodeRun, { what, condition, withinMs, late }: NodeWait): Promise<void> {
   const endsAt = performance.now() + withinMs;
   const settled = new AbortController();
   const gaveUp = late === undefined ? settled.signal : AbortSignal.any([settled.signal, late]);
@@ -246,9 +246,9 @@ export async function waitForNode(node: NodeRun, { what, question, withinMs, lat
     throw new LaunchError(describeExit(exit), exit.lastLines);
   });
   try {
-    const last = await Promise.race([exited, poll(question, { endsAt, gaveUp })]);
+    const last = await Promise.race([exited, poll(condition, { endsAt, gaveUp })]);
     if (last === undefined) return;
-    throw new LaunchError(`node ${node.id} does not ${what}: ${last}; its log is ${node.logPath}`, node.lastLines());
+    throw new LaunchError(`node ${node.id} failed to ${what}: ${last}; its log is ${node.logPath}`, node.lastLines());
   } finally {
     settled.abort();
   }
@@ -262,14 +262,14 @@ export interface Absence {
 }
 
 /** The outcome of waiting for a node. "out": it is no longer a member, and doesn't count. */
-export type Standing = "serves" | "out";
+export type StartOutcome = "serves" | "out";
 
 export interface Waiting {
   readonly ids: readonly number[];
   /** How many of this many members must serve. */
   readonly needed: (members: number) => number;
   /** Rejects with LaunchError if the node is a member and exits, takes too long, or is late. */
-  readonly standing: (id: number, late: AbortSignal) => Promise<Standing>;
+  readonly outcome: (id: number, late: AbortSignal) => Promise<StartOutcome>;
   /** How long the others may take once enough serve. */
   readonly lateMs: number;
 }
@@ -279,7 +279,7 @@ export interface Waiting {
  * @returns the members that don't serve
  * @throws LaunchError as soon as too few can
  */
-export async function waitForEnough({ ids, needed, standing, lateMs }: Waiting): Promise<readonly Absence[]> {
+export async function waitForEnough({ ids, needed, outcome, lateMs }: Waiting): Promise<readonly Absence[]> {
   const late = new AbortController();
   const absent: Absence[] = [];
   let members = ids.length;
@@ -287,7 +287,7 @@ export async function waitForEnough({ ids, needed, standing, lateMs }: Waiting):
   let timer: NodeJS.Timeout | undefined;
   const settled = async (id: number): Promise<void> => {
     try {
-      if ((await standing(id, late.signal)) === "serves") serving += 1;
+      if ((await outcome(id, late.signal)) === "serves") serving += 1;
       else members -= 1;
     } catch (error) {
       if (!(error instanceof LaunchError)) throw error;
@@ -306,7 +306,7 @@ export async function waitForEnough({ ids, needed, standing, lateMs }: Waiting):
 }
 
 /** Whether a node that isn't serving is still a member, according to the running nodes. */
-export type Belonging = "member" | "out" | "not known yet";
+export type MembershipStatus = "member" | "out" | "not known yet";
 
 /** One other node's view of whether the node is a member. */
 type PeerView = "serves with it" | "serves without it" | "may serve without it" | "nothing";
@@ -315,7 +315,7 @@ type PeerView = "serves with it" | "serves without it" | "may serve without it" 
  * The serving nodes decide. While none serves, the answer stays open, unless all running nodes count this one as a
  * member. If no node answers, it remains a member.
  */
-export async function checkMembership(id: number, others: readonly NodeAccess[]): Promise<Belonging> {
+export async function checkMembership(id: number, others: readonly NodeAccess[]): Promise<MembershipStatus> {
   const views = await Promise.all(others.map((other) => askPeer(other, id)));
   if (views.includes("serves with it")) return "member";
   if (views.includes("serves without it")) return "out";
@@ -342,8 +342,8 @@ export async function isOut(
   { others, isOver }: { readonly others: () => readonly NodeAccess[]; readonly isOver: () => boolean },
 ): Promise<boolean> {
   for (;;) {
-    const belonging = await checkMembership(id, others());
-    if (belonging !== "not known yet") return belonging === "out";
+    const status = await checkMembership(id, others());
+    if (status !== "not known yet") return status === "out";
     if (isOver()) return false;
     await pause(pollMs);
   }

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { LaunchError } from "./errors.js";
 import { host } from "./launcher.js";
-import { foreignEnvironment, howEnded, NodeProcess, nodeCommand } from "./node-process.js";
+import { describeExitCause, foreignEnvironment, NodeProcess, nodeCommand } from "./node-process.js";
 import { type NodePorts, requireFreePort } from "./ports.js";
 import { serves, waitForNode } from "./readiness.js";
 import { Supervisor } from "./supervisor.js";
@@ -22,8 +22,8 @@ export interface LocalStoresOptions {
   readonly count: number;
   /** Each store keeps its data in a subfolder: `store-s1` and so on. */
   readonly dataDir: string;
-  /** The ports of a store. `place` starts at 1. */
-  readonly ports: (place: number) => StorePorts;
+  /** The ports of a store. `index` starts at 1. */
+  readonly ports: (index: number) => StorePorts;
   readonly env: NodeJS.ProcessEnv;
   /** Peer addresses of the cluster, host:port. */
   readonly contacts: () => readonly string[];
@@ -43,59 +43,60 @@ export class LocalStores {
     const { say, restarts } = options;
     process.on("exit", () => this.killAll());
     this.#supervisor = new Supervisor({
-      restart: (place) => this.#start(place),
-      isMissing: (place) => !this.#running.has(place),
-      onRestart: (place, how) => say(`Store s${place} ${how}. It is started again.`),
-      onRecovered: (place) => say(`Store s${place} serves again.`),
-      onGivenUp: (place, how) => say(`Store s${place} ${how}. It is not restarted; its log is ${this.#logPath(place)}`),
+      restart: (index) => this.#start(index),
+      isMissing: (index) => !this.#running.has(index),
+      onRestart: (index, how) => say(`Store s${index} ${how}. Restarting it.`),
+      onRecovered: (index) => say(`Store s${index} is serving again.`),
+      onGivenUp: (index, how) =>
+        say(`Store s${index} ${how}. It won't be restarted; its log is ${this.#logPath(index)}`),
       ...(restarts ? {} : { pausesMs: [] }),
     });
   }
 
-  get #places(): readonly number[] {
-    return Array.from({ length: this.#options.count }, (_, place) => place + 1);
+  get #indexes(): readonly number[] {
+    return Array.from({ length: this.#options.count }, (_, index) => index + 1);
   }
 
   /** @throws LaunchError naming the first port in use, and what needs it */
   async requirePorts(): Promise<void> {
-    for (const place of this.#places) {
-      const { store, page, ...node } = this.#options.ports(place);
-      await requireFreePort(store, `store s${place}`, host);
-      await requireFreePort(page, `the page of store s${place}`, host);
-      for (const port of Object.values(node)) await requireFreePort(port, `the node of store s${place}`, host);
+    for (const index of this.#indexes) {
+      const { store, page, ...node } = this.#options.ports(index);
+      await requireFreePort(store, `store s${index}`, host);
+      await requireFreePort(page, `the page of store s${index}`, host);
+      for (const port of Object.values(node)) await requireFreePort(port, `the node of store s${index}`, host);
     }
   }
 
   /** Resolves when all of them serve. @throws LaunchError */
   async start(): Promise<void> {
-    await Promise.all(this.#places.map((place) => this.#start(place)));
+    await Promise.all(this.#indexes.map((index) => this.#start(index)));
   }
 
-  async #start(place: number): Promise<void> {
+  async #start(index: number): Promise<void> {
     if (this.#isStopping) throw new LaunchError("the stores are being stopped");
     const node = await NodeProcess.start({
-      id: FIRST_NODE + place,
+      id: FIRST_NODE + index,
       command: nodeCommand(),
-      env: this.#environment(place),
-      logPath: this.#logPath(place),
+      env: this.#environment(index),
+      logPath: this.#logPath(index),
     });
-    this.#running.set(place, node);
+    this.#running.set(index, node);
     void node.exited.then((exit) => {
-      this.#running.delete(place);
-      if (!this.#isStopping) this.#supervisor.ended(place, howEnded(exit));
+      this.#running.delete(index);
+      if (!this.#isStopping) this.#supervisor.ended(index, describeExitCause(exit));
     });
-    const { rest } = this.#options.ports(place);
-    const question = serves(`http://${host}:${rest}`);
-    await waitForNode(node, { what: "serve", question, withinMs: READY_MS, late: undefined });
+    const { rest } = this.#options.ports(index);
+    const condition = serves(`http://${host}:${rest}`);
+    await waitForNode(node, { what: "serve", condition, withinMs: READY_MS, late: undefined });
   }
 
-  #logPath(place: number): string {
-    return join(this.#options.dataDir, `store-s${place}.log`);
+  #logPath(index: number): string {
+    return join(this.#options.dataDir, `store-s${index}.log`);
   }
 
-  #environment(place: number): NodeJS.ProcessEnv {
+  #environment(index: number): NodeJS.ProcessEnv {
     const { dataDir, ports, env, contacts } = this.#options;
-    const { rest, grpc, peer, store, page } = ports(place);
+    const { rest, grpc, peer, store, page } = ports(index);
     return {
       ...foreignEnvironment(),
       ...env,
@@ -106,8 +107,8 @@ export class LocalStores {
       PEER_PORT: String(peer),
       JOIN: contacts().join(","),
       VOTER: "false",
-      DATA_DIR: join(dataDir, `store-s${place}`),
-      STORE_ID: `s${place}`,
+      DATA_DIR: join(dataDir, `store-s${index}`),
+      STORE_ID: `s${index}`,
       STORE_PORT: String(store),
       STORE_PAGE_PORT: String(page),
     };
@@ -130,8 +131,8 @@ export class LocalStores {
   }
 
   /** For tests: kills a store, which is then restarted. */
-  kill(place: number): void {
-    this.#running.get(place)?.signal("SIGKILL");
+  kill(index: number): void {
+    this.#running.get(index)?.signal("SIGKILL");
   }
 
   killAll(): void {

@@ -16,5 +16,5 @@ export async function confirmNewPrefix(prefix: string, options: ConnectionOption
   }
   const [typo] = await readTypos(client, prefix);
   const suggestion = typo === undefined ? "" : ` Did you mean ${typo.meant}?`;
-  await requireYes(`There is no sequence ${prefix}.${suggestion}\nCreate ${prefix}?`, "nothing was drawn");
+  await requireYes(`Sequence ${prefix} does not exist.${suggestion}\nCreate ${prefix}?`, "nothing was drawn");
 }

@@ -9,8 +9,8 @@ const DEADLINE_MS = 60_000;
 
 export function demoCommand(): Command {
   const command = new Command("demo")
-    .description("run a demonstration if DEMO_ENABLED is set; failover kills the leader (administrators)")
-    .addArgument(new Argument("<name>", "which demonstration").choices(DEMOS));
+    .description("run a demo (requires DEMO_ENABLED); failover kills the leader (administrators)")
+    .addArgument(new Argument("<name>", "the demo to run").choices(DEMOS));
   return addServerOptions(command, ["folio demo basic", "FOLIO_API_KEY=admin-demo folio demo failover"]).action(
     async (name: string, options: ConnectionOptions) => {
       const body = (await connect({ deadline: DEADLINE_MS, ...options }).call({

@@ -25,14 +25,18 @@ interface DrawOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
 
 function addDrawOptions(command: Command): Command {
   command
-    .option("--client-id <text>", "the client that draws, for the audit trail")
-    .option("--generated-by <text>", "the person it is for, for the audit trail")
+    .option("--client-id <text>", "the client id to record in the audit trail")
+    .option("--generated-by <text>", "the user name to record in the audit trail")
     .option("--correlation-id <text>", "your transaction's id, for the audit trail");
   return addScopeOptions(command)
-    .option("--document-date <date>", "such as 2026-12-18 or 18.12.2026; decides the period; default: today", day)
+    .option(
+      "--document-date <date>",
+      "the document's date, such as 2026-12-18 or 18.12.2026; determines the period; default: today",
+      day,
+    )
     .option("--document-ref <text>", "your document's id: a retry gets the same number")
-    .option("--idempotency-key <key>", "a retry with the same key gets the same answer; generated if omitted")
-    .addOption(new Option("--plain", "only the numbers, one per line").conflicts("output"));
+    .option("--idempotency-key <key>", "a retry with the same key gets the same response; generated if omitted")
+    .addOption(new Option("--plain", "print only the numbers, one per line").conflicts("output"));
 }
 
 function drawBody(prefix: string, options: DrawOptions): Record<string, unknown> {
@@ -48,8 +52,8 @@ function drawBody(prefix: string, options: DrawOptions): Record<string, unknown>
 /** A replayed number looks like a new one. Say so, in case the user gave two documents the same id. */
 function noteReplay(body: Replayable<object>, { documentRef, output, plain }: DrawOptions): void {
   if (body.replayed !== true || (!plain && output === "json")) return;
-  const whose = documentRef === undefined ? "this key" : `the document ${documentRef}`;
-  process.stderr.write(`not a new number: ${whose} already had it\n`);
+  const whose = documentRef === undefined ? "this idempotency key" : `document ${documentRef}`;
+  process.stderr.write(`not a new number: it was already issued for ${whose}\n`);
 }
 
 export function nextCommand(): Command {
@@ -80,7 +84,7 @@ export function batchCommand(): Command {
   const command = new Command("batch")
     .description("draw many numbers at once")
     .argument("<prefix>", "the sequence")
-    .argument("<count>", "1 to 1000000; above 10000, you get ranges only", count)
+    .argument("<count>", "1 to 1000000; above 10000, only ranges are returned", count)
     .option("--contiguous", "draw one continuous range");
   return addServerOptions(addDrawOptions(command), [
     "folio batch SG 100",
@@ -142,7 +146,7 @@ export function statusCommand(): Command {
     .description("show a sequence's next number and status")
     .argument("<prefix>", "the sequence");
   addScopeOptions(command).addOption(
-    new Option("--consistency <kind>", "linearizable, or local: as this node has it").choices([
+    new Option("--consistency <kind>", "linearizable, or local for this node's possibly stale view").choices([
       "linearizable",
       "local",
     ]),

@@ -15,7 +15,7 @@ export function previewCommand(): Command {
   const command = new Command("preview")
     .description("show the next numbers without drawing them")
     .argument("<prefix>", "the sequence")
-    .option("--count <count>", "how many", count, 10);
+    .option("--count <count>", "how many numbers to show", count, 10);
   addScopeOptions(command);
   return addServerOptions(command, ["folio preview INV", "folio preview INV --count 3"]).action(
     async (prefix: string, options: PreviewOptions) => {
@@ -33,8 +33,8 @@ export function previewCommand(): Command {
 export function findCommand(): Command {
   const command = new Command("find")
     .description("show everything about a number, or a document's numbers")
-    .argument("<number-or-prefix>", "the full number, or with --document-ref the sequence")
-    .option("--document-ref <text>", "the document")
+    .argument("<number-or-prefix>", "the full number, or the sequence if --document-ref is given")
+    .option("--document-ref <text>", "look up the numbers of this document")
     .option("--in <prefix>", "only search this sequence, or a pattern such as 'acme:*'");
   return addServerOptions(command, [
     "folio find INV2026-0001",

@@ -33,8 +33,8 @@ interface SettleOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
 
 function addAuditOptions(command: Command): Command {
   return addScopeOptions(command)
-    .option("--client-id <text>", "the calling client, for the audit trail")
-    .option("--generated-by <text>", "the person it is for, for the audit trail")
+    .option("--client-id <text>", "the client id to record in the audit trail")
+    .option("--generated-by <text>", "the user name to record in the audit trail")
     .option("--correlation-id <text>", "your transaction's id, for the audit trail");
 }
 
@@ -42,11 +42,15 @@ export function reserveCommand(): Command {
   const command = new Command("reserve")
     .description("reserve numbers for a limited time; unless confirmed, they are released")
     .argument("<prefix>", "the sequence")
-    .requiredOption("--ttl <seconds>", "for how long (required)", seconds)
-    .option("--count <count>", "how many, up to 10000", count)
+    .requiredOption("--ttl <seconds>", "how long to hold the numbers (required)", seconds)
+    .option("--count <count>", "how many numbers to reserve, up to 10000", count)
     .option("--late", "get a ticket now and draw the numbers when you confirm it")
-    .option("--document-date <date>", "such as 2026-12-18 or 18.12.2026; decides the period; default: today", day)
-    .addOption(new Option("--plain", "only the numbers, one per line").conflicts("output"));
+    .option(
+      "--document-date <date>",
+      "the document's date, such as 2026-12-18 or 18.12.2026; determines the period; default: today",
+      day,
+    )
+    .addOption(new Option("--plain", "print only the numbers, one per line").conflicts("output"));
   return addServerOptions(addAuditOptions(command), [
     "folio reserve INV --ttl 900",
     "folio reserve INV --ttl 86400 --late",
@@ -81,13 +85,13 @@ export function confirmCommand(): Command {
 
 /** `folio release RESERVATION`, `folio release PREFIX NUMBER --reason …` */
 export function releaseCommand(): Command {
-  const command = settleCommand("release", "give an unused number back, with a reason", true);
-  return command.option("--reason <text>", "why, for the audit trail; required except for reservations");
+  const command = settleCommand("release", "release an unused number or a reservation", true);
+  return command.option("--reason <text>", "the reason to record in the audit trail; required except for reservations");
 }
 
 export function voidCommand(): Command {
   const command = settleCommand("void", "void a number: it becomes a permanent gap", false);
-  return command.requiredOption("--reason <text>", "why, for the audit trail (required)");
+  return command.requiredOption("--reason <text>", "the reason to record in the audit trail (required)");
 }
 
 function settleCommand(
@@ -114,7 +118,7 @@ function settleCommand(
     const own = { reason, document_ref: documentRef, ...authorFields(options) };
     const isReservation = acceptsReservations && subject.includes("~");
     if (!isReservation && (counter === undefined) === (number === undefined)) {
-      throw new FolioError("VALIDATION_ERROR", "name the number, or its --counter", { field: "number" });
+      throw new FolioError("VALIDATION_ERROR", "specify either the full number or --counter", { field: "number" });
     }
     const body = await connect(options).call({
       method: "POST",

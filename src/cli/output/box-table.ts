@@ -22,21 +22,21 @@ export function* tableLines(
 ): Generator<string, void, undefined> {
   const border = (left: string, middle: string, right: string) =>
     left + widths.map((width) => "─".repeat(width + 2)).join(middle) + right;
-  const line = (cells: readonly string[], isBold: (place: number) => boolean) => {
-    const shown = widths.map((width, place) => {
-      const text = cut(cells[place] ?? "", width);
-      return `${isBold(place) ? emphasized(text) : text}${" ".repeat(width - widthOf(text))}`;
+  const line = (cells: readonly string[], isBold: (index: number) => boolean) => {
+    const shown = widths.map((width, index) => {
+      const text = truncate(cells[index] ?? "", width);
+      return `${isBold(index) ? emphasized(text) : text}${" ".repeat(width - widthOf(text))}`;
     });
     return `│ ${shown.join(" │ ")} │`;
   };
   yield border("┌", "┬", "┐");
   if (headings !== undefined) yield line(headings, () => true);
   if (headings !== undefined && rows.length > 0) yield border("├", "┼", "┤");
-  for (const row of rows) yield line(row, (place) => headings === undefined && place === 0);
+  for (const row of rows) yield line(row, (index) => headings === undefined && index === 0);
   yield border("└", "┴", "┘");
 }
 
-function cut(text: string, width: number): string {
+function truncate(text: string, width: number): string {
   return widthOf(text) <= width ? text : `${beginning(text, width - 1)}…`;
 }
 

@@ -17,7 +17,7 @@ export function addOutputOption(
   return command.addOption(
     new Option("-o, --output <format>", `table${csv}, or json: ${json}`)
       .choices(formats)
-      .default(isTerminal ? "table" : "json", "table on a terminal, else json"),
+      .default(isTerminal ? "table" : "json", "table on a terminal, otherwise json"),
   );
 }
 
@@ -66,13 +66,13 @@ export function writeListing(
     what = name,
     columns,
     names = columns.map(([, property]) => property),
-    isContinuation: goesOn,
+    isContinuation: hasHeader,
   }: Listing,
   table = (rows: readonly unknown[]) =>
-    writeRows(rows, columns, goesOn || property(body, "next") ? "" : `No ${what}.\n`),
+    writeRows(rows, columns, hasHeader || property(body, "next") ? "" : `No ${what}.\n`),
 ): void {
   if (output === "json") writeJson(body);
-  else if (output === "csv") writeCsv(list(body, name), names, goesOn);
+  else if (output === "csv") writeCsv(list(body, name), names, hasHeader);
   else table(list(body, name));
 }
 
@@ -101,9 +101,9 @@ export async function writePages(
   read: (query: PageQuery) => Promise<unknown>,
 ): Promise<void> {
   const isFile = output === "csv" && limit === undefined;
-  for (let after = first, goesOn = false; ; goesOn = true) {
+  for (let after = first, hasHeader = false; ; hasHeader = true) {
     const page = await read({ limit: isFile ? PAGE_LIMIT_MAX : limit, after });
-    writeListing(output, page, { ...listing, isContinuation: goesOn });
+    writeListing(output, page, { ...listing, isContinuation: hasHeader });
     const next = property(page, "next");
     if (typeof next !== "string") return;
     after = next;
@@ -115,10 +115,10 @@ export async function writePages(
 
 /**
  * Writes rows as CSV under a header of the property names.
- * @param goesOn an earlier page has already written the header
+ * @param hasHeader an earlier page has already written the header
  */
-export function writeCsv(rows: readonly unknown[], names: readonly string[], goesOn = false): void {
+export function writeCsv(rows: readonly unknown[], names: readonly string[], hasHeader = false): void {
   const lines = rows.map((row) => csvLine(names.map((name) => property(row, name))));
-  if (!goesOn) lines.unshift((process.stdout.isTTY ? "" : BYTE_ORDER_MARK) + csvLine(names));
+  if (!hasHeader) lines.unshift((process.stdout.isTTY ? "" : BYTE_ORDER_MARK) + csvLine(names));
   process.stdout.write(lines.join(""));
 }

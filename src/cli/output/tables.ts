@@ -25,15 +25,15 @@ export function writeRows(rows: readonly unknown[], columns: readonly Column[], 
     }),
   );
   const headings = columns.map(([heading]) => heading);
-  const natural = headings.map((heading, place) =>
-    cells.reduce((widest, row) => Math.max(widest, widthOf(row[place] ?? "")), widthOf(heading)),
+  const natural = headings.map((heading, index) =>
+    cells.reduce((widest, row) => Math.max(widest, widthOf(row[index] ?? "")), widthOf(heading)),
   );
   const { columns: available } = process.stdout;
   if (!process.stdout.isTTY || available === undefined) {
     writeTable(cells, { headings, widths: natural });
     return;
   }
-  const isFilled = headings.map((_, place) => cells.some((row) => row[place] !== ""));
+  const isFilled = headings.map((_, index) => cells.some((row) => row[index] !== ""));
   const { widths, leftOut } = fitColumns(natural, isFilled, available);
   if (leftOut.length > 0 && available < TABLE_WIDTH_MIN) {
     for (const row of cells) process.stdout.write(formatParagraph(headings, row, available));
@@ -41,11 +41,11 @@ export function writeRows(rows: readonly unknown[], columns: readonly Column[], 
   }
   const kept = [...widths.keys()];
   writeTable(
-    cells.map((row) => kept.map((place) => row[place] ?? "")),
-    { headings: kept.map((place) => headings[place] ?? ""), widths: [...widths.values()] },
+    cells.map((row) => kept.map((index) => row[index] ?? "")),
+    { headings: kept.map((index) => headings[index] ?? ""), widths: [...widths.values()] },
   );
   if (leftOut.length === 0) return;
-  const names = leftOut.map((place) => headings[place]).join(", ");
+  const names = leftOut.map((index) => headings[index]).join(", ");
   process.stdout.write(`Not shown: ${names}. Widen the window, or use -o json.\n`);
 }
 
@@ -58,9 +58,9 @@ function formatParagraph(headings: readonly string[], row: readonly string[], av
   const [first = "", ...others] = row;
   const lines = [emphasized(first)];
   let line = "";
-  for (const [place, value] of others.entries()) {
+  for (const [index, value] of others.entries()) {
     if (value === "") continue;
-    const part = `${headings[place + 1]?.toLowerCase()} ${value}`;
+    const part = `${headings[index + 1]?.toLowerCase()} ${value}`;
     if (line !== "" && widthOf(`  ${line}, ${part},`) > available) {
       lines.push(`  ${line},`);
       line = part;
@@ -77,8 +77,8 @@ export function writeProperties(body: unknown, names = Object.keys(Object(body))
   const room = process.stdout.isTTY ? process.stdout.columns - longest - TWO_COLUMN_FRAME : natural;
   // Long values are wrapped, not truncated, because no other view shows them.
   const width = room > VALUE_WIDTH_MIN ? Math.min(natural, room) : natural;
-  const rows = names.flatMap((name, place) =>
-    wrapped(values[place] ?? "", width).map((piece, line) => [line === 0 ? name : "", piece]),
+  const rows = names.flatMap((name, index) =>
+    wrapped(values[index] ?? "", width).map((piece, line) => [line === 0 ? name : "", piece]),
   );
   writeTable(rows, { widths: [longest, width] });
 }
@@ -123,16 +123,16 @@ export interface FittedColumns {
  */
 export function fitColumns(natural: readonly number[], isFilled: readonly boolean[], available: number): FittedColumns {
   const all = [...natural.keys()];
-  const needed = (places: readonly number[], most: number) =>
-    places.reduce((sum, place) => sum + Math.min(natural[place] ?? 0, most) + CELL_FRAME, 1);
+  const needed = (indexes: readonly number[], maxWidth: number) =>
+    indexes.reduce((sum, index) => sum + Math.min(natural[index] ?? 0, maxWidth) + CELL_FRAME, 1);
   let kept = all;
-  if (needed(kept, Number.POSITIVE_INFINITY) > available) kept = all.filter((place) => isFilled[place]);
+  if (needed(kept, Number.POSITIVE_INFINITY) > available) kept = all.filter((index) => isFilled[index]);
   const filled = kept;
   while (kept.length > 1 && needed(kept, UNTRUNCATED_WIDTH) > available) kept = kept.slice(0, -1);
-  let most = Math.max(1, ...kept.map((place) => natural[place] ?? 0));
-  while (most > 1 && needed(kept, most) > available) most--;
+  let maxWidth = Math.max(1, ...kept.map((index) => natural[index] ?? 0));
+  while (maxWidth > 1 && needed(kept, maxWidth) > available) maxWidth--;
   return {
-    widths: new Map(kept.map((place) => [place, Math.min(natural[place] ?? 0, most)])),
-    leftOut: filled.filter((place) => !kept.includes(place)),
+    widths: new Map(kept.map((index) => [index, Math.min(natural[index] ?? 0, maxWidth)])),
+    leftOut: filled.filter((index) => !kept.includes(index)),
   };
 }

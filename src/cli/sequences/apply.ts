@@ -18,10 +18,10 @@ interface ApplyOptions extends ConnectionOptions {
 /** `folio apply FILE`: updates a running cluster's definitions to match the file. */
 export function applyCommand(): Command {
   const command = new Command("apply")
-    .description("update a cluster's sequences from a file (administrators); others stay unchanged")
-    .argument("<file>", "the sequences, YAML or JSON, as SEQUENCES_FILE takes them")
+    .description("update a cluster's sequences from a file (administrators); sequences not in the file are unchanged")
+    .argument("<file>", "a YAML or JSON file in the format of SEQUENCES_FILE")
     .option("--dry-run", "only show what would change")
-    .option("--client-id <text>", "who changes it, for the audit trail");
+    .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml --dry-run",
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml",
@@ -32,17 +32,17 @@ async function apply(path: string, options: ApplyOptions): Promise<void> {
   const sequences = await readSequences(path);
   const client = connect(options);
   const plan = await planFor(client, sequences);
-  const refused = plan.find(({ outcome }) => outcome === "refused");
-  const isApplied = refused === undefined && options.dryRun !== true;
+  const rejected = plan.find(({ outcome }) => outcome === "refused");
+  const isApplied = rejected === undefined && options.dryRun !== true;
   if (isApplied) await applyChanges(client, plan, { sequences, clientId: options.clientId });
   if (options.output === "json") writeJson({ applied: isApplied, sequences: plan });
   else if (options.output === "csv") writeCsv(planRows(plan), ["prefix", "outcome", "setting", "from", "to"]);
   else writePlan(plan, isApplied);
-  if (refused === undefined) return;
-  const line = sequences.find(({ prefix }) => prefix === refused.prefix)?.line;
+  if (rejected === undefined) return;
+  const line = sequences.find(({ prefix }) => prefix === rejected.prefix)?.line;
   throw new CommandFailure(
-    exitCodeOf((refused.code as FolioErrorCode | null) ?? "CONFLICT"),
-    `nothing was changed: ${path}, line ${line}: ${refused.prefix}: ${refused.detail}`,
+    exitCodeOf((rejected.code as FolioErrorCode | null) ?? "CONFLICT"),
+    `nothing was changed: ${path}, line ${line}: ${rejected.prefix}: ${rejected.detail}`,
   );
 }
 
@@ -67,15 +67,15 @@ async function applyChanges(
   plan: readonly Planned[],
   { sequences, clientId }: { readonly sequences: readonly FileSequence[]; readonly clientId: string | undefined },
 ): Promise<void> {
-  for (const [place, { prefix, outcome, version }] of plan.entries()) {
+  for (const [index, { prefix, outcome, version }] of plan.entries()) {
     if (outcome === "unchanged") continue;
     const headers = version === 0 ? { "if-none-match": "*" } : { "if-match": `"${version}"` };
-    const body = { ...sequences[place]?.settings, client_id: clientId };
+    const body = { ...sequences[index]?.settings, client_id: clientId };
     try {
       await client.call({ method: "POST", path: `/config/${prefix}`, body, headers, repeatability: "once" });
     } catch (error) {
       if (!(error instanceof FolioError)) throw error;
-      const sentence = `${prefix}: ${error.message}; the sequences before it in the file are updated: run the command again`;
+      const sentence = `${prefix}: ${error.message}; earlier sequences in the file were updated, so run the command again to finish`;
       throw new CommandFailure(exitCodeOf(error.code), sentence);
     }
   }
@@ -101,6 +101,6 @@ function writePlan(plan: readonly Planned[], isApplied: boolean): void {
   const rows = planRows(plan);
   if (rows.length > 0) writeRows(rows, COLUMNS);
   const same = plan.filter(({ outcome }) => outcome === "unchanged").length;
-  const rest = `${same} of ${plan.length} sequences ${same === 1 ? "is" : "are"} as the file says already.`;
+  const rest = `${same} of ${plan.length} sequences already ${same === 1 ? "matches" : "match"} the file.`;
   writeLine(isApplied || rows.length === 0 ? rest : `${rest} Nothing was changed.`);
 }

@@ -50,7 +50,7 @@ function optionsForSetting(name: SettingName): readonly Option[] {
 
 export function configCommand(): Command {
   return new Command("config")
-    .description("show and change the definitions of sequences")
+    .description("view and change sequence definitions")
     .addCommand(getCommand())
     .addCommand(setCommand())
     .addCommand(listCommand())
@@ -79,10 +79,10 @@ function setCommand(): Command {
     .argument("<prefix>", PATTERN_HELP);
   for (const option of Object.values(settingOptions).flat()) command.addOption(option);
   addDryRun(command)
-    .option("-y, --yes", "with a pattern: don't ask")
+    .option("-y, --yes", "with a pattern: skip the confirmation prompt")
     .option("--allow-overlap", "allow numbers that another sequence could produce too")
-    .option("--if-version <version>", "only if this is still the current version", version)
-    .option("--client-id <text>", "who changes it, for the audit trail");
+    .option("--if-version <version>", "fail unless this is the definition's current version", version)
+    .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio config set INV --template '{PREFIX}{YYYY}-{SEQ:4}' --reset-rule yearly",
     "folio config set SG --no-active --if-version 3",
@@ -92,7 +92,7 @@ function setCommand(): Command {
     if (options.allowOverlap !== true && Object.values(changes).every((value) => value === undefined)) {
       throw new FolioError(
         "VALIDATION_ERROR",
-        "nothing to change: name at least one setting; see folio config set --help",
+        "nothing to change: specify at least one setting; see folio config set --help",
       );
     }
     const settings = { ...changes, allow_overlap: options.allowOverlap };
@@ -113,7 +113,8 @@ function set(prefix: string, settings: object, options: SetOptions): Promise<unk
 }
 
 function setMany(pattern: string, settings: object, options: SetOptions): Promise<void> {
-  if (options.ifVersion !== undefined) throw new CommandFailure(exitCode.usage, "--if-version needs a single sequence");
+  if (options.ifVersion !== undefined)
+    throw new CommandFailure(exitCode.usage, "--if-version can't be used with a pattern");
   const client = connect(options);
   return forEachSequence(pattern, options, {
     question: (count) => `Change ${count} sequences?`,
@@ -149,9 +150,9 @@ function givenSettings(options: object): Record<string, unknown> {
 function listCommand(): Command {
   const command = new Command("list")
     .description("show all sequences, a page at a time")
-    .argument("[pattern]", "only these: 'acme:*', '*:INV', or '*' for all without a tenant")
+    .argument("[pattern]", "filter by pattern: 'acme:*', '*:INV', or '*' for all without a tenant")
     .option("--after <prefix>", "continue after this sequence")
-    .option("--limit <count>", "how many, up to 1000", counter);
+    .option("--limit <count>", "sequences per page, up to 1000", counter);
   return addServerOptions(command, ["folio config list"]).action(
     async (
       prefix: string | undefined,
@@ -191,10 +192,10 @@ function deleteCommand(): Command {
   const command = new Command("delete")
     .description("delete a sequence created by mistake (administrators); its history stays readable")
     .argument("<prefix>", "the sequence")
-    .requiredOption("--reason <text>", "why, for the audit trail (required)")
-    .option("--force", "delete it even if it issued numbers, which a new sequence of that name could repeat")
-    .option("--if-version <version>", "only if this is still the current version", version)
-    .option("--client-id <text>", "who deletes it, for the audit trail");
+    .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
+    .option("--force", "delete it even if it has issued numbers; a new sequence with that name could repeat them")
+    .option("--if-version <version>", "fail unless this is the definition's current version", version)
+    .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config delete INVV --reason 'a typo'"]).action(
     async (prefix: string, options: DeleteOptions) => {
       const { reason, force, ifVersion, clientId } = options;
@@ -225,8 +226,8 @@ interface RefreshOptions extends ConnectionOptions {
 /** `folio config refresh-zones`: sets each definition's time zone again, which stores that zone's current rules. */
 function refreshZonesCommand(): Command {
   const command = new Command("refresh-zones")
-    .description("update the time zone rules of all sequences (administrators), once all nodes run a newer Node.js")
-    .option("--client-id <text>", "who updates them, for the audit trail");
+    .description("update the time zone rules of all sequences after upgrading Node.js on every node (administrators)")
+    .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(
     async (options: RefreshOptions) => {
       const client = connect(options);
@@ -246,7 +247,7 @@ function refreshZonesCommand(): Command {
       }
       writeListing(options.output, { renewed }, RENEWED, (rows) => {
         if (rows.length > 0) writeRows(rows, RENEWED.columns);
-        else writeLine("all sequences have the newest time-zone data that the nodes know");
+        else writeLine("all sequences already use the nodes' latest time zone data");
       });
     },
   );

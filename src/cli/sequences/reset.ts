@@ -18,12 +18,12 @@ export function resetCommand(): Command {
   const command = new Command("reset")
     .description("set a counter (administrators); the next number is NEW_VALUE + step")
     .argument("<prefix>", "the sequence")
-    .argument("<new-value>", "the counter afterwards", counter)
-    .requiredOption("--reason <text>", "why, for the audit trail (required)")
+    .argument("<new-value>", "the counter's new value", counter)
+    .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
     .option("--force", "allow repeating issued numbers")
-    .option("--expected-version <version>", "only if this is still the definition's version", version)
-    .option("--period <period>", "such as 2026 or 2026-11; default: the current one", period);
-  addScopeOptions(command).option("--client-id <text>", "who resets it, for the audit trail");
+    .option("--expected-version <version>", "fail unless this is the definition's current version", version)
+    .option("--period <period>", "the period to reset, such as 2026 or 2026-11; default: the current one", period);
+  addScopeOptions(command).option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     'FOLIO_API_KEY="$ADMIN_KEY" folio reset SG 1000 --reason "numbers up to 1000 were issued by the old system"',
     "FOLIO_API_KEY=admin-demo folio reset SG 0 --force --reason 'test data'",
@@ -54,9 +54,9 @@ interface EndSkippingOptions extends ConnectionOptions {
 
 export function endSkippingCommand(): Command {
   const command = new Command("end-skipping")
-    .description("after a restore, let new sequences, sites and periods begin at their start again (administrators)")
-    .requiredOption("--reason <text>", "why, for the audit trail (required)")
-    .option("--client-id <text>", "who ends it, for the audit trail");
+    .description("after a restore, stop skipping numbers for new sequences, sites and periods (administrators)")
+    .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
+    .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio end-skipping --reason 'every site has drawn since the restore'",
   ]).action(async ({ reason, clientId, ...options }: EndSkippingOptions) => {

@@ -63,19 +63,18 @@ function readVariables(file: string, command: Command): void {
 }
 
 const HELP = `
-The variables, their defaults and what they mean are in docs/configuration.md. The first start of a
-cluster needs all of PEERS:
+See docs/configuration.md for all variables and their defaults. A new cluster's first start needs every node in PEERS:
 
   NODE_ID=1 PEERS=1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070 HOST=10.0.0.1 folio node
 
-Another node joins it while it runs, as a learner that becomes a voter unless VOTER=false:
+To add a node to a running cluster (it joins as a learner, and becomes a voter unless VOTER=false):
 
   NODE_ID=4 JOIN=10.0.0.1:7070,10.0.0.2:7070 HOST=10.0.0.4 folio node
 
 Exit codes:
-  0  stopped gracefully by SIGTERM, SIGINT or, where it writes to a terminal, SIGHUP; a second one ends it at once, with 1
-  1  it could not start, or had to end: the last line of its log says why, with LOG_LEVEL=silent that of stderr
-  2  the configuration is not valid`;
+  0  stopped gracefully by SIGTERM, SIGINT or (on a terminal) SIGHUP; a second signal exits immediately with 1
+  1  failed to start, or hit a fatal error; see the last log line (stderr if LOG_LEVEL=silent)
+  2  invalid configuration`;
 
 function isListenFailure(failure: Error): boolean {
   // The REST server passes on the system's error, which names the address.
@@ -84,9 +83,9 @@ function isListenFailure(failure: Error): boolean {
 }
 
 /** Logs why the node exited. If the log is silent or blocked, the reason goes to stderr. */
-function logEnd(failure: Error, logger: Logger, output: LineOutput): void {
+function logExit(failure: Error, logger: Logger, output: LineOutput): void {
   const { message } = failure;
-  const { sentence, details } = endOf(failure);
+  const { sentence, details } = describeFatal(failure);
   logger.fatal(details, sentence);
   if (logger.isLevelEnabled("fatal") && output.flushSync()) return;
   const whole = sentence.includes(message) ? sentence : `${sentence}: ${message}`;
@@ -95,16 +94,16 @@ function logEnd(failure: Error, logger: Logger, output: LineOutput): void {
   errors.flushSync();
 }
 
-function endOf(failure: Error): { readonly sentence: string; readonly details: object } {
+function describeFatal(failure: Error): { readonly sentence: string; readonly details: object } {
   const { message } = failure;
   if (isListenFailure(failure) || failure instanceof FolderFailure || failure instanceof ConfigError) {
     return { sentence: `this node cannot start: ${message}`, details: {} };
   }
-  // The message has the finding, the place and the remedy. A stack wouldn't help the operator.
+  // The message says what is wrong, where, and how to fix it. A stack wouldn't help the operator.
   if (failure instanceof StorageFailure) {
-    return { sentence: `this node ends: ${message}`, details: { code: failure.code } };
+    return { sentence: `this node is exiting: ${message}`, details: { code: failure.code } };
   }
-  return { sentence: "this node can no longer be trusted and ends", details: { err: failure } };
+  return { sentence: "this node is exiting after an unexpected error", details: { err: failure } };
 }
 
 /** grpc-js writes to stderr what its callers get as errors anyway. GRPC_VERBOSITY turns that back on. */
@@ -115,7 +114,7 @@ function silenceGrpc(): void {
 async function runNode(version: string): Promise<void> {
   silenceGrpc();
   const env = orExit(() => withSecretFiles(nodeEnvironment(process.env)));
-  const config = orExit(() => configOf(env));
+  const config = orExit(() => resolveConfig(env));
   if (process.env[WORKER_MARKER] !== undefined) return (await import("../../node/workers/worker.js")).runWorker(config);
   const level = config.logLevel;
   const output = new LineOutput(lineDescriptor(process.stdout), (dropped) => logDropped(logger, dropped));
@@ -123,10 +122,10 @@ async function runNode(version: string): Promise<void> {
   let logger = createLogger({ level, nodeId: config.nodeId }, output);
   // Node's default handler would block on a slow stderr.
   process.removeAllListeners("warning").on("warning", (warning) => logger.warn({ err: warning }, warning.message));
-  warnOfSettings(config, env, logger);
+  warnAboutSettings(config, env, logger);
   const systemd = new Systemd(process.env, (message) => logger.warn(message));
   const fatal = (failure: Error) => {
-    logEnd(failure, logger, output);
+    logExit(failure, logger, output);
     // Exit immediately, so that nothing more is acknowledged.
     process.exit(failure instanceof ConfigError ? exitCode.usage : exitCode.unexpected);
   };
@@ -141,7 +140,7 @@ async function runNode(version: string): Promise<void> {
         version,
         logger,
         logLines: output,
-        workers: await workersOf(config, output, logger),
+        workers: await loadWorkerPool(config, output, logger),
         fatal,
         stopping: stopping.signal,
       });
@@ -156,7 +155,7 @@ async function runNode(version: string): Promise<void> {
   process.on("SIGBREAK", () => process.emit("SIGINT"));
   if (!stopSignals.includes("SIGHUP")) {
     skip.push("SIGHUP");
-    process.on("SIGHUP", () => logger.info("SIGHUP is ignored: this node writes to no terminal"));
+    process.on("SIGHUP", () => logger.info("ignoring SIGHUP: this node is not attached to a terminal"));
   }
   const delay = config.shutdownDrainMs + CLOSE_DEADLINE_MS;
   closeWithGrace({ delay, logger: false, skip }, async ({ err, signal }) => {
@@ -180,30 +179,30 @@ async function runNode(version: string): Promise<void> {
 }
 
 /** Only loads the pool if there are workers. */
-async function workersOf(config: Config, output: LineOutput, logger: Logger): Promise<NodeOptions["workers"]> {
+async function loadWorkerPool(config: Config, output: LineOutput, logger: Logger): Promise<NodeOptions["workers"]> {
   const count = workerCount(config);
   if (count === 0) return undefined;
   const { workerPoolFactory } = await import("../../node/workers/pool.js");
   return workerPoolFactory({ count, logger, writeLine: (line) => output.write(line) });
 }
 
-function warnOfSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logger): void {
+function warnAboutSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logger): void {
   // Never log the values: one may be a key.
   for (const { given, meant } of misspeltVariables(env)) {
-    logger.warn({ variable: given }, `${given} is set, but no node reads it: did you mean ${meant}?`);
+    logger.warn({ variable: given }, `${given} is set, but is not a known setting: did you mean ${meant}?`);
   }
-  for (const doubt of founderDoubts(config, env)) logger.warn(doubt);
+  for (const warning of founderDoubts(config, env)) logger.warn(warning);
   if (env["DATA_DIR"] && config.dataDir !== env["DATA_DIR"]) logger.warn(otherSpelling(config, env["DATA_DIR"]));
 }
 
 function otherSpelling({ dataDir }: Config, meant: string): string {
   return (
-    `this node's data is in ${quoted(dataDir)}, as DATA_DIR was once spelled, and stays there: ` +
+    `this node's data is in ${quoted(dataDir)}, an earlier spelling of DATA_DIR, and is still used from there: ` +
     `stop the node and rename the folder to ${quoted(meant)}`
   );
 }
 
-function configOf(env: NodeJS.ProcessEnv): Config {
+function resolveConfig(env: NodeJS.ProcessEnv): Config {
   const config = loadConfig(env);
   if (!env["DATA_DIR"]) return config;
   return { ...config, dataDir: findDataDir(config.dataDir, process.env["DATA_DIR"]) };
@@ -235,7 +234,7 @@ class Systemd {
       env: { NOTIFY_SOCKET, PATH },
       stdio: ["pipe", "ignore", "inherit"],
     });
-    const failed = ({ message }: Error) => warn(`systemd cannot be notified: ${message}`);
+    const failed = ({ message }: Error) => warn(`could not notify systemd: ${message}`);
     shell.on("error", failed).unref();
     this.#relay = shell.stdin.on("error", failed);
     // The watchdog only shows that the thread runs, not that the node is ready: a restart wouldn't bring back a lost
@@ -290,7 +289,7 @@ export class KeyFiles {
   constructor(env: NodeJS.ProcessEnv, listener: Listener) {
     this.#env = env;
     this.#listener = listener;
-    this.#known = JSON.stringify(keysIn(env));
+    this.#known = JSON.stringify(loadKeys(env));
   }
 
   /** Polls until the process exits. */
@@ -301,7 +300,7 @@ export class KeyFiles {
   reread(): void {
     const { onKeys, notice } = this.#listener;
     try {
-      const keys = keysIn(this.#env);
+      const keys = loadKeys(this.#env);
       const text = JSON.stringify(keys);
       this.#fault = "";
       if (text === this.#known) return;
@@ -317,7 +316,7 @@ export class KeyFiles {
   }
 }
 
-function keysIn(env: NodeJS.ProcessEnv): KeySettings {
+function loadKeys(env: NodeJS.ProcessEnv): KeySettings {
   const { apiKeys: clients, adminApiKeys: admins } = loadConfig(withSecretFiles(env));
   return { clients, admins };
 }
@@ -341,7 +340,7 @@ export function findDataDir(meant: string, written = meant): string {
     throw new ConfigError(
       "DATA_DIR",
       `DATA_DIR is ${quoted(written)}, and both ${quoted(found)} and ${quoted(other)} contain a node's data; ` +
-        "expected one of them: move the folder with the older numbers away.",
+        "only one may: move the outdated folder elsewhere.",
     );
   }
   if (found === undefined && SHELL_SYNTAX.test(meant)) {

@@ -15,20 +15,20 @@ interface ChangeOptions extends ConnectionOptions {
 
 /** `folio stock add`, `take`, `count`, `move` and `history` */
 export function stockChangeCommands(): readonly Command[] {
-  const add = changing("add", "top up a product: pieces have come").argument("<pieces>", "how many", count);
-  const take = changing("take", "take pieces out, such as broken ones").argument("<pieces>", "how many", count);
-  const counted = changing("count", "say how many are on the shelf, including those held for orders") //
-    .argument("<pieces>", "how many there are", counter)
+  const add = changeCommand("add", "add received stock to a product").argument("<pieces>", "the quantity", count);
+  const take = changeCommand("take", "remove stock, such as damaged items").argument("<pieces>", "the quantity", count);
+  const counted = changeCommand("count", "record a physical stock count, including items held for orders") //
+    .argument("<pieces>", "the counted quantity", counter)
     .option(
       "--subtract-unshipped",
-      "sold pieces that haven't shipped are on the shelf; the default once an order has shipped",
+      "the count includes sold items that haven't shipped; the default once any order has shipped",
     )
-    .option("--no-subtract-unshipped", "sold pieces have left the shelf");
-  const move = changing("move", "move pieces from store to store") //
-    .argument("<pieces>", "how many", count)
-    .option("--from <store>", "the store that they come from; default: what is available to all")
-    .option("--to <store>", "the store that gets them; default: they become available to all")
-    .option("--force", "needed with --from: a store that is cut off may have sold them already");
+    .option("--no-subtract-unshipped", "the count excludes sold items");
+  const move = changeCommand("move", "move stock between stores") //
+    .argument("<pieces>", "the quantity", count)
+    .option("--from <store>", "the source store; default: the shared stock")
+    .option("--to <store>", "the destination store; default: the shared stock")
+    .option("--force", "required with --from, because an offline store may already have sold the items");
   return [
     withStockServer(add, ["folio stock add SKU-001 24 --reference 'delivery 4711'"]).action((id, pieces, options) =>
       change({ product_id: id, pieces }, options),
@@ -46,13 +46,13 @@ export function stockChangeCommands(): readonly Command[] {
   ];
 }
 
-function changing(name: string, description: string): Command {
+function changeCommand(name: string, description: string): Command {
   return new Command(name)
     .description(description)
     .argument("<product>", "the product's id")
-    .option("--reason <text>", "why, for the history")
-    .option("--reference <text>", "what it is for, such as the number of a delivery")
-    .option("--generated-by <text>", "on whose behalf")
+    .option("--reason <text>", "the reason to record in the stock history")
+    .option("--reference <text>", "a reference, such as a delivery number")
+    .option("--generated-by <text>", "the user name to record in the stock history")
     .option("--idempotency-key <key>", "a retry with the same key changes nothing; generated if omitted");
 }
 
@@ -109,11 +109,11 @@ function historyCommand(): Command {
   const command = new Command("history")
     .description("show who changed stock, when and why, newest first")
     .argument("[product]", "the product's id; default: all")
-    .option("--from <time>", "first day or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
-    .option("--to <time>", "last day, or the time before which it happened", until)
-    .option("--limit <count>", "changes per page, 1 to 100; default: 20, in csv all", pageLimit)
-    .option("--after <cursor>", "go on where a page ended: its `next`")
-    .option("--all", "follow the pages to the end");
+    .option("--from <time>", "start date or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
+    .option("--to <time>", "end date (inclusive) or time (exclusive)", until)
+    .option("--limit <count>", "changes per page, 1 to 100; default: 20, or all for csv", pageLimit)
+    .option("--after <cursor>", "start after this cursor (`next` from the previous page)")
+    .option("--all", "fetch all pages");
   return withStockServer(command, [
     "folio stock history SKU-001 -o table",
     "folio stock history --from 2026-12-01 --to 2026-12-31 -o csv > december.csv",

@@ -64,10 +64,10 @@ const KINDS = [
 
 const SAMPLE_PRODUCTS: readonly ListedProduct[] = SAMPLES.trim()
   .split(/\s+/)
-  .map((sample, place) => {
+  .map((sample, index) => {
     const [available = 0, version = 1, price = 0] = sample.split("/").map(Number);
-    const number = String(place + 1).padStart(3, "0");
-    return { product_id: `SKU-${number}`, name: `${KINDS[place % KINDS.length]} ${number}`, available, version, price };
+    const number = String(index + 1).padStart(3, "0");
+    return { product_id: `SKU-${number}`, name: `${KINDS[index % KINDS.length]} ${number}`, available, version, price };
   });
 
 /** Reads products from a file. @throws CommandFailure that names the line, the product and the field */
@@ -77,7 +77,7 @@ async function readStockFile(
 ): Promise<readonly ListedProduct[]> {
   return withFileName(path, async () => {
     const file = await readListFile(path);
-    const products = productsOfOldSystem(file);
+    const products = parseLegacyProducts(file);
     const onHint = (hint: string) => process.stderr.write(`${hint}\n`);
     if (products === undefined) return readProductList(file, { ...options, onHint });
     return products.length === 0 ? [] : readProductList(Buffer.from(JSON.stringify(products)));
@@ -85,7 +85,7 @@ async function readStockFile(
 }
 
 /** Reads the old system's JSON file, which has products by id; undefined for any other list. */
-function productsOfOldSystem(file: Buffer): readonly unknown[] | undefined {
+function parseLegacyProducts(file: Buffer): readonly unknown[] | undefined {
   if (!file.subarray(0, 100).toString().trimStart().startsWith("{")) return undefined;
   try {
     const { products } = JSON.parse(file.toString()) as { readonly products?: unknown };
@@ -97,7 +97,7 @@ function productsOfOldSystem(file: Buffer): readonly unknown[] | undefined {
 }
 
 /** Writes products in the old system's JSON format. @param nextOffset the next event's offset */
-function stockFileOf(products: readonly ProductResponse[], nextOffset: number): string {
+function toStockFile(products: readonly ProductResponse[], nextOffset: number): string {
   const byId = products.map((product) => {
     const { product_id: id, updated_at: lastUpdated, set_aside: setAside } = product;
     return [id, { ...changeOf(product), lastUpdated, setAside }];
@@ -134,8 +134,8 @@ function allotCommand(): Command {
     .description("reserve stock that a store can sell even while offline (administrators)")
     .argument("<store>", "its STORE_ID")
     .argument("<product>", "the product's id")
-    .argument("<quantity>", "the store's new share", counter)
-    .option("--force", "allow a smaller share, even if the store may have sold some of it in the meantime");
+    .argument("<quantity>", "the store's new allotment", counter)
+    .option("--force", "allow a smaller allotment, even if the store may have sold some of it in the meantime");
   return withInventoryPort(command, ["FOLIO_API_KEY=admin-demo folio stock allot s1 SKU-001 5"]).action(allot);
 }
 
@@ -164,8 +164,8 @@ const PRODUCTS_PER_CALL = 100;
 const SHOWN_MAX = 10;
 
 export function stockCommand(): Command {
-  const command = new Command("stock").description("manage stock and the shares of stores");
-  for (const one of stockChangeCommands()) command.addCommand(one);
+  const command = new Command("stock").description("manage stock and store allotments");
+  for (const item of stockChangeCommands()) command.addCommand(item);
   return command
     .addCommand(importCommand())
     .addCommand(exportCommand())
@@ -183,11 +183,11 @@ interface ImportOptions extends ConnectionOptions {
 
 function importCommand(): Command {
   const command = new Command("import")
-    .description("create the products of a file (administrators)")
-    .argument("[file]", "CSV, xlsx or JSON with a column product_id or sku; or as `folio stock export` writes it")
-    .option("--samples", "instead: a hundred products to try things with")
-    .option("--update", "also change products that are there; otherwise they stay as they are")
-    .option("--reason <text>", "why, for the history")
+    .description("create products from a file (administrators)")
+    .argument("[file]", "CSV, xlsx or JSON with a product_id or sku column, or the output of `folio stock export`")
+    .option("--samples", "import 100 sample products instead of a file")
+    .option("--update", "also update existing products")
+    .option("--reason <text>", "the reason to record in the stock history")
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
     .option("--separator <character>", "the column separator of a text file; `tab` for a tab");
   return withStockServer(command, [
@@ -205,10 +205,10 @@ interface Imported {
 async function importProducts(path: string | undefined, options: ImportOptions): Promise<void> {
   const { samples, update = false, reason } = options;
   if ((path === undefined) !== (samples === true)) {
-    throw new CommandFailure(exitCode.usage, "name a file, or --samples");
+    throw new CommandFailure(exitCode.usage, "specify either a file or --samples");
   }
   const products: readonly ListedProduct[] = path === undefined ? SAMPLE_PRODUCTS : await readStockFile(path, options);
-  // The preset client key is no administrator's.
+  // The default client key has no administrator rights.
   const client = connectToStock({ apiKey: "", ...options });
   const results: Imported[] = [];
   for (let first = 0; first < products.length; first += PRODUCTS_PER_CALL) {
@@ -226,23 +226,25 @@ async function importProducts(path: string | undefined, options: ImportOptions):
 
 function printImportSummary(products: readonly ListedProduct[], results: readonly Imported[], update: boolean): void {
   const having = (wanted: Imported["result"]) => results.filter(({ result }) => result === wanted);
-  const [created, kept, refused] = [having("created"), having("kept"), having("refused")];
+  const [created, kept, rejected] = [having("created"), having("kept"), having("refused")];
   const changed = update ? `, ${having("changed").length} changed` : "";
   writeLine(`${created.length} of ${products.length} products created${changed}`);
   if (kept.length > 0 && !update) {
-    writeLine(`already exist and stay unchanged without --update: ${someOf(kept.map((one) => one.product_id))}`);
+    writeLine(
+      `skipped existing products (use --update to change them): ${abridge(kept.map((item) => item.product_id))}`,
+    );
   }
-  const ofStores = products.filter((product, place) => product.set_aside && results[place]?.result === "created");
+  const ofStores = products.filter((product, index) => product.set_aside && results[index]?.result === "created");
   if (ofStores.length > 0) {
-    const ids = someOf(ofStores.map((product) => product.product_id));
-    writeLine(`available to all now, though they were set aside for stores: pieces of ${ids}. See folio stock allot`);
+    const ids = abridge(ofStores.map((product) => product.product_id));
+    writeLine(`store allotments were not imported, so this stock is now shared: ${ids}. See folio stock allot`);
   }
-  if (refused.length === 0) return;
-  const why = someOf(refused.map(({ product_id: id, message }) => `${id} (${message})`));
-  throw new CommandFailure(exitCode.conflict, `${refused.length} were refused: ${why}`);
+  if (rejected.length === 0) return;
+  const why = abridge(rejected.map(({ product_id: id, message }) => `${id} (${message})`));
+  throw new CommandFailure(exitCode.conflict, `${rejected.length} were rejected: ${why}`);
 }
 
-function someOf(texts: readonly string[]): string {
+function abridge(texts: readonly string[]): string {
   const others = texts.length > SHOWN_MAX ? ` and ${texts.length - SHOWN_MAX} more` : "";
   return texts.slice(0, SHOWN_MAX).join(", ") + others;
 }
@@ -250,7 +252,7 @@ function someOf(texts: readonly string[]): string {
 function exportCommand(): Command {
   const command = new Command("export")
     .description("write all products to a file")
-    .argument("[file]", "named .csv, .xlsx or .json; only created once complete; default: standard output")
+    .argument("[file]", "the output file (.csv, .xlsx or .json); default: standard output")
     .option("--force", "replace an existing file");
   return withStockServer(command, ["folio stock export inventory.xlsx", "folio stock export -o csv"]).action(
     exportProducts,
@@ -292,10 +294,10 @@ async function allProducts(options: ConnectionOptions, kind: string): Promise<st
   const after = await nextChange();
   if (after !== before) {
     process.stderr.write(
-      `folio: stock changed ${after - before} times meanwhile: not all products are of one moment\n`,
+      `folio: stock changed ${after - before} times during the export, so it is not a consistent snapshot\n`,
     );
   }
-  if (kind === "json") return stockFileOf(products, before);
+  if (kind === "json") return toStockFile(products, before);
   const rows = [COLUMNS, ...products.map((product) => COLUMNS.map((name) => product[name]))];
   return kind === "xlsx" ? workbookOf(rows) : BYTE_ORDER_MARK + rows.map(csvLine).join("");
 }

@@ -12,7 +12,7 @@ const PRESET_KEY = "demo";
 const DEFAULT_SERVER = "http://127.0.0.1:8081";
 const TIMEOUT_MS = 30_000;
 const INVENTORY_PORT_HINT =
-  "name it with --server. A node has one where INVENTORY_PORT is set, such as 8090 after: INVENTORY_PORT=8090 npm start";
+  "pass the inventory port with --server. Set INVENTORY_PORT to open one, for example: INVENTORY_PORT=8090 npm start";
 
 /** Adds the connection options. Both the REST port and the inventory port serve stock. */
 export function withStockServer(command: Command, examples: readonly string[]): Command {
@@ -24,23 +24,23 @@ export function connectToStock(options: ConnectionOptions): FolioRestClient {
   return connect(server === undefined ? options : { apiKey: PRESET_KEY, ...options, server });
 }
 
-interface ListAnswer<Item> {
+interface ListResponse<Item> {
   readonly data: readonly Item[];
   readonly meta: { readonly total_count: number; readonly next_cursor?: string };
 }
 
-/** @throws CommandFailure where the node serves no stock */
+/** @throws CommandFailure if the node doesn't serve stock */
 export async function callList<Item extends object>(
   client: FolioRestClient,
   call: RestCall,
-): Promise<ListAnswer<Item>> {
+): Promise<ListResponse<Item>> {
   try {
-    return (await client.call(call)) as ListAnswer<Item>;
+    return (await client.call(call)) as ListResponse<Item>;
   } catch (error) {
     if (!(error instanceof FolioError) || error.code !== "NOT_FOUND") throw error;
     throw new CommandFailure(
       exitCode.usage,
-      `this is a node's REST port without stock (ORDERS_ENABLED): ${INVENTORY_PORT_HINT}`,
+      `this REST port doesn't serve stock (see ORDERS_ENABLED): ${INVENTORY_PORT_HINT}`,
     );
   }
 }
@@ -74,22 +74,22 @@ export function withInventoryPort(command: Command, examples: readonly string[])
     .addHelpText("after", `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}\n${exitCodeHelp}`);
 }
 
-/** @param method of a call with a body @returns the answer's JSON @throws CommandFailure */
-export async function callStock<Answer>(
+/** @param method of a call with a body @returns the response's JSON @throws CommandFailure */
+export async function callStock<Result>(
   { server = process.env["FOLIO_SERVER"]?.split(",")[0] || DEFAULT_SERVER, apiKey }: StockConnection,
   path: string,
   body?: object,
   method: "POST" | "PUT" = "POST",
-): Promise<Answer> {
+): Promise<Result> {
   const url = `${server.replace(/\/+$/, "")}/v1/${path}`;
   if (!URL.canParse(url)) throw new CommandFailure(exitCode.usage, `--server is ${server}; expected http://host:port`);
   const request = { method: body === undefined ? "GET" : method, body, headers: { "x-api-key": apiKey } };
   try {
-    return (await sendJson(new URL(url), { ...request, timeoutMs: TIMEOUT_MS })).body as Answer;
+    return (await sendJson(new URL(url), { ...request, timeoutMs: TIMEOUT_MS })).body as Result;
   } catch (error) {
     if (!(error instanceof FolioError)) throw error;
     if (error instanceof RestError && error.isProblem) {
-      const message = `${server} is a node's REST port, and stock has a port of its own: ${INVENTORY_PORT_HINT}`;
+      const message = `${server} is a node's REST port, but this command needs the inventory port: ${INVENTORY_PORT_HINT}`;
       throw new CommandFailure(exitCode.usage, message);
     }
     if (error.code !== "OUTCOME_UNKNOWN") throw new CommandFailure(exitCodeOf(error.code), error.message);

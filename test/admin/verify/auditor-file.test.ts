@@ -89,7 +89,7 @@ t.test("the file that `folio close` saves", async (t) => {
       stdout: /total is 2, but the records show 5.*gaps has 0 entries/s,
     });
     t.match(await verifyEdited(text.replace('"total"', '"total": 2, "total"')), { code: 4, stdout: /appears twice/ });
-    t.match(await verifyEdited(text.slice(0, -9)), { code: 4, stderr: /cut off/ });
+    t.match(await verifyEdited(text.slice(0, -9)), { code: 4, stderr: /truncated/ });
   });
 
   await t.test("is also checked as the checkpoint of an export", async (t) => {

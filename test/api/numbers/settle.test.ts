@@ -170,7 +170,7 @@ t.test("the command line says when a number is reused", async (t) => {
   t.same(JSON.parse(again.stdout), { ...JSON.parse(first.stdout), replayed: true });
   t.match(await folio(`next INV --document-ref invoice-1 --plain ${server}`), {
     stdout: "INV000001\n",
-    stderr: "not a new number: the document invoice-1 already had it\n",
+    stderr: "not a new number: it was already issued for document invoice-1\n",
   });
   await folio(`batch PO 2 --idempotency-key k ${server}`);
   t.match(await folio(`batch PO 2 --idempotency-key k --plain ${server}`), { stderr: /^not a new number: this key/ });

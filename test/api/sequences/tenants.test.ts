@@ -248,7 +248,7 @@ t.test("config set previews a pattern, continues after a failure, and skips what
   t.same(outcomes(await script(`${set} --dry-run`)), ["acme:INV failed", "globex:INV planned"]);
   t.match(await script(set), { code: 2, stderr: /add --yes/ });
   t.match(await types(set, "n\n"), { code: 2, stdout: /globex:INV.*maximum/ });
-  t.match(await script("config set globex:INV --maximum 1 --dry-run"), { code: 2, stderr: /needs a pattern/ });
+  t.match(await script("config set globex:INV --maximum 1 --dry-run"), { code: 2, stderr: /requires a pattern/ });
   t.match((await asked("GET", "/sequences/globex:INV")).body, { version: 1 });
 
   const done = await script(`${set} --yes`);
@@ -280,7 +280,7 @@ t.test("close and export write one file for each tenant, and are safe to rerun",
     "globex:INV done",
   ]);
   t.same(readdirSync(exports).sort(), ["+Acme@INV-2026.ndjson", "acme@INV-2026.ndjson", "globex@INV-2026.ndjson"]);
-  t.match(await script("export *:*"), { code: 2, stderr: /needs a folder/ });
+  t.match(await script("export *:*"), { code: 2, stderr: /requires an output folder/ });
 });
 
 t.test("reconcile knows the format that a tenant's sequence was copied with", async (t) => {

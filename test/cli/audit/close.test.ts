@@ -18,7 +18,10 @@ t.test("a bookkeeper reviews November, closes it, and keeps a report that proves
   });
   t.match(await types(close, ""), { code: 2 }, "Ctrl-D is a no");
   t.match(await script(close), { code: 2, stderr: /--yes/ });
-  t.match(await script([...close, "--yes", "--folder", join(folder, "none")]), { code: 2, stderr: /no folder/ });
+  t.match(await script([...close, "--yes", "--folder", join(folder, "none")]), {
+    code: 2,
+    stderr: /folder .* does not exist/,
+  });
   t.match(await script([...close, "--yes", "--api-key", "wrong"]), { code: 5 });
   t.same([readdirSync(folder), (await asked("GET", "/periods/INV")).body["closings"]], [[], []]);
 

@@ -50,7 +50,7 @@ t.test("an export is verified offline, and each way to tamper with it is found",
   const table = await folio(["verify", file, "--checkpoint", kept, "-o", "table"]);
   t.match(
     table.stdout,
-    /INV: records 1 to 5, complete up to record 5; only a newer checkpoint can show .*\nThe checkpoint proves them\.\n$/,
+    /INV: records 1 to 5, complete up to record 5; only a newer checkpoint can show .*\nThe checkpoint covers all of them\.\n$/,
   );
 
   const lines = (await readFile(file, "utf8")).trimEnd().split("\n");

@@ -43,15 +43,15 @@ t.test("pruning keeps the newest backups and any unrelated files", async (t) => 
   writeFileSync(join(folder, named("20190101")), "unreadable");
   const { left, removed, stderr } = await rotate(t, folder, "late", 2);
   t.same([left, removed], [[named("20190101"), named("20200102"), "own.backup"], 1]);
-  t.match(stderr, `${named("20190101")} is skipped, because it can't be read`);
-  t.match(await folio(["backup", folder, "--every", "24"]), { code: 2, stderr: /a time such as 30m, 24h or 7d/ });
+  t.match(stderr, `skipping unreadable backup ${join(folder, named("20190101"))}`);
+  t.match(await folio(["backup", folder, "--every", "24"]), { code: 2, stderr: /a duration such as 30m, 24h or 7d/ });
 });
 
 t.test("a cluster that started empty deletes only its own backups, and warns", async (t) => {
   const real = { [named("20200101")]: "early", [named("20200102")]: "late" } as const;
   const { left, stderr } = await rotate(t, folderWith(t, { ...real, [named("20200103")]: "empty" }), "empty", 1);
   t.same(left, Object.keys(real));
-  t.match(stderr, "has 2 backups of another cluster");
+  t.match(stderr, "has 2 backups from another cluster");
 });
 
 t.test("a cluster whose disks were rolled back deletes nothing, and warns", async (t) => {

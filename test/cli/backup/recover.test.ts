@@ -22,7 +22,7 @@ t.test("recover makes the survivor the only member of a new cluster, having said
   const asked = await folio(["recover", "--new-cluster", ...place]);
   t.equal(asked.code, 2, "nobody can be asked, and nobody has confirmed");
   t.match(asked.stderr, /log ends at entry \d+ of term 1/);
-  t.match(asked.stderr, /nothing was changed: confirm with --yes/);
+  t.match(asked.stderr, /nothing was changed: pass --yes to confirm/);
   const before = await soloNode(dataDir);
   t.same(await draw(before.node, "SG", 1), [5], "it is the old cluster still");
   const { clusterId } = before.node.backend.cluster();
@@ -59,7 +59,7 @@ t.test(
     t.equal(smaller.code, 0, smaller.stderr);
     t.match(
       smaller.stderr,
-      /resuming an interrupted run.*skips 10 .*larger of its safety distance, 10, and of this run's, 3/,
+      /resuming an interrupted run.*skips 10 .*larger of that run's safety distance \(10\) and this run's \(3\)/,
     );
     const { node } = await soloNode(dataDir);
     const [next = 0] = await draw(node, "SG", 1);
@@ -93,7 +93,7 @@ t.test("recover rejects a running node", async (t) => {
     "1",
   ]);
   t.equal(code, 4);
-  t.match(stderr, /is in use: stop the node that runs on it first/);
+  t.match(stderr, /is in use: stop the node that is using it first/);
   t.same(await draw(node, "SG", 1), [1]);
   await node.stop(1000);
 });
@@ -102,7 +102,7 @@ t.test("a folder without data, and one of another node, are refused", async (t) 
   const folder = t.testdir({ empty: {} });
   const nothing = await folio(["recover", "--new-cluster", "--data-dir", join(folder, "empty"), "--node-id", "1"]);
   t.equal(nothing.code, 2);
-  t.match(nothing.stderr, /empty holds no data of a node/);
+  t.match(nothing.stderr, /empty is not a node's data folder/);
   const dataDir = join(folder, "node-1");
   await leave(dataDir, { SG: 1 });
   const foreign = await folio(["recover", "--new-cluster", "--yes", "--data-dir", dataDir, "--node-id", "2"]);

@@ -40,11 +40,11 @@ t.test("a voter rejoins with JOIN, or by hand where PEERS stay in its environmen
   const steps = await stepsOf(place, [voter, lost]);
   t.match(
     steps,
-    /JOIN instead of PEERS.*as before\); it becomes a voter by itself:\n {2}NODE_ID=4 JOIN=10\.0\.0\.1:7070 DATA_DIR=/,
+    /JOIN instead of PEERS.*as before\); it becomes a voter automatically:\n {2}NODE_ID=4 JOIN=10\.0\.0\.1:7070 DATA_DIR=/,
   );
   t.match(
     steps,
-    /PEERS stay .*start it as it is.*:\n {2}FOLIO_API_KEY=KEY folio members add 4 10\.0\.0\.4:7070 --voter/s,
+    /PEERS has to stay .*start it unchanged.*:\n {2}FOLIO_API_KEY=KEY folio members add 4 10\.0\.0\.4:7070 --voter/s,
   );
   t.notMatch(steps, "VOTER=false");
 });
@@ -70,10 +70,7 @@ t.test("repair says that the role is unknown if the node was already removed", a
   const place = { nodeId: 4, dataDir: t.testdir(), join: [OTHER] };
   mkdirSync(`${place.dataDir}/set-aside-earlier`);
   const steps = await stepsOf(place, [voter]);
-  t.match(
-    steps,
-    "it becomes a voter by itself (with VOTER=false, if it was a learner, it stays one):\n  NODE_ID=4 JOIN=",
-  );
+  t.match(steps, "it becomes a voter automatically (if it was a learner, set VOTER=false):\n  NODE_ID=4 JOIN=");
   t.match(steps, "folio members add 4 HOST:PEER_PORT --voter");
 });
 
@@ -81,5 +78,8 @@ t.test("if no node answers, repair changes nothing and lists the options without
   const place = ["--data-dir", t.testdir(), "--node-id", "4", "--join", "127.0.0.1:1"];
   const { code, stderr } = await folio(["repair", "--rejoin", ...place]);
   t.equal(code, 6);
-  t.match(stderr, /nothing was changed: no member was found .*majority.*folio recover --new-cluster.*folio restore/);
+  t.match(
+    stderr,
+    /nothing was changed: no cluster member could be reached .*majority.*folio recover --new-cluster.*folio restore/,
+  );
 });

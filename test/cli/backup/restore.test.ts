@@ -24,7 +24,7 @@ t.test("restore creates a node of a new cluster that continues where the backup 
     readonly backup: { readonly cluster_id: string };
   };
   t.match(report, {
-    warning: /^Stop the nodes of the old cluster [0-9a-f]{32} .* issued again, since --safety-distance is 0\.$/,
+    warning: /^Stop the nodes of the old cluster [0-9a-f]{32} .* issued again, because --safety-distance is 0\.$/,
   });
   t.match(report, { members: [{ id: 1, kind: "voter", address: "127.0.0.1:7070" }], series: [] });
   t.match(report.cluster_id, /^[0-9a-f]{32}$/);
@@ -48,7 +48,7 @@ t.test("restore skips a safety distance in every series and prints it with the n
   t.match(stdout, `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${dataDir}`);
   t.match(stdout, "JOIN=127.0.0.1:7070");
   t.match(stdout, /\n\nStop the nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/);
-  t.match(stdout, /\nThe API keys of erp were revoked, .*\nTo get in, start the node with ADMIN_API_KEYS=KEY/);
+  t.match(stdout, /\nThe API keys of erp were revoked, .*\nTo regain access, start the node with ADMIN_API_KEYS=KEY/);
   const { node } = await soloNode(dataDir);
   t.same(await draw(node, "SG", 1), [106]);
   await node.stop(1000);
@@ -80,7 +80,7 @@ t.test("a folder that is not empty is refused, and stays as it is", async (t) =>
   const { code, stdout, stderr } = await folio(line);
   t.equal(code, 4);
   t.equal(stdout, "");
-  t.match(stderr, /^folio: .*old is not empty: choose a folder that is, or does not exist yet, or add --replace\n$/);
+  t.match(stderr, /^folio: .*old is not empty: choose an empty or new folder, or add --replace\n$/);
   t.same(readdirSync(dataDir), before);
 });
 
@@ -113,7 +113,7 @@ t.test("a backup that is damaged or cut off is refused before anything is writte
     const line = ["restore", damaged, "--data-dir", dataDir, "--node-id", "1", "--address", "a:1"];
     const { code, stderr } = await folio(line);
     t.equal(code, 2);
-    t.match(stderr, /^folio: .*damaged\.backup is not a sound backup: [a-z].*(snapshot|file|chunk)/);
+    t.match(stderr, /^folio: .*damaged\.backup is not a valid backup: [a-z].*(snapshot|file|chunk)/);
     t.notMatch(stderr, /\n {4}at /, "a sentence, not a stack");
     t.notOk(existsSync(dataDir));
   }
@@ -133,5 +133,5 @@ t.test("invalid restore options say what is expected", async (t) => {
   }
   const { code, stderr } = await folio(line.replace("--data-dir d", `--data-dir ${join(t.testdir(), "d")}`));
   t.equal(code, 2, "there is no such file");
-  t.equal(stderr, "folio: there is no file x\n");
+  t.equal(stderr, "folio: file x does not exist\n");
 });

@@ -8,7 +8,7 @@ t.test("folio certs creates the CA once, and node and host certificates on each 
   const folder = join(t.testdir(), "certs");
   const line = `certs ${folder} --peers 1=10.0.0.1:7070,7=[::7]:7070 --hosts folio.example --days 30`;
   const first = await folio(line);
-  t.match(first, { code: 0, stdout: /new authority has certified 2 nodes/, stderr: "" });
+  t.match(first, { code: 0, stdout: /new CA issued certificates for 2 nodes/, stderr: "" });
   const certificate = (name: string) => new X509Certificate(readFileSync(join(folder, name)));
   const [authority, seven] = [certificate("ca.crt"), certificate("node-7/tls.crt")];
   t.ok(seven.verify(authority.publicKey));
@@ -16,13 +16,13 @@ t.test("folio certs creates the CA once, and node and host certificates on each 
   t.notOk(seven.checkHost("node-1.folio") || authority.checkHost("folio.example"));
   for (const key of ["ca.key", "node-7/tls.key"]) t.equal(statSync(join(folder, key)).mode & 0o777, 0o600, key);
   chmodSync(join(folder, "ca.key"), 0o644);
-  t.match(await folio(line), { code: 0, stdout: /authority that was there/ });
+  t.match(await folio(line), { code: 0, stdout: /existing CA/ });
   t.equal(statSync(join(folder, "ca.key")).mode & 0o777, 0o600);
   const renewed = certificate("node-7/tls.crt");
   t.not(renewed.serialNumber, seven.serialNumber);
   t.ok(renewed.verify(authority.publicKey));
   t.match(await folio(`${line} --joiners`), {
-    stdout: /certified 2 nodes[\s\S]+node-auto +for .* nodes with NODE_ID=auto/,
+    stdout: /certificates for 2 nodes[\s\S]+node-auto +for .* nodes with NODE_ID=auto/,
   });
   const joiners = certificate("node-auto/tls.crt");
   t.ok(joiners.checkHost("joiner.folio") && joiners.checkHost("folio.example"));
@@ -36,7 +36,7 @@ t.test("folio certs names the value that is not valid", async (t) => {
   const folder = join(t.testdir(), "certs");
   for (const [options, stderr] of [
     ["--peers 1=10.0.0.1", /--peers holds .*id=host:port/],
-    ["--hosts http://folio.example", /--hosts holds .*without a port/],
+    ["--hosts http://folio.example", /--hosts contains .*without a port/],
     ["--days 0", /integer from 1 to 3650/],
   ] as const) {
     t.match(await folio(`certs ${folder} ${options}`), { code: 2, stderr });

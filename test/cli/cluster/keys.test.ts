@@ -23,7 +23,7 @@ t.test("folio keys creates a key that a script can capture, and updates its call
     role: "drawer",
     limits: { prefixes: ["INV", "CN"], sites: ["HQ"], callsPerMinute: 600 },
   });
-  t.match(await folio(`keys change erp --name shop ${to}`), { code: 0, stdout: "erp (drawer) is changed.\n" });
+  t.match(await folio(`keys change erp --name shop ${to}`), { code: 0, stdout: "erp (drawer) was updated.\n" });
   t.match(backend.commands[1], { action: "change", name: "erp", newName: "shop" });
   t.match(await folio(`keys make erp --role king ${to}`), {
     code: 2,

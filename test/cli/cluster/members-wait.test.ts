@@ -26,10 +26,10 @@ t.test("members --wait checks each member directly, even if the leader's list lo
   t.equal(await outcome({}), "0 ");
   t.match(
     await outcome({}, { nodes: [...nodes, member(3, gone)] }),
-    /^6 .*ms: node 3 does not answer at .*ECONNREFUSED/,
+    /^6 .*ms: node 3 is unreachable at .*ECONNREFUSED/,
   );
-  t.match(await outcome({}, { leaderId: undefined }), /^6 .*no leader answers/);
-  t.match(await outcome({ clusterId: "other" }), /^6 .*ms: node 2 is not the node at/);
+  t.match(await outcome({}, { leaderId: undefined }), /^6 .*no leader is reachable/);
+  t.match(await outcome({ clusterId: "other" }), /^6 .*ms: node 2 was expected at .*, but a different node responded/);
   t.match(await outcome({ ready: false, reason: "Starting." }), /^6 .*ms: node 2 is not ready: Starting/);
   t.match(await outcome({ appliedIndex: 7 }), /^6 .*ms: node 2 has applied 7 of 50/);
   t.match(await folio("members --wait --deadline 1", { FOLIO_SERVER: gone }), { code: 6, stderr: /ECONNREFUSED/ });

@@ -72,7 +72,7 @@ t.test("an unknown subcommand is reported as unknown", async () => {
   for (const line of ["members frob", "cluster frob", "members frob 4 -o json"]) {
     const { code, stderr } = await folio(line);
     t.equal(code, 2);
-    t.match(stderr, `error: there is no command '${line.split(" ").slice(0, 2).join(" ")}'; there are `);
+    t.match(stderr, `error: unknown command '${line.split(" ").slice(0, 2).join(" ")}'; available commands: `);
   }
   const excess = await folio("members list frob");
   t.equal(excess.code, 2);

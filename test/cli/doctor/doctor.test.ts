@@ -238,8 +238,11 @@ t.test("folio doctor reads the data of a node that does not run, and changes not
   t.same(filesIn(dataDir), damaged);
   rmSync(join(dataDir, "state"), { recursive: true });
   rmSync(join(dataDir, "log"), { recursive: true });
-  t.match(await doctor(), [{ problem: /no log in it/ }]);
-  t.match(await folio("doctor --server 127.0.0.1:9 --data-dir ./nowhere"), { code: 2, stderr: /no such folder/ });
+  t.match(await doctor(), [{ problem: /has no Raft log/ }]);
+  t.match(await folio("doctor --server 127.0.0.1:9 --data-dir ./nowhere"), {
+    code: 2,
+    stderr: /folder does not exist/,
+  });
 });
 
 t.test("a debug bundle has what a maintainer needs, and no secret", async (t) => {

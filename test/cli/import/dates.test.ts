@@ -28,7 +28,7 @@ INV2025-3,c,2025-03-20,2025-05-06`);
     t.same(await corrections("INV"), []);
     t.match(await run("import", ...right, ...WRITE), {
       code: 0,
-      stdout: /3 were there already\. Corrected: 2 dates\./,
+      stdout: /3 already existed\. Corrected: 2 dates\./,
     });
     t.notMatch((await run("import", ...right, ...WRITE)).stdout, /Corrected/);
     t.same((await corrections("INV")).sort(), [
@@ -55,7 +55,7 @@ INV2025-3,c,2025-03-20,2025-05-06`);
       "R",
       file("No,Date\nR-1,2026-03-02\nR-2,2026-03-02\nR-3,2026-12-02\nR-4,2026-11-30"),
     );
-    t.match(stdout, /R-3.*2026-12-02 in the list, 2026-11-30 in Folio.*4 handed out: 1 with a different date\.\n$/s);
+    t.match(stdout, /R-3.*2026-12-02 in the list, 2026-11-30 in Folio.*4 issued: 1 with a different date\.\n$/s);
   });
 
   await t.test("a closed month keeps its dates, and the others are corrected", async (t) => {

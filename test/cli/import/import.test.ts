@@ -40,12 +40,12 @@ t.test("a list is previewed, then imported, and each period continues from it", 
     /^no dates: all numbers are assigned to December 2024, December 2025\n.*returns its imported number\. Pass --no-documents/m,
   );
   t.match(shown.stdout, /^1 number of 2024: INV2024-0017 to INV2024-0017\n3 numbers of 2025, 1 twice, 1 missing: /m);
-  t.match(shown.stdout, /Nothing was written: --write takes 4 numbers over\.\n$/);
+  t.match(shown.stdout, /Nothing was written: --write imports 4 numbers\.\n$/);
   t.match((await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body["records"], []);
 
   t.match(await takeOver(rows, ...WRITE, "--close", "soft", "-o", "table"), {
     code: 0,
-    stdout: /4 numbers were taken over\. Closed: 2024, 2025\.\n$/,
+    stdout: /4 numbers were imported\. Closed: 2024, 2025\.\n$/,
   });
   t.match(JSON.parse((await takeOver(rows, ...WRITE, "-o", "json")).stdout), {
     written: true,

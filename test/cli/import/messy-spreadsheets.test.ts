@@ -102,7 +102,7 @@ t.test("importing messy spreadsheets", async (t) => {
     for (const documentRef of ["b1", "b2", "b3"]) world.number("BAK", { documentRef });
     world.reset("BAK", 13, { mayBeIssued: true });
     const list = file(`Invoice,Order\n${[1, 2, 3, 4, 5].map((one) => `BAK-${one},b${one}`).join("\n")}`);
-    t.match((await run("import", "BAK", list, ...WRITE)).stdout, /2 numbers were taken over; 3 were there already/);
+    t.match((await run("import", "BAK", list, ...WRITE)).stdout, /2 numbers were imported; 3 already existed/);
     t.equal(world.number("BAK", { documentRef: "b4" }), "BAK-4");
     t.match(await run("reconcile", "BAK", list), { code: 0 });
   });

@@ -27,7 +27,7 @@ t.test("a mistyped prefix is questioned at a terminal, and reported everywhere e
   for (const line of ["next INVV", "batch IVN 2", "reserve INB --ttl 60", "next inv"]) {
     t.match(await types(line, "\n"), { code: 2, stdout: /^$/, stderr: /Did you mean INV\?.*nothing was drawn/s }, line);
   }
-  t.match(await types("next CN", "y\n"), { stdout: "CN000001", stderr: /^There is no sequence CN.\nCreate CN\?/ });
+  t.match(await types("next CN", "y\n"), { stdout: "CN000001", stderr: /^Sequence CN does not exist.\nCreate CN\?/ });
   const created = async (line: string) => JSON.parse((await script(line)).stdout).created;
   const lines = [
     ...["a", "b", "a", "b"].map((ref) => `next INVV --document-ref ${ref}`),
@@ -42,7 +42,10 @@ t.test("a mistyped prefix is questioned at a terminal, and reported everywhere e
 
   const findings = async () => (await types("doctor")).stdout.match(/^sequence \w+(?=: .*typo for INV\.)/gm);
   t.same(await findings(), ["sequence INB", "sequence INVV", "sequence IVN"]);
-  await script("config delete INVV --force --reason typo");
+  const advice = /^sequence INVV: .*/m.exec((await types("doctor")).stdout)?.[0] ?? "";
+  t.notMatch(advice, /delete|--force/, "the advice can't lead to repeated numbers");
+  await script(/folio (config set INVV [\w-]+)/.exec(advice)?.[1] ?? "");
+  t.match(await script("next INVV"), { code: 4, stdout: /^$/ }, "the same typo draws no further number");
   await script("config set INB --active");
   await asked("POST", "/sequences/IVN", {});
   t.equal(await findings(), null, "each remedy works");
@@ -71,6 +74,6 @@ t.test("creating the first key warns that keyless calls will stop, and asks at a
   t.match(made, { code: 0, stderr: /3 draws came without a key/ });
   t.match(JSON.parse(made.stdout), { key: /^folio_/, warning: /calls without a key are refused/ });
   t.equal(await keyless(), 401);
-  t.match(await types("keys make shop"), { code: 0, stderr: /^The key of shop/ });
+  t.match(await types("keys make shop"), { code: 0, stderr: /^API key for shop/ });
   t.equal((await asked("POST", "/keys", { name: "erp", role: "drawer" })).body["warning"], undefined);
 });

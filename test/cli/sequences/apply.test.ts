@@ -72,7 +72,7 @@ t.test("apply previews its changes, updates the cluster, and does nothing the se
   });
 
   const again = await apply(FILE, "-o table");
-  t.equal(again.stdout, "2 of 2 sequences are as the file says already.\n");
+  t.equal(again.stdout, "2 of 2 sequences already match the file.\n");
   t.match(await definition("SG"), { version: 2 });
 });
 

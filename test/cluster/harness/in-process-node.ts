@@ -75,7 +75,7 @@ export class InProcessNode implements NodeRun {
       return 0;
     } catch (error) {
       if (error instanceof Interrupted) return 0;
-      logger.fatal({ err: error }, `this node ends: ${(error as Error).message}`);
+      logger.fatal({ err: error }, `this node is exiting: ${(error as Error).message}`);
       return 1;
     }
   }

@@ -1,40 +1,40 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { saveMembers, saveOrCheckFounding } from "../../../src/cli/launcher/control.js";
+import { saveMembers, saveOrCheckLayout } from "../../../src/cli/launcher/control.js";
 import { LaunchError } from "../../../src/cli/launcher/errors.js";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
 
-t.test("a cluster folder is initialised once, and can be reused with the same layout", (t) => {
+t.test("a cluster folder is initialised once, and can be reused with the same layout", async (t) => {
   const folder = join(t.testdir(), "new");
-  saveOrCheckFounding(folder, { nodes: 3, portOffset: 0 });
-  saveOrCheckFounding(folder, { nodes: 3, portOffset: 0 });
+  await saveOrCheckLayout(folder, { nodes: 3, portOffset: 0 });
+  await saveOrCheckLayout(folder, { nodes: 3, portOffset: 0 });
   t.end();
 });
 
-t.test("added and removed nodes are remembered for the next start", (t) => {
+t.test("added and removed nodes are remembered for the next start", async (t) => {
   const folder = t.testdir();
-  const founding = { nodes: 3, portOffset: 0 };
-  t.strictSame(saveOrCheckFounding(folder, founding), { ids: [1, 2, 3], joined: [] });
-  saveMembers(folder, founding, { ids: [2, 3, 4], joined: [4] });
-  t.match(saveOrCheckFounding(folder, founding), { ids: [2, 3, 4], joined: [4] });
-  t.throws(() => saveOrCheckFounding(folder, { nodes: 5, portOffset: 0 }), { name: "LaunchError" });
+  const layout = { nodes: 3, portOffset: 0 };
+  t.strictSame(await saveOrCheckLayout(folder, layout), { ids: [1, 2, 3], joined: [] });
+  await saveMembers(folder, layout, { ids: [2, 3, 4], joined: [4] });
+  t.match(await saveOrCheckLayout(folder, layout), { ids: [2, 3, 4], joined: [4] });
+  await t.rejects(saveOrCheckLayout(folder, { nodes: 5, portOffset: 0 }), { name: "LaunchError" });
   t.end();
 });
 
-t.test("a different node count or different ports are rejected with instructions", (t) => {
+t.test("a different node count or different ports are rejected with instructions", async (t) => {
   const folder = t.testdir();
-  saveOrCheckFounding(folder, { nodes: 3, portOffset: 10 });
+  await saveOrCheckLayout(folder, { nodes: 3, portOffset: 10 });
   const refusal = new LaunchError(
     `${folder} holds a cluster of 3 nodes with port offset 10: ` +
       "start it with --nodes 3 --port-offset 10, or choose another --data-dir",
   );
-  t.throws(() => saveOrCheckFounding(folder, { nodes: 5, portOffset: 10 }), refusal);
-  t.throws(() => saveOrCheckFounding(folder, { nodes: 3, portOffset: 0 }), refusal);
+  await t.rejects(saveOrCheckLayout(folder, { nodes: 5, portOffset: 10 }), refusal);
+  await t.rejects(saveOrCheckLayout(folder, { nodes: 3, portOffset: 0 }), refusal);
   t.end();
 });
 
-t.test("a damaged cluster record fails startup instead of being overwritten", (t) => {
+t.test("a damaged cluster record fails startup instead of being overwritten", async (t) => {
   for (const text of [
     "",
     "{",
@@ -45,12 +45,12 @@ t.test("a damaged cluster record fails startup instead of being overwritten", (t
   ]) {
     const folder = t.testdir();
     writeFileSync(join(folder, "cluster.json"), text);
-    t.throws(() => saveOrCheckFounding(folder, { nodes: 3, portOffset: 0 }), { name: "LaunchError" }, `"${text}"`);
+    await t.rejects(saveOrCheckLayout(folder, { nodes: 3, portOffset: 0 }), { name: "LaunchError" }, `"${text}"`);
   }
   t.end();
 });
 
-t.test("a local cluster has the documented ports", (t) => {
+t.test("a local cluster has the documented ports", async (t) => {
   t.strictSame(localPorts(1), { rest: 8080, grpc: 9090, peer: 7070 });
   t.strictSame(localPorts(5), { rest: 8084, grpc: 9094, peer: 7074 });
   t.strictSame(localPorts(2, 100), { rest: 8181, grpc: 9191, peer: 7171 });

@@ -90,7 +90,7 @@ t.test("a killed node is gone at once and comes back by restart, under another p
   await cluster.restart(2);
   t.not(cluster.pid(2), pid);
   t.equal((await fetch(`${cluster.rest(2)}/ready`)).status, 200);
-  await t.rejects(cluster.restart(2), new LaunchError("node 2 is running already"));
+  await t.rejects(cluster.restart(2), new LaunchError("node 2 is already running"));
   t.strictSame(surprises, [], "a node that was told to end is no surprise");
   await cluster.stop();
 });
@@ -129,14 +129,14 @@ t.test("a node that dies while starting fails the start with its last lines, and
   const cluster = await fakeCluster(t, { env: (id) => ({ FAKE_NODE: id === 2 ? "dies" : "" }) });
   await t.rejects(cluster.start(), {
     name: "LaunchError",
-    message: /^node 2 ended with code 3: the disk is made of cheese; its log is .*node-2\.log$/,
+    message: /^node 2 exited with code 3: the disk is made of cheese; its log is .*node-2\.log$/,
   });
   for (const id of cluster.ids) t.equal(cluster.pid(id), undefined);
 });
 
 t.test("a node that never serves fails the start with the reason", async (t) => {
   const cluster = await fakeCluster(t, { behaviour: "never ready", readyMs: 300 });
-  await t.rejects(cluster.start(), { name: "LaunchError", message: /^node \d does not serve: / });
+  await t.rejects(cluster.start(), { name: "LaunchError", message: /^node \d failed to serve: / });
 });
 
 t.test("an existing cluster starts with a majority if one node dies or is late", async (t) => {
@@ -146,7 +146,7 @@ t.test("an existing cluster starts with a majority if one node dies or is late",
     return cluster;
   };
   const dead = await failing({ 2: "dies" });
-  t.match(await dead.startMajority(), [{ id: 2, why: /^node 2 ended with code 3.*the disk is made/s }]);
+  t.match(await dead.startMajority(), [{ id: 2, why: /^node 2 exited with code 3.*the disk is made/s }]);
   t.strictSame(
     [1, 2, 3].map((id) => dead.pid(id) !== undefined),
     [true, false, true],
@@ -161,18 +161,18 @@ t.test("an existing cluster starts with a majority if one node dies or is late",
   });
   mkdirSync(join(t.testdirName, "node-1"));
   t.match(await late.startMajority(), [
-    { id: 3, why: /^node 3 does not serve: 503 no leader yet; its log is .*node-3\.log$/ },
+    { id: 3, why: /^node 3 failed to serve: 503 no leader yet; its log is .*node-3\.log$/ },
   ]);
   t.ok(late.pid(3), "it may still come");
   await late.stop();
   const tooFew = await failing({ 1: "dies", 2: "dies" });
   await t.rejects(tooFew.startMajority(), {
     name: "LaunchError",
-    message: /node 1 ended(.*\n)*node 2|node 2 ended(.*\n)*node 1/,
+    message: /node 1 exited(.*\n)*node 2|node 2 exited(.*\n)*node 1/,
   });
   t.equal(tooFew.pid(3), undefined, "as ever");
   const founding = await failing({ 2: "dies" }, []);
-  await t.rejects(founding.startMajority(), { name: "LaunchError", message: /^node 2 ended with code 3/ });
+  await t.rejects(founding.startMajority(), { name: "LaunchError", message: /^node 2 exited with code 3/ });
 });
 
 t.test("initial members that exit are dropped for good once a serving node doesn't list them", async (t) => {
@@ -219,7 +219,7 @@ t.test("startup fails at once if the remaining node still needs the nodes that e
     onLeftOut: (id) => leftOut.push(id),
   });
   mkdirSync(join(t.testdirName, "node-2"));
-  await t.rejects(cluster.startMajority(), { name: "LaunchError", message: /node 1 ended|node 3 ended/ });
+  await t.rejects(cluster.startMajority(), { name: "LaunchError", message: /node 1 exited|node 3 exited/ });
   t.strictSame(leftOut, []);
   t.strictSame(cluster.ids, [1, 2, 3]);
 });
@@ -232,7 +232,7 @@ t.test("a port in use is named with the node that wanted it, before anything is 
   });
   t.teardown(() => squatter.close());
   const cluster = await fakeCluster(t, { ports });
-  await t.rejects(cluster.start(), new LaunchError(`port ${ports(2).grpc}, for gRPC of node 2, is in use already`));
+  await t.rejects(cluster.start(), new LaunchError(`port ${ports(2).grpc} (gRPC of node 2) is already in use`));
   t.equal(cluster.pid(1), undefined);
 });
 

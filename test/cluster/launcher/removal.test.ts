@@ -8,7 +8,7 @@ t.test("a node isn't removed if too few voters would remain, until the dead one 
   const cluster = await inProcessCluster(t);
   const lives = () => readFileSync(cluster.logPath(1), "utf8").split('"msg":"folio node listens"').length - 1;
   await cluster.kill(3, "SIGTERM");
-  const sentence = /^node 1 runs on, and stays a member: 1 of the 2 voters that would be left answers.*start node 3/;
+  const sentence = /^node 1 was not removed: only 1 of the 2 remaining voters is reachable.*start node 3/;
   await t.rejects(cluster.removeNode(1), { name: "LaunchError", message: sentence });
   t.equal(lives(), 1, "nobody stopped it");
   t.equal(await next(cluster.rest(1), "SG"), "SG000001", "and there is a quorum still");

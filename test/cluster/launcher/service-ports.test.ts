@@ -31,5 +31,5 @@ t.test("an invalid port is left for the node to reject, and a node's own port is
   });
   const ports = (id: number) => localPorts(id, 41_000);
   const taken = new ServicePorts({ USERS_PORT: "8081" }, 41_000);
-  await t.rejects(taken.require([1, 2, 3], ports, "127.0.0.1"), { message: /port 49081, for USERS_PORT of node 1, / });
+  await t.rejects(taken.require([1, 2, 3], ports, "127.0.0.1"), { message: /port 49081 \(USERS_PORT of node 1\) / });
 });

@@ -18,8 +18,8 @@ function supervised({ endsAtStarts, pausesMs = [0, 0, 0] }: { endsAtStarts: numb
       runs = true;
       ends -= 1;
       if (ends < 0) return;
-      end("ended with code 1");
-      throw new LaunchError("node 3 ended with code 1");
+      end("exited with code 1");
+      throw new LaunchError("node 3 exited with code 1");
     },
     isMissing: () => !runs,
     onRestart: (id, how) => told.push(`${id} ${how}`),
@@ -33,47 +33,47 @@ function supervised({ endsAtStarts, pausesMs = [0, 0, 0] }: { endsAtStarts: numb
 t.test("a node that exits is restarted every time, as long as it becomes ready", async (t) => {
   const { supervisor, told, end, runs } = supervised({ endsAtStarts: 0 });
   for (let time = 0; time < 6; time++) {
-    end("was ended by SIGKILL");
+    end("was killed by SIGKILL");
     t.ok(supervisor.isBusy);
     await until(() => runs() && !supervisor.isBusy);
   }
-  t.strictSame(told, Array(6).fill("3 was ended by SIGKILL"), "one line each time");
+  t.strictSame(told, Array(6).fill("3 was killed by SIGKILL"), "one line each time");
 });
 
 t.test("a node that needs several restarts is reported once it serves", async (t) => {
   const { supervisor, told, end } = supervised({ endsAtStarts: 2 });
-  end("was ended by SIGKILL");
+  end("was killed by SIGKILL");
   await until(() => !supervisor.isBusy);
-  t.strictSame(told, ["3 was ended by SIGKILL", "3 serves"]);
+  t.strictSame(told, ["3 was killed by SIGKILL", "3 serves"]);
 });
 
 t.test("the supervisor gives up on a node that exits at every start, and reports the last reason", async (t) => {
   const { supervisor, told, end, runs } = supervised({ endsAtStarts: 100 });
-  end("was ended by SIGKILL");
+  end("was killed by SIGKILL");
   await until(() => !supervisor.isBusy);
   t.notOk(runs());
-  t.strictSame(told, ["3 was ended by SIGKILL", "3 ended with code 1: given up after 3"]);
+  t.strictSame(told, ["3 was killed by SIGKILL", "3 exited with code 1: given up after 3"]);
 });
 
 t.test("with no restart delays configured, nothing is restarted", async (t) => {
   const { supervisor, told, end } = supervised({ endsAtStarts: 0, pausesMs: [] });
-  end("was ended by SIGKILL");
+  end("was killed by SIGKILL");
   supervisor.retry(3);
   t.notOk(supervisor.isBusy);
-  t.strictSame(told, ["3 was ended by SIGKILL: given up after 0"]);
+  t.strictSame(told, ["3 was killed by SIGKILL: given up after 0"]);
 });
 
 t.test("a node isn't restarted while it is being removed, but is if the removal fails", async (t) => {
   const { supervisor, end, runs } = supervised({ endsAtStarts: 0, pausesMs: [0] });
   const isThree = (id: number) => id === 3;
   const failed = supervisor.hold(isThree, async () => {
-    end("was ended by SIGKILL");
+    end("was killed by SIGKILL");
     t.notOk(supervisor.isBusy, "not now");
     throw new LaunchError("too few would be left");
   });
   await t.rejects(failed, { name: "LaunchError" });
   await until(() => runs() && !supervisor.isBusy);
-  end("was ended by SIGKILL");
+  end("was killed by SIGKILL");
   supervisor.stop();
   t.notOk(supervisor.isBusy, "nor once all are stopped");
   t.notOk(runs());
@@ -81,8 +81,8 @@ t.test("a node isn't restarted while it is being removed, but is if the removal 
 
 t.test("an exit reason is a readable sentence, whatever the process printed", async (t) => {
   const info = '{"level":"info","msg":"folio node listens"}';
-  const fatal = '{"level":"fatal","msg":"this node ends: the log fails its checksum."}';
-  t.equal(findExitReason([info, fatal, info]), "this node ends: the log fails its checksum");
+  const fatal = '{"level":"fatal","msg":"this node is exiting: the log fails its checksum."}';
+  t.equal(findExitReason([info, fatal, info]), "this node is exiting: the log fails its checksum");
   const broken = '{"level":"fatal","err":{"message":"no leader"},"msg":"it can no longer be trusted"}';
   t.equal(findExitReason([broken]), "it can no longer be trusted: no leader");
   const trace = [

@@ -64,7 +64,7 @@ t.test("a successful backup is reported to the cluster, and stays valid if that 
   backend.result = async () => ({ kind: "refused", code: "CONFLICT", field: "", detail: "not now" });
   const unheard = await folio(["backup", file, "--force"], env);
   t.equal(unheard.code, 0);
-  t.match(unheard.stderr, "the backup is good, but could not be reported to the cluster: not now");
+  t.match(unheard.stderr, "the backup succeeded, but could not be reported to the cluster: not now");
 
   administration.chunks = () => createReadStream(original, { end: 200 });
   t.not((await folio(["backup", file, "--force"], env)).code, 0);
@@ -81,7 +81,7 @@ t.test("backup rejects - as a file name and points to the streaming route", asyn
   };
   const { code, stdout, stderr } = await folioProcess(["backup", "-"], env, `cd '${folder}'`);
   t.equal(code, 2, stderr);
-  t.match(stderr, /^folio: - is not the name of a file.*GET \/api\/v1\/cluster\/backup.*\.\/-/);
+  t.match(stderr, /^folio: cannot write a backup to stdout.*GET \/api\/v1\/cluster\/backup.*\.\/-/);
   t.equal(stdout, "");
   t.same([asked, readdirSync(folder).includes("-")], [[], false]);
   t.equal((await folioProcess(["backup", "./-"], env, `cd '${folder}'`)).code, 0);
@@ -149,7 +149,7 @@ t.test("backup reports a non-Folio server or a missing folder in one sentence", 
   t.match(odd.stderr, /The file is not a Folio snapshot/);
   const nowhere = await folio(["backup", join(folder, "missing", "x")], env);
   t.equal(nowhere.code, 2);
-  t.match(nowhere.stderr, /^folio: there is no folder .*missing: .*missing\/x cannot be written\n$/);
+  t.match(nowhere.stderr, /^folio: cannot write .*missing\/x: folder .*missing does not exist\n$/);
 });
 
 t.test(
@@ -217,10 +217,10 @@ t.test("problems with the target file are reported before the node is contacted"
     throw new OperatingFailure("NOT_EXECUTED", "asked in vain", 1000);
   };
   const wrong = {
-    "": /^folio: the name of the file is empty/,
+    "": /^folio: the file name is empty/,
     [folder]: /is a folder, not a file/,
     [`${folder}/new/`]: /new\/ is a folder, not a file/,
-    [join(folder, "original", "x")]: /there is no folder .*original: /,
+    [join(folder, "original", "x")]: /folder .*original does not exist/,
     "/proc/x": /^folio: \/proc\/x cannot be written: /,
   };
   for (const [path, sentence] of Object.entries(wrong)) {

@@ -103,7 +103,7 @@ t.test("files that don't belong to the node are not read, not moved and not in t
   const folder = await volume(t, ["log", "state-2", "notes"]);
   await requireUnused(folder);
   await requireStores(folder);
-  await t.rejects(requireEmpty(folder), { message: /is not empty: choose a folder that is/ });
+  await t.rejects(requireEmpty(folder), { message: /is not empty: choose an empty or new folder/ });
   const aside = await setAside(folder, new Date(0));
   t.same(readdirSync(aside ?? ""), ["log", "state-2"]);
   t.same(readdirSync(folder).sort(), ["lost+found", "notes", basename(aside ?? "")]);

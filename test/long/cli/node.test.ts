@@ -116,7 +116,7 @@ t.test(
     );
     t.match(
       open.lastLines().filter((line) => line.includes('"level":"warn"')),
-      [/"variable":"API_KEY","msg":"API_KEY is set, but no node reads it: did you mean API_KEYS\?"/],
+      [/"variable":"API_KEY","msg":"API_KEY is set, but is not a known setting: did you mean API_KEYS\?"/],
     );
     const closed = await listening(t, { API_KEYS: "secret-1,secret-2", ADMIN_API_KEYS: "secret-3" });
     await needs(

@@ -48,7 +48,7 @@ t.test("reconcile accepts a list that matches the issued numbers, and reports ea
   ]);
   const table = await folio(["reconcile", "INV", file, "-o", "table"], env);
   t.match(table.stdout, /issued for a different document.*INV000001.*order-2.*order-1/);
-  t.match(table.stdout, /8 numbers in the list, 8 handed out: 1 issued for a different document\.\n$/);
+  t.match(table.stdout, /8 numbers in the list, 8 issued: 1 issued for a different document\.\n$/);
 });
 
 t.test(
@@ -105,9 +105,9 @@ t.test("a list that tells more or less than the sequence's numbers gives no fals
   const shown = await reconcile(february, "-o", "table");
   t.equal(shown.code, 4);
   t.match(shown.stdout, /^numbers: column Invoice no\. \(INV000002, CN000001, INV000003\)/);
-  t.match(shown.stdout, /--period 2026-02 leaves out numbers of other months/);
-  t.match(shown.stdout, /--skip-others leaves them out/);
-  t.match(shown.stdout, /column Reference hardly has the documents that Folio knows/);
+  t.match(shown.stdout, /--period 2026-02 to ignore other months/);
+  t.match(shown.stdout, /use --skip-others to ignore them/);
+  t.match(shown.stdout, /Column Reference was not compared/);
   t.match(shown.stdout, /2 missing from the list, 1 never issued\.\n$/);
   const narrowed = ["--period", "2026-02", "--skip-others"];
   const agreeing = await reconcile(february, ...narrowed, "-o", "json");
@@ -142,10 +142,7 @@ t.test("a list with a finding for each of its many rows becomes a table", async 
   const { code, stdout, stderr } = await folio(["reconcile", "INV", file, "-o", "table"], env);
   t.equal(code, 4, stderr);
   const lines = stdout.split("\n");
-  t.equal(
-    lines.at(-2),
-    "129000 numbers in the list, 1 handed out: 128999 never issued, 1 listed for several documents.",
-  );
+  t.equal(lines.at(-2), "129000 numbers in the list, 1 issued: 128999 never issued, 1 listed for several documents.");
   const [line = "", ...others] = lines.filter((one) => /^│.*INV000001/.test(one));
   t.match(
     line,

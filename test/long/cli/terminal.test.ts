@@ -98,7 +98,7 @@ t.test("a node under nohup outlives its terminal", { skip }, async (t) => {
   await until(() => serves(origin));
   signal("SIGHUP");
   const log = () => readFileSync(join(t.testdirName, "nohup.out"), "utf8");
-  await until(() => log().includes("SIGHUP is ignored"));
+  await until(() => log().includes("ignoring SIGHUP"));
   t.ok(await serves(origin));
   signal("SIGTERM");
   t.same(await exited, [0, null]);

@@ -28,7 +28,7 @@ t.test("a node whose removal fails is restarted", async (t) => {
   const pid = cluster.pid(1);
   const refused = t.rejects(cluster.removeNode(1), {
     name: "LaunchError",
-    message: /^the others do not remove node 1: .* It runs again$/,
+    message: /^could not remove node 1: .* The node was restarted$/,
   });
   // Node 1 stopped in a healthy cluster. The others die before it can ask them anything.
   while (cluster.pid(1) !== undefined) await nextTurn();
@@ -42,7 +42,7 @@ t.test("a node whose removal fails is restarted", async (t) => {
 
   // Without a quorum, adding a node fails at once.
   for (const id of [2, 3]) await cluster.kill(id);
-  await t.rejects(cluster.addNode(), { name: "LaunchError", message: /^no node can be added now: no / });
+  await t.rejects(cluster.addNode(), { name: "LaunchError", message: /^cannot add a node: no / });
   t.notOk(existsSync(cluster.logPath(4)), "nothing was started");
   t.same(cluster.members, { ids: [1, 2, 3], joined: [] });
 });
@@ -60,7 +60,7 @@ t.test("a node that is no longer admitted is stopped, and is ignored at the next
   });
   await t.rejects(cluster.addNode(), {
     name: "LaunchError",
-    message: /^node 4 does not serve.*Node 4 was stopped.*whether it is a member is not known.*folio members remove 4/s,
+    message: /^node 4 failed to serve.*Node 4 was stopped.*it may or may not be a member.*folio members remove 4/s,
   });
   t.equal(cluster.pid(4), undefined);
   t.same(noted, { ids: [1, 2, 3], joined: [] });

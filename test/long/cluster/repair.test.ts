@@ -34,14 +34,15 @@ t.test("a node with a damaged file refuses to start, and repair --rejoin brings 
   const nowhere = ["--data-dir", elsewhere, "--node-id", "1", "--join", addresses];
   const missing = await folio(["repair", "--rejoin", ...nowhere]);
   t.equal(missing.code, 2);
-  t.match(missing.stderr, `nothing was changed: there is no folder ${elsewhere}; check --data-dir`);
+  t.match(missing.stderr, `nothing was changed: folder ${elsewhere} does not exist; check --data-dir`);
   mkdirSync(elsewhere);
-  for (const id of cluster.ids) t.match(await slip(elsewhere, id), `node ${id} is up at 127.0.0.1:${ports(id).peer}`);
+  for (const id of cluster.ids)
+    t.match(await slip(elsewhere, id), `node ${id} is running at 127.0.0.1:${ports(id).peer}`);
   t.match(await slip(elsewhere, 9), "node 9 is not a member; members are 1, 2, 3");
 
   const running = await folio(repair);
   t.equal(running.code, 4);
-  t.match(running.stderr, /is in use: stop the node that runs on it first/);
+  t.match(running.stderr, /is in use: stop the node that is using it first/);
   await cluster.kill(victim, "SIGTERM");
   damageLog(join(dataDir, `node-${victim}`));
   t.match(await slip(join(dataDir, `node-${victim}`), leader), `belongs to node ${victim}, not to node ${leader}`);
@@ -72,7 +73,7 @@ t.test("a node with a damaged file refuses to start, and repair --rejoin brings 
   // An initial member's folder is emptied while the cluster is down. The others start, and can remove it.
   await cluster.stop();
   rmSync(join(dataDir, `node-${leader}`), { recursive: true });
-  t.match(await cluster.startMajority(), [{ id: leader, why: /does not serve: .*It was wiped or replaced/s }]);
+  t.match(await cluster.startMajority(), [{ id: leader, why: /failed to serve: .*It was wiped or replaced/s }]);
   await cluster.removeNode(leader);
   t.equal(await cluster.addNode(), leader);
   t.equal((await statusOf(cluster, leader, "SG")).total_generated, 230);

@@ -137,7 +137,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await open(page, "Compare a list");
     await choose("Invoice\nINV2019-0001\nINV2019-0002\nINV2019-0003\n");
     const rows = page.getByRole("table", { name: "Differences" }).getByRole("row");
-    await rows.filter({ hasText: "INV2019-0003" }).getByText("Never handed out").waitFor();
+    await rows.filter({ hasText: "INV2019-0003" }).getByText("Never issued").waitFor();
     await rows.filter({ hasText: "INV2019-0004" }).getByText("Zürich-4").waitFor();
     t.equal(await rows.count(), 3);
     await requireAccessible(t, page, "a comparison");

@@ -37,7 +37,7 @@ t.test("`folio cluster` serves the samples on all nodes, stops on Ctrl-C, and re
   const pids = () => [...readFileSync(logPath, "utf8").matchAll(/"pid":(\d+)/g)].map(([, pid]) => Number(pid));
   const killed = pids().at(-1) ?? 0;
   process.kill(killed, "SIGKILL");
-  await first.shows("Node 3 was ended by SIGKILL. Restarting it; the other nodes keep serving.\n");
+  await first.shows("Node 3 was killed by SIGKILL. Restarting it; the other nodes keep serving.\n");
   await until(async () => (await fetch(`${three}/ready`).catch(() => undefined))?.ok === true);
   t.not(pids().at(-1), killed, "under another process id");
   first.child.kill("SIGINT");
@@ -53,7 +53,7 @@ t.test("`folio cluster` serves the samples on all nodes, stops on Ctrl-C, and re
 
   const rival = folioCluster(t, "--data-dir", join(folder, "rival"), "--port-offset", String(offset));
   t.equal(await rival.exited, 1);
-  t.match(rival.output(), `port ${localPorts(1, offset).rest}, for REST of node 1, is in use already`);
+  t.match(rival.output(), `port ${localPorts(1, offset).rest} (REST of node 1) is already in use`);
   t.match(rival.output(), `members --server 127.0.0.1:${localPorts(1, offset).rest}\n`, "the one that runs may do");
   t.match(rival.output(), `cluster --port-offset ${offset + 100} --data-dir `);
   t.notMatch(rival.output(), /\n {4}at /, "a sentence, not a stack");

@@ -21,7 +21,7 @@ t.test("waiting for a node that never serves times out, even after garbage colle
   t.teardown(() => clearInterval(collecting));
   await t.rejects(cluster.start(), {
     name: "LaunchError",
-    message: /^node 1 does not serve: /,
+    message: /^node 1 failed to serve: /,
   });
   t.equal(cluster.pid(1), undefined, "and the node is stopped");
 });

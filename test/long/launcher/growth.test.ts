@@ -43,7 +43,7 @@ t.test("`folio cluster add` and `remove` resize a running cluster, and the chang
 
   const early = folioCluster(t, "add", ...place);
   t.equal(await early.exited, 1);
-  t.match(early.output(), /no folio cluster runs on .*cluster: start it, or name its --data-dir/);
+  t.match(early.output(), /no local cluster is running in .*cluster: start it, or pass its --data-dir/);
 
   const first = folioCluster(t, ...place, "--port-offset", String(offset));
   await first.shows("Try:");
@@ -59,10 +59,10 @@ t.test("`folio cluster add` and `remove` resize a running cluster, and the chang
 
   const unknown = folioCluster(t, "remove", "7", ...place);
   t.equal(await unknown.exited, 2, "no such node: the value is not valid");
-  t.match(unknown.output(), "there is no node 7 here: the nodes are 1, 2, 3, 4");
+  t.match(unknown.output(), "node 7 not found: the nodes are 1, 2, 3, 4");
   const removed = folioCluster(t, "remove", "1", ...place);
   t.equal(await removed.exited, 0, removed.output());
-  t.match(removed.output(), "Node 1 was stopped and is no member any more; members are 2, 3, 4.");
+  t.match(removed.output(), "Node 1 was stopped and removed; the members are now 2, 3, 4.");
   const [kept = ""] = readdirSync(dataDir).filter((name) => name.startsWith("node-1.removed-"));
   t.ok(existsSync(join(dataDir, kept, "log")), "what it had is kept");
   t.equal(await next(origin(3), "SG"), "SG000003");
@@ -80,7 +80,7 @@ t.test("`folio cluster add` and `remove` resize a running cluster, and the chang
   const ca = readFileSync(join(dataDir, "certs", "ca.crt"), "utf8");
   t.match(
     second.output(),
-    /The others go on without node 2: node 2 ended with code 1: .*repair --rejoin.*; its log is .*node-2\.log\n/,
+    /Continuing without node 2: node 2 exited with code 1: .*repair --rejoin.*; its log is .*node-2\.log\n/,
   );
   t.equal(await next(secure(4), "SG", ca), "SG000004", "from now on with TLS");
   const door = JSON.parse(readFileSync(join(dataDir, "control.json"), "utf8")) as { readonly port: number };

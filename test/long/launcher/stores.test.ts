@@ -49,7 +49,7 @@ t.test("`folio cluster --stores` serves the old system's ports, and names a port
 
   const rival = start("rival");
   t.equal(await rival.exited, 1);
-  t.match(rival.output(), `port ${stock}, for stock, is in use already`);
+  t.match(rival.output(), `port ${stock} (stock) is already in use`);
   run.child.kill("SIGTERM");
   t.equal(await run.exited, 0, run.output());
 });

@@ -109,9 +109,9 @@ t.test("a damaged or missing segment is named, and --until restores what comes b
   t.match(missing, { code: 1, stderr: /the entries after \d+ are missing/ });
   const time = /--until (\S+Z)/.exec(missing.stderr)?.[1] ?? "";
   const guessed = await world.restore(world.archive, "new", "--until", time, "--safety-distance", "auto");
-  t.match(guessed, { code: 2, stderr: /give --safety-distance a number/ });
+  t.match(guessed, { code: 2, stderr: /pass a number for --safety-distance/ });
   const partial = await world.restore(world.archive, "new", "--until", time, "--safety-distance", "100");
-  t.match(partial, { code: 0, stderr: /some numbers that the archive holds are unknown/ });
+  t.match(partial, { code: 0, stderr: /part of the archive is unreadable/ });
   t.ok((await drawAndStop(world, "new", 1)) > 100);
 });
 
@@ -185,7 +185,7 @@ t.test("--replace refuses to repeat a number of the data that it replaces, and k
   t.ok((await running.draw("INV")) > 26);
   t.match(await replace("auto"), { code: 4, stderr: /is in use/ });
   const typo = await folio(["restore", world.archive, "--dry-run", "--compare-with", world.path("nod")]);
-  t.match(typo, { code: 2, stderr: /there is no folder/ });
+  t.match(typo, { code: 2, stderr: /folder .* does not exist/ });
 });
 
 t.test("restoring a file also skips the numbers that BACKUP_TO holds", async (t) => {

@@ -50,5 +50,5 @@ t.test("outdated time zone rules are reported, and one command updates them", as
 
   t.same(await compared(backend), { found: [], lines: [] });
   const again = await folio(`config refresh-zones -o table --api-key admin-key --server ${server}`);
-  t.match(again.stdout, /^all sequences have the newest/);
+  t.match(again.stdout, /^all sequences already use/);
 });

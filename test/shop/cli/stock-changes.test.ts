@@ -66,7 +66,7 @@ t.test("a list that was exported can be changed and read again, as CSV, xlsx and
     await stock("add", "=0012", "1");
     t.match(await load(path, "--update"), unchanged, "whatever its version");
     const other = await start(t);
-    t.match(await other.load(path), { code: 0, stdout: /^1 of 1 .*\n.*set aside for stores/ });
+    t.match(await other.load(path), { code: 0, stdout: /^1 of 1 .*\n.*store allotments were not imported/ });
     const { stdout } = await other.stock("export");
     t.match(Object.values(JSON.parse(stdout).products), [
       { productId: "=0012", name: 'Té; "grün" & <b>', available: 3, price: 0.5, location: "-7" },
