@@ -36,13 +36,13 @@ const PAGES: readonly Page[] = [
   { name: "cluster", title: "Cluster", view: () => <ClusterPage /> },
   {
     name: "demos",
-    title: "Demonstrations",
+    title: "Demos",
     isServed: (cluster) => cluster.serves_demos === true,
     view: () => <DemosPage />,
   },
 ];
 
-function pageOf(address: Address) {
+function renderPage(address: Address) {
   return PAGES.find(({ name }) => name === address.path[0])?.view(address) ?? <SequencesPage query={address.query} />;
 }
 
@@ -100,9 +100,9 @@ export function App({ connection }: { readonly connection: Connection }) {
     reload,
   } = useLoaded<Cluster>(
     async (signal) => {
-      const answer = await connection.get<Cluster>("api/v1/cluster", { signal });
-      connection.learn(answer);
-      return answer;
+      const response = await connection.get<Cluster>("api/v1/cluster", { signal });
+      connection.learn(response);
+      return response;
     },
     "cluster",
     CLUSTER_EVERY_MS,
@@ -144,7 +144,7 @@ export function App({ connection }: { readonly connection: Connection }) {
           <SignedIn />
         </div>
       </header>
-      <main tabIndex={-1}>{pageOf(address)}</main>
+      <main tabIndex={-1}>{renderPage(address)}</main>
       <div class={`toast ${toast?.kind ?? ""}`} role="status" hidden={toast === undefined}>
         {toast?.text}
       </div>
@@ -158,7 +158,7 @@ export function App({ connection }: { readonly connection: Connection }) {
 function Health({ cluster, error }: { readonly cluster: Cluster | undefined; readonly error: Error | undefined }) {
   if (error instanceof CallFailure && error.needsKey) return <p class="health">A valid key is needed</p>;
   if (cluster === undefined) {
-    return <p class="health">{error === undefined ? "Connecting …" : <Dot kind="bad" text="No node answers" />}</p>;
+    return <p class="health">{error === undefined ? "Connecting …" : <Dot kind="bad" text="No node reachable" />}</p>;
   }
   const { nodes, leader_id: leader, healthy } = cluster;
   const present = nodes.filter((node) => node.reachable).length;

@@ -45,7 +45,7 @@ const UNITS = [
 
 /** Formats seconds in the largest whole unit: 900 is "15 minutes". */
 export function span(seconds: number): string {
-  const fitting = UNITS.find((one) => seconds >= one.seconds && seconds % one.seconds === 0);
+  const fitting = UNITS.find((unit) => seconds >= unit.seconds && seconds % unit.seconds === 0);
   return fitting === undefined ? pluralize(seconds, "second") : pluralize(seconds / fitting.seconds, fitting.unit);
 }
 
@@ -63,7 +63,7 @@ export function callerName({
   readonly principal: string;
 }): string {
   if (person !== "") return person;
-  if (principal === "anonymous") return "someone without a key";
+  if (principal === "anonymous") return "an anonymous client";
   if (principal.startsWith("key:")) return "an unnamed key";
   return principal.replace(/^token:/, "");
 }

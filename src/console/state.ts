@@ -25,7 +25,7 @@ export const SharedContext = createContext<Shared | undefined>(undefined);
 
 export function useShared(): Shared {
   const shared = useContext(SharedContext);
-  if (shared === undefined) throw new Error("a part was rendered outside the console");
+  if (shared === undefined) throw new Error("useShared() was called outside the console's context provider");
   return shared;
 }
 

@@ -12,15 +12,15 @@ const MEMBER_ACTIONS: Readonly<Record<string, string>> = {
   add: "was asked to join",
   promote: "was asked to become a voter",
   remove: "was asked to leave",
-  retire: "was asked to leave for good",
-  transfer: "was asked to lead",
-  replace: "went silent and is being replaced by a node with its id",
-  expire: "went silent and is being removed",
+  retire: "was asked to leave permanently",
+  transfer: "was asked to become the leader",
+  replace: "stopped responding and is being replaced by a node with the same id",
+  expire: "stopped responding and is being removed",
 };
 const CLOSED: Readonly<Record<string, string>> = {
   soft: "closed for everyone but administrators",
-  hard: "closed for good",
-  open: "opened again",
+  hard: "closed permanently",
+  open: "reopened",
 };
 
 /** Describes what happened, as a phrase that follows the affected numbers. */
@@ -30,7 +30,7 @@ export function describeAction(record: AuditEntry): string {
     case "voided":
       return "voided";
     case "takenOver":
-      return "taken over from another system";
+      return "imported from another system";
     case "reserved":
       return `reserved for ${span((record.limit_ms ?? 0) / 1000)}`;
     case "reset":
@@ -47,7 +47,7 @@ export function describeAction(record: AuditEntry): string {
       if (action === "dismiss") return "an older cluster was dismissed, and issuing resumed";
       return `node ${node} ${MEMBER_ACTIONS[action] ?? action}`;
     case "commandFailed":
-      return `${action} failed because of a bug, and changed nothing`;
+      return `${action} failed because of a bug and had no effect`;
     case "restoreNoted":
       return "cluster restored";
     case "skippingEnded":

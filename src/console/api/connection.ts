@@ -146,7 +146,7 @@ export class Connection {
       } catch (error) {
         if (!(error instanceof FolioError) || options.signal?.aborted === true) throw error;
         errors.unshift(error);
-        if (isSilence(error)) this.#coolingUntil.set(base, Date.now() + COOLDOWN_MS);
+        if (isNoResponse(error)) this.#coolingUntil.set(base, Date.now() + COOLDOWN_MS);
         if (error.code !== "NOT_EXECUTED" && !(error.code === "OUTCOME_UNKNOWN" && mayRepeat)) break;
       }
     }
@@ -165,7 +165,7 @@ export class Connection {
   }
 }
 
-function isSilence(error: FolioError): boolean {
+function isNoResponse(error: FolioError): boolean {
   return error.code === "OUTCOME_UNKNOWN" && !(error instanceof RestError);
 }
 
@@ -178,7 +178,7 @@ function finalFailure(method: string, errors: readonly FolioError[]): CallFailur
   const last = errors[0] as FolioError;
   return new CallFailure(
     last,
-    isSilence(last) ? "No node answers. The page reconnects as soon as one does." : last.message,
+    isNoResponse(last) ? "Can't reach any node. The page will reconnect automatically." : last.message,
   );
 }
 

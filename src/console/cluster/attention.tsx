@@ -16,24 +16,27 @@ export function NeedsAttention() {
     <section class="card">
       <h2>Needs attention</h2>
       <Failure error={error} />
-      {value?.findings.length === 0 && !typos.value?.length && <p class="good-text">Nothing is wrong.</p>}
+      {value?.findings.length === 0 && !typos.value?.length && <p class="good-text">No problems found.</p>}
       <ul class="notes">
-        {value?.findings.map((one) => (
-          <Note key={`${one.about} ${one.problem}`} note={one} />
+        {value?.findings.map((finding) => (
+          <Note key={`${finding.about} ${finding.problem}`} note={finding} />
         ))}
       </ul>
       <Typos {...typos} />
       {value !== undefined && !value.hasMetrics && (
         <p class="hint">
-          Disks, certificates and the ends of ranges are not checked here: the nodes show them to monitoring only.
+          Disk space, certificates and remaining numbers aren't checked here, because the metrics require a monitoring
+          key.
         </p>
       )}
       {value !== undefined && value.safety.length > 0 && (
         <>
-          <h2>{value.safety.some((one) => one.isUrgent) ? "Open to others" : "Before others can reach it"}</h2>
+          <h2>
+            {value.safety.some((warning) => warning.isUrgent) ? "Security risks" : "Before you expose this cluster"}
+          </h2>
           <ul class="notes">
-            {value.safety.map((one) => (
-              <Note key={`${one.about} ${one.problem}`} note={one} />
+            {value.safety.map((warning) => (
+              <Note key={`${warning.about} ${warning.problem}`} note={warning} />
             ))}
           </ul>
         </>

@@ -16,8 +16,8 @@ const EVENTS_MAX = 12;
 
 interface Action {
   readonly title: string;
-  readonly happens: string;
-  readonly word: string;
+  readonly description: string;
+  readonly buttonLabel: string;
   readonly isDangerous?: boolean;
   readonly run: () => Promise<{ readonly message: string }>;
 }
@@ -26,7 +26,7 @@ interface Action {
 export function ClusterPage() {
   const { cluster, clusterEvents: events, withKey, showToast } = useShared();
   const [action, setAction] = useState<Action>();
-  if (cluster === undefined) return <Empty>No node has answered yet.</Empty>;
+  if (cluster === undefined) return <Empty>Waiting for a node to respond.</Empty>;
   const perform = async ({ run }: Action): Promise<void> => {
     try {
       showToast((await withKey(run)).message);
@@ -43,7 +43,9 @@ export function ClusterPage() {
         </span>
         <AddNode />
       </div>
-      {!cluster.healthy && <p class="failure">{cluster.reason || "The nodes have no majority: all draws fail."}</p>}
+      {!cluster.healthy && (
+        <p class="failure">{cluster.reason || "A majority of nodes is unreachable, so all draws fail."}</p>
+      )}
       <ul class="nodes">
         {cluster.nodes.map((node) => (
           <Node key={node.id} node={node} cluster={cluster} onAction={setAction} />
@@ -68,12 +70,12 @@ export function ClusterPage() {
       {action !== undefined && (
         <Confirm
           title={action.title}
-          action={action.word}
+          action={action.buttonLabel}
           isDangerous={action.isDangerous ?? false}
           onConfirm={() => void perform(action)}
           onClose={() => setAction(undefined)}
         >
-          <p>{action.happens}</p>
+          <p>{action.description}</p>
         </Confirm>
       )}
     </>
@@ -91,7 +93,7 @@ function EarlierChanges() {
   return (
     <>
       <Failure error={error} onRetry={reload} />
-      {value?.records.length === 0 && <Empty>No key, node or clock was ever changed.</Empty>}
+      {value?.records.length === 0 && <Empty>No changes to keys, nodes or the clock yet.</Empty>}
       <Records records={value?.records ?? []} />
       <a href={linkTo(["numbers"], { kind: "cluster" })}>All changes</a>
     </>
@@ -111,32 +113,32 @@ function Node({ node, cluster, onAction }: NodeProps) {
   const isLeader = id === leader;
   const voters = cluster.nodes.filter((member) => member.kind === "voter").length;
   const lead: Action = {
-    title: `Let node ${id} lead`,
-    happens: `Node ${leader} hands over once node ${id} has everything. Callers wait a few milliseconds and see no error.`,
-    word: "Hand over",
+    title: `Make node ${id} the leader`,
+    description: `Node ${leader} hands over once node ${id} has caught up. Clients wait a few milliseconds and see no error.`,
+    buttonLabel: "Hand over",
     run: () => connection.post("api/v1/cluster/leader", { body: { id } }),
   };
   const promote: Action = {
     title: `Make node ${id} a voter`,
-    happens: `Node ${id} counts for the majority from then on: ${voters + 1} voters, of which ${Math.floor((voters + 1) / 2) + 1} must be up.`,
-    word: "Make it a voter",
+    description: `Node ${id} will count toward the majority. There will be ${voters + 1} voters, of which ${Math.floor((voters + 1) / 2) + 1} must be up.`,
+    buttonLabel: "Make it a voter",
     run: () => connection.post(`api/v1/cluster/members/${id}/promote`),
   };
   const remove: Action = {
     title: `Remove node ${id}`,
-    happens: describeRemoval(node, voters, isLeader),
-    word: "Remove it",
+    description: describeRemoval(node, voters, isLeader),
+    buttonLabel: "Remove node",
     isDangerous: true,
     run: () => connection.delete(`api/v1/cluster/members/${id}`),
   };
   return (
     <li class={`card node ${isLeader ? "leads" : ""} ${reachable ? "" : "away"}`}>
       <h2>
-        Node {id} <span class="role">{reachable ? role : "no answer"}</span>
+        Node {id} <span class="role">{reachable ? role : "unreachable"}</span>
       </h2>
       <dl>
         <dt>Behind by</dt>
-        <dd>{lag === null ? "unknown" : lag === 0 ? "nothing" : pluralize(lag, "entry", "entries")}</dd>
+        <dd>{lag === null ? "unknown" : pluralize(lag, "entry", "entries")}</dd>
         <dt>Address</dt>
         <dd>{node.rest_address || node.address}</dd>
         <dt>Version</dt>
@@ -166,8 +168,8 @@ function describeRemoval({ id, kind }: Member, voters: number, isLeader: boolean
   if (kind === "learner") return end;
   const left = voters - 1;
   const spare = Math.ceil(left / 2) - 1;
-  const bears = spare < 1 ? "none of them may fail" : `${spare} of them may fail`;
-  return `${end} ${pluralize(left, "voter")} stay, and ${bears}.${isLeader ? " Another node leads first." : ""}`;
+  const tolerance = spare < 1 ? "no failures" : pluralize(spare, "failure");
+  return `${end} With ${pluralize(left, "voter")} left, the cluster can tolerate ${tolerance}.${isLeader ? " Leadership is transferred first." : ""}`;
 }
 
 /** Adds a node that is already running. The cluster only admits it. */
@@ -178,13 +180,13 @@ function AddNode() {
     showToast((await connection.post<Body<"addMember">>("api/v1/cluster/members", { body })).message);
   };
   return (
-    <DialogButton label="Add a node" title="Add a node" action="Add it" save={add}>
+    <DialogButton label="Add a node" title="Add a node" action="Add node" save={add}>
       <p>
         Start the new node first, with <code>JOIN</code> set. It copies all data, and becomes a voter once it has caught
         up.
       </p>
-      <Field label="Number" name="id" type="number" min={1} required />
-      <Field label="Address for the other nodes" name="address" required placeholder="10.0.0.4:7070" />
+      <Field label="Node id" name="id" type="number" min={1} required />
+      <Field label="Peer address" name="address" required placeholder="10.0.0.4:7070" />
     </DialogButton>
   );
 }
@@ -213,7 +215,7 @@ export function useClusterEvents(cluster: Cluster | undefined): readonly Cluster
 function describeStart({ leader_id: leader, term }: Cluster): readonly string[] {
   if (leader === null) return ["There is no leader."];
   const elections = term > 1 ? ` Elections since the first one: ${term - 1}.` : "";
-  return [`Node ${leader} was leading, in term ${term}.${elections}`];
+  return [`Node ${leader} is the leader in term ${term}.${elections}`];
 }
 
 function describeChanges(before: Cluster, after: Cluster): readonly string[] {
@@ -221,9 +223,9 @@ function describeChanges(before: Cluster, after: Cluster): readonly string[] {
   for (const node of after.nodes) {
     const earlier = before.nodes.find(({ id }) => id === node.id);
     if (earlier === undefined) changes.push(`Node ${node.id} joined.`);
-    else if (earlier.reachable && !node.reachable) changes.push(`Node ${node.id} gives no answer.`);
+    else if (earlier.reachable && !node.reachable) changes.push(`Node ${node.id} is unreachable.`);
     else if (!earlier.reachable && node.reachable) changes.push(`Node ${node.id} is back.`);
-    if (earlier?.kind === "learner" && node.kind === "voter") changes.push(`Node ${node.id} is a voter now.`);
+    if (earlier?.kind === "learner" && node.kind === "voter") changes.push(`Node ${node.id} became a voter.`);
   }
   for (const { id } of before.nodes) {
     if (!after.nodes.some((node) => node.id === id)) changes.push(`Node ${id} was removed.`);
@@ -234,7 +236,7 @@ function describeChanges(before: Cluster, after: Cluster): readonly string[] {
 /** The same node can win again between two polls. */
 function describeElection(before: Cluster, { leader_id: leader, term }: Cluster): readonly string[] {
   if (leader === null) return before.leader_id === null ? [] : ["There is no leader."];
-  return leader !== before.leader_id || term > before.term ? [`Node ${leader} leads, in term ${term}.`] : [];
+  return leader !== before.leader_id || term > before.term ? [`Node ${leader} became the leader in term ${term}.`] : [];
 }
 
 const MEBIBYTE = 1024 ** 2;
@@ -263,7 +265,7 @@ function Backups({ cluster: { last_backup: last, archive } }: { readonly cluster
       )}
       <p>
         {last == null
-          ? "No backup file was ever made."
+          ? "No backup file has been made yet."
           : `The last backup file was made on ${instant(last.time)} (${count(Math.ceil(last.bytes / MEBIBYTE))} MiB).`}{" "}
         <code>folio backup FOLDER --every 24h --keep 7</code> makes and checks one every day.
       </p>

@@ -26,18 +26,18 @@ const DEMOS = [
   {
     path: "failover",
     title: "Kill the leader",
-    about: "The leader is killed while numbers are drawn, and they keep coming. It needs an administrator's key.",
+    about: "The leader is killed while numbers are drawn, and drawing continues. Requires an administrator's key.",
   },
 ] as const;
 
 /** Runs demonstrations against the cluster. */
 export function DemosPage() {
   const { cluster } = useShared();
-  if (cluster?.serves_demos === false) return <Empty>Demonstrations are turned off on this node (DEMO_ENABLED).</Empty>;
+  if (cluster?.serves_demos === false) return <Empty>Demos are turned off on this node (DEMO_ENABLED).</Empty>;
   return (
     <>
       <div class="title">
-        <h1>Demonstrations</h1>
+        <h1>Demos</h1>
         <p class="aside">They draw from the sequence INVOICE.</p>
       </div>
       <ul class="demos">
@@ -73,10 +73,10 @@ function Demo({ path, title, about }: (typeof DEMOS)[number]) {
         <button
           type="button"
           disabled={isRunning}
-          aria-label={isRunning ? undefined : `Show it: ${title}`}
+          aria-label={isRunning ? undefined : `Run: ${title}`}
           onClick={() => void run()}
         >
-          {isRunning ? "Running …" : "Show it"}
+          {isRunning ? "Running …" : "Run"}
         </button>
       </div>
       <Failure error={error} />

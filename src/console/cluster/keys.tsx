@@ -9,13 +9,13 @@ import { instant, sentence } from "../format.js";
 import { useLoaded, useShared } from "../state.js";
 
 type Holder = Body<"listKeys">["callers"][number];
-type Made = Body<"makeKey">;
+type NewKey = Body<"makeKey">;
 
 const ROLES = [
   ["drawer", "Draw numbers"],
   ["reader", "Read only"],
-  ["operator", "Change sequences, too"],
-  ["administrator", "Everything"],
+  ["operator", "Draw numbers and manage sequences"],
+  ["administrator", "Full access"],
 ] as const;
 
 const DAY_SECONDS = 86_400;
@@ -23,7 +23,7 @@ const DAY_SECONDS = 86_400;
 /** Lists and manages the API keys that the cluster stores. */
 export function Keys() {
   const { connection, showToast } = useShared();
-  const [made, setMade] = useState<Made>();
+  const [newKey, setNewKey] = useState<NewKey>();
   const { value, error, reload } = useLoaded<Body<"listKeys">>(
     (signal) => connection.get("api/v1/keys", { query: { with_keyless: true }, signal }),
     "keys",
@@ -31,23 +31,23 @@ export function Keys() {
   useEffect(() => connection.onKey(reload), [connection, reload]);
   const create = async ({ prefixes = "", ...fields }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { ...fields, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) };
-    setMade(await connection.post<Made>("api/v1/keys", { body }));
+    setNewKey(await connection.post<NewKey>("api/v1/keys", { body }));
     reload();
   };
   const replace = async ({ name }: Holder): Promise<void> => {
     const body = { overlap_seconds: DAY_SECONDS };
-    setMade(await connection.post<Made>(`api/v1/keys/${encodeURIComponent(name)}/rotate`, { body }));
+    setNewKey(await connection.post<NewKey>(`api/v1/keys/${encodeURIComponent(name)}/rotate`, { body }));
     reload();
   };
   const revoke = async ({ name }: Holder): Promise<void> => {
     await connection.delete(`api/v1/keys/${encodeURIComponent(name)}`);
-    showToast(`The keys of ${name} are revoked`);
+    showToast(`Revoked all keys of ${name}`);
     reload();
   };
   const columns: readonly Column<Holder>[] = [
     { title: "Name", cell: ({ name }) => name, sortKey: ({ name }) => name },
     {
-      title: "May",
+      title: "Permissions",
       cell: ({ role }) => ROLES.find(([word]) => word === role)?.[1] ?? role,
       sortKey: ({ role }) => role,
     },
@@ -72,7 +72,7 @@ export function Keys() {
             isDangerous
             save={() => revoke(holder)}
           >
-            <p>Programs that use them are refused at once.</p>
+            <p>Clients that use these keys lose access immediately.</p>
           </DialogButton>
         </span>
       ),
@@ -82,7 +82,7 @@ export function Keys() {
     <section class="card">
       <h2>Keys</h2>
       <Failure error={error} onRetry={reload} />
-      {value?.callers.length === 0 && <Empty>None yet, apart from those in the nodes' settings.</Empty>}
+      {value?.callers.length === 0 && <Empty>No keys yet, apart from any in the nodes' settings.</Empty>}
       {value !== undefined && value.callers.length > 0 && (
         <Table label="Keys" rows={value.callers} columns={columns} keyOf={({ name }) => name} />
       )}
@@ -95,17 +95,17 @@ export function Keys() {
           save={create}
         >
           <Field label="Name" name="name" required maxLength={63} placeholder="erp" />
-          <ChoiceField label="May" name="role" choices={ROLES} />
+          <ChoiceField label="Permissions" name="role" choices={ROLES} />
           <Field label="Sequences" name="prefixes" placeholder="all, or INV, PO" />
           {value?.keyless !== undefined && <p class="failure">{sentence(value.keyless.warning)}</p>}
         </DialogButton>
       </div>
-      {made !== undefined && (
-        <Dialog title={`Key of ${made.name}`} onClose={() => setMade(undefined)}>
+      {newKey !== undefined && (
+        <Dialog title={`API key for ${newKey.name}`} onClose={() => setNewKey(undefined)}>
           <p>Copy it now. It won't be shown again.</p>
-          <output class="preview">{made.key}</output>
+          <output class="preview">{newKey.key}</output>
           <div class="actions">
-            <button type="button" class="primary" onClick={() => setMade(undefined)}>
+            <button type="button" class="primary" onClick={() => setNewKey(undefined)}>
               Done
             </button>
           </div>

@@ -29,7 +29,7 @@ function useIsDark(): boolean {
 
 /** A line chart over time, in the page's colours. */
 export function Chart({ label, times, values }: ChartProps) {
-  const place = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const chart = useRef<UPlot>(undefined);
   const isDark = useIsDark();
   // null means that the library failed to load, because the node that served the page is down.
@@ -38,7 +38,7 @@ export function Chart({ label, times, values }: ChartProps) {
     import("./plot.js").then(setLibrary, () => setLibrary(null));
   }, []);
   useEffect(() => {
-    const element = place.current;
+    const element = container.current;
     if (element === null || !library) return undefined;
     const style = getComputedStyle(element);
     const axis = { stroke: style.getPropertyValue("--quiet"), grid: { stroke: style.getPropertyValue("--line") } };
@@ -74,5 +74,5 @@ export function Chart({ label, times, values }: ChartProps) {
   }, [label, isDark, library]);
   useEffect(() => chart.current?.setData([[...times], [...values]]), [times, values, isDark, library]);
   if (library === null) return <p class="aside">The chart could not be loaded. Reload the page to see it.</p>;
-  return <div ref={place} class="chart" role="img" aria-label={label} />;
+  return <div ref={container} class="chart" role="img" aria-label={label} />;
 }

@@ -8,14 +8,14 @@ export function Failure({ error, onRetry }: { readonly error: Error | undefined;
   if (error === undefined) return null;
   const isLocked = error instanceof CallFailure && error.needsKey;
   const signIn = async (): Promise<void> => {
-    let isRefused = true;
+    let isFirstAttempt = true;
     // Prompt for a key once. The retry shows whether it is valid.
-    const answered = withKey(async () => {
-      if (!isRefused) return;
-      isRefused = false;
+    const signedIn = withKey(async () => {
+      if (!isFirstAttempt) return;
+      isFirstAttempt = false;
       throw error;
     });
-    await answered.then(onRetry, () => undefined);
+    await signedIn.then(onRetry, () => undefined);
   };
   return (
     <p class={isLocked ? "locked" : "failure"} role={isLocked ? undefined : "alert"}>

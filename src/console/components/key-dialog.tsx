@@ -18,7 +18,7 @@ export function KeyDialog({ reason, onKey, onClose }: KeyDialogProps) {
     <Dialog title="Sign in with a key" onClose={onClose}>
       <form onSubmit={submit}>
         <p>{reason}</p>
-        {/* Password managers file the key under it. */}
+        {/* Password managers store the key under this user name. */}
         <input type="hidden" name="username" autocomplete="username" value="folio" />
         <label>
           Key
@@ -34,7 +34,7 @@ export function KeyDialog({ reason, onKey, onClose }: KeyDialogProps) {
         <p class="hint">
           {isLocal() ? (
             <>
-              The local cluster of <code>npm start</code> has the key <code>admin-demo</code>.
+              A local cluster from <code>npm start</code> accepts the key <code>admin-demo</code>.
             </>
           ) : (
             "Your administrator can give you one."

@@ -35,7 +35,7 @@ export function Table<Row>({ label, rows, columns, keyOf, maxRows }: TableProps<
       <thead>
         <tr>
           {columns.map(({ title, sortKey, class: kind }) => (
-            <th key={title} scope="col" class={kind} aria-sort={sortingOf(title, order)}>
+            <th key={title} scope="col" class={kind} aria-sort={ariaSort(title, order)}>
               {sortKey === undefined ? (
                 title
               ) : (
@@ -79,7 +79,7 @@ function Cell<Row>({
   );
 }
 
-function sortingOf(title: string, order: Order | undefined): "ascending" | "descending" | undefined {
+function ariaSort(title: string, order: Order | undefined): "ascending" | "descending" | undefined {
   if (order?.title !== title) return undefined;
   return order.isDescending ? "descending" : "ascending";
 }

@@ -3,7 +3,7 @@
 const decoders = { utf8: new TextDecoder("utf-8", { ignoreBOM: true }), latin1: new TextDecoder("latin1") };
 
 export class Buffer extends Uint8Array {
-  // biome-ignore lint/suspicious/noExplicitAny: whatever bytes are made of
+  // biome-ignore lint/suspicious/noExplicitAny: accepts any source of bytes, like Node's Buffer.from
   static override from(source: any): Buffer {
     const bytes = typeof source === "string" ? new TextEncoder().encode(source) : new Uint8Array(source);
     return new Buffer(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -25,7 +25,7 @@ const COLUMNS: readonly Column<Found>[] = [
     ),
     sortKey: ({ firstFullNumber }) => firstFullNumber,
   },
-  { title: "Found", cell: ({ what }) => capitalised(what), sortKey: ({ what }) => what },
+  { title: "Finding", cell: ({ what }) => capitalised(what), sortKey: ({ what }) => what },
   { title: "Lines", cell: ({ lineNumbers }) => lineNumbers },
   { title: "Document", cell: ({ documentRef }) => documentRef },
   { title: "Issued", cell: ({ time }) => time && instant(time), sortKey: ({ time }) => time },
@@ -48,14 +48,12 @@ export function CompareList({ prefix }: { readonly prefix: string }) {
       </button>
       {isOpen && (
         <Dialog title={`Compare a list with ${prefix}`} onClose={close}>
-          <p>
-            See which numbers your accounting has and Folio never issued, or the other way round. Nothing is changed.
-          </p>
+          <p>Find numbers that are in your books but were never issued by Folio, and vice versa. Nothing is changed.</p>
           <ListReader read={read} result={result} onResult={setResult} />
           {result !== undefined && (
             <p role="status">
               {pluralize(result.listed, "number")} in the list, {result.issued} issued:{" "}
-              {result.findings.length === 0 ? "they agree" : pluralize(result.findings.length, "difference")}.
+              {result.findings.length === 0 ? "no differences" : pluralize(result.findings.length, "difference")}.
             </p>
           )}
           {result !== undefined && result.findings.length > 0 && (

@@ -22,7 +22,7 @@ export function ImportList({ prefix, onDone }: ImportListProps) {
     const { takenOver, repeated, corrected } = await prepared.write(reason);
     const parts = [
       `${pluralize(takenOver, "number")} imported`,
-      repeated > 0 && `${repeated} were there already`,
+      repeated > 0 && `${repeated} already existed`,
       corrected > 0 && `${pluralize(corrected, "date")} corrected`,
     ];
     showToast(parts.filter(Boolean).join(", "));

@@ -117,8 +117,8 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
       {result !== undefined && (
         <div role="status">
           <ul class="points">
-            {result.lines.map((line, place) => (
-              <li key={place}>{withLabels(line)}</li>
+            {result.lines.map((line, index) => (
+              <li key={index}>{withLabels(line)}</li>
             ))}
           </ul>
         </div>
@@ -151,7 +151,7 @@ function unquoted(text: string): string {
 /** Messages name the command line's options; here those are fields. */
 function withLabels(message: string): string {
   return message.replace(": see -o json", "").replace(/(?<= )--([a-z-]+)/g, (option, name: string) => {
-    const label = LABELS.find((one) => one.toLowerCase() === name.replaceAll("-", " "));
+    const label = LABELS.find((candidate) => candidate.toLowerCase() === name.replaceAll("-", " "));
     return label === undefined ? option : `“${label}”`;
   });
 }

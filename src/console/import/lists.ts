@@ -33,7 +33,7 @@ export type { Answer, Question };
 /** A browser keeps several copies of a list in memory. */
 const LIST_BYTES_MAX = 64 * 1024 ** 2;
 
-interface Place {
+interface Scope {
   /** The response of GET /config. */
   readonly config: Definition;
   readonly site?: string;
@@ -47,7 +47,7 @@ export function numberWriter({
   site = "",
   partition = "",
   document_type: documentType = "",
-}: Place): (counter: number) => string {
+}: Scope): (counter: number) => string {
   const now = new Date();
   const today = { year: now.getFullYear(), month: now.getMonth() + 1, day: now.getDate() };
   return numberRenderer(parseDefinition(config.prefix, config), today, { site, partition, documentType });
@@ -94,13 +94,13 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
   return {
     lines: [
       ...previewLines(plan, list, localDayReader(timeZone)(Date.now())),
-      ...(misfits.length === 0 ? [] : [`rows that don't fit are left out: ${misfits.length}`]),
+      ...(misfits.length === 0 ? [] : [`rows ignored because they don't match the format: ${misfits.length}`]),
       ...(voids.length === 0 ? [] : [`to be voided: ${abridge(voids)}`]),
       ...correctionLines(expected?.corrections ?? []),
       ...skippedLines(plan, definition, expected?.missing),
     ],
     write: async (reason) => {
-      if (runs.length === 0) throw new Error(`The list has no numbers of ${prefix}.`);
+      if (runs.length === 0) throw new Error(`The list has no numbers from ${prefix}.`);
       const { corrections } = await dryRun();
       const counts = await sendRuns(runs, false, post(`import/${name}`, reason));
       await sendVoids(voids, (fields) => post("void", reason)({ ...fields, prefix }));

@@ -28,7 +28,7 @@ const KINDS: readonly (readonly [string, string])[] = [
   ["reset", "counters moved"],
   ["configured", "settings changed"],
   ["periodClosed", "periods closed"],
-  ["takenOver", "numbers taken over"],
+  ["takenOver", "numbers imported"],
   ["deleted", "sequences deleted"],
   ["dateCorrected", "dates corrected"],
   ["explained", "explanations"],
@@ -54,7 +54,7 @@ const COLUMNS: readonly Column<AuditEntry>[] = [
     sortKey: ({ document_ref: document = "" }) => document,
   },
   { title: "By", cell: callerName, sortKey: callerName },
-  { title: "Why", cell: ({ reason = "" }) => reason, sortKey: ({ reason = "" }) => reason },
+  { title: "Reason", cell: ({ reason = "" }) => reason, sortKey: ({ reason = "" }) => reason },
 ];
 
 function NumbersCell(record: AuditEntry) {

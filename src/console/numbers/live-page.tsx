@@ -7,13 +7,13 @@ import { Records } from "../components/records.js";
 import { count } from "../format.js";
 import { useShared } from "../state.js";
 
-const PLACES_MAX = 12;
+const SCOPES_MAX = 12;
 
 /** Shows draws as they happen, with throughput and latency. */
 export function LivePage() {
   const { connection } = useShared();
   const points = useThroughput(connection);
-  const { draws, places, isSample, isFollowing, error } = useRecentDraws(connection);
+  const { draws, scopes, isSample, isFollowing, error } = useRecentDraws(connection);
   const times = points.map(({ time }) => time);
   const now = points.at(-1);
   return (
@@ -24,18 +24,18 @@ export function LivePage() {
       <Failure error={error} />
       <div class="columns">
         <section class="card">
-          <h2>Numbers a second: {formatRate(now)}</h2>
-          <Chart label="Numbers a second" times={times} values={points.map((point) => point.numbersPerSecond)} />
+          <h2>Numbers per second: {formatRate(now)}</h2>
+          <Chart label="Numbers per second" times={times} values={points.map((point) => point.numbersPerSecond)} />
         </section>
         <section class="card">
-          <h2>A draw takes {now?.latencyMs == null ? "…" : `${now.latencyMs.toFixed(1)} ms`}</h2>
-          <Chart label="Milliseconds a draw" times={times} values={points.map((point) => point.latencyMs)} />
+          <h2>Draw latency: {now?.latencyMs == null ? "…" : `${now.latencyMs.toFixed(1)} ms`}</h2>
+          <Chart label="Draw latency in milliseconds" times={times} values={points.map((point) => point.latencyMs)} />
         </section>
       </div>
-      <Places places={places} isSample={isSample} />
+      <Scopes scopes={scopes} isSample={isSample} />
       <section class="card">
-        <h2>Drawn now</h2>
-        {draws.length === 0 && <Empty>{isFollowing ? "Nothing was drawn since this page was opened." : "…"}</Empty>}
+        <h2>Recent draws</h2>
+        {draws.length === 0 && <Empty>{isFollowing ? "No draws since this page was opened." : "…"}</Empty>}
         <Records records={draws} />
       </section>
     </>
@@ -47,19 +47,19 @@ function formatRate(now: Point | undefined): string {
   return now.numbersPerSecond === null ? "–" : count(Math.round(now.numbersPerSecond));
 }
 
-function Places({ places, isSample }: { readonly places: ReadonlyMap<string, number>; readonly isSample: boolean }) {
-  if (places.size === 0) return null;
-  const busiest = [...places].sort(([, a], [, b]) => b - a).slice(0, PLACES_MAX);
-  const most = busiest[0]?.[1] ?? 1;
+function Scopes({ scopes, isSample }: { readonly scopes: ReadonlyMap<string, number>; readonly isSample: boolean }) {
+  if (scopes.size === 0) return null;
+  const busiest = [...scopes].sort(([, a], [, b]) => b - a).slice(0, SCOPES_MAX);
+  const max = busiest[0]?.[1] ?? 1;
   return (
     <section class="card">
       <h2>By site and partition</h2>
-      {isSample && <p class="aside">More is drawn than a page can follow, so this is a sample.</p>}
+      {isSample && <p class="aside">There are too many draws to show them all, so this is a sample.</p>}
       <ul class="bars">
-        {busiest.map(([place, numbers]) => (
-          <li key={place}>
-            <span>{place}</span>
-            <meter min={0} max={most} value={numbers}>
+        {busiest.map(([scope, numbers]) => (
+          <li key={scope}>
+            <span>{scope}</span>
+            <meter min={0} max={max} value={numbers}>
               {numbers}
             </meter>
             <span class="number">{count(numbers)}</span>
@@ -82,13 +82,13 @@ export interface RecentDraws {
   /** Newest first. */
   readonly draws: readonly AuditEntry[];
   /** How many numbers each site and partition has drawn since the page was opened. */
-  readonly places: ReadonlyMap<string, number>;
-  /** The page fell behind the draws, so `places` is only a sample. */
+  readonly scopes: ReadonlyMap<string, number>;
+  /** The page fell behind the draws, so `scopes` is only a sample. */
   readonly isSample: boolean;
   readonly error: Error | undefined;
 }
 
-const NOTHING: RecentDraws = { isFollowing: false, draws: [], places: new Map(), isSample: false, error: undefined };
+const NOTHING: RecentDraws = { isFollowing: false, draws: [], scopes: new Map(), isSample: false, error: undefined };
 
 /** Follows draws as they happen. The cursor is valid on every node, so none is missed when a node dies. */
 function useRecentDraws(connection: Connection): RecentDraws {
@@ -104,7 +104,7 @@ function useRecentDraws(connection: Connection): RecentDraws {
           // After falling behind, skip to the newest events.
           const isBehind = events.length === PAGE;
           after = isBehind ? "latest" : next;
-          setRecent((before) => withMore(before, events, isBehind));
+          setRecent((before) => appendDraws(before, events, isBehind));
         } catch (error) {
           if (signal.aborted) return;
           after = cursorAfterError(error, after);
@@ -131,16 +131,16 @@ function cursorAfterError(error: unknown, after: string): string {
   return error instanceof CallFailure && error.status === 400 ? "latest" : after;
 }
 
-function withMore(before: RecentDraws, events: readonly AuditEntry[], isBehind: boolean): RecentDraws {
+function appendDraws(before: RecentDraws, events: readonly AuditEntry[], isBehind: boolean): RecentDraws {
   const isSample = before.isSample || isBehind;
   const following = { isFollowing: true, isSample, error: undefined };
   if (events.length === 0) return { ...before, ...following };
-  const places = new Map(before.places);
+  const scopes = new Map(before.scopes);
   for (const event of events) {
-    const place = [event.site, event.partition].filter(Boolean).join(" / ") || "no site";
-    places.set(place, (places.get(place) ?? 0) + (event.count ?? 1));
+    const scope = [event.site, event.partition].filter(Boolean).join(" / ") || "no site";
+    scopes.set(scope, (scopes.get(scope) ?? 0) + (event.count ?? 1));
   }
-  return { ...following, draws: [...events.toReversed(), ...before.draws].slice(0, SHOWN_MAX), places };
+  return { ...following, draws: [...events.toReversed(), ...before.draws].slice(0, SHOWN_MAX), scopes };
 }
 
 const EVERY_MS = 1000;

@@ -9,11 +9,11 @@ const ACTIONS = {
     action: "Release",
     about:
       "Use this if no document carries the number. The next draw gets it if the sequence reuses released numbers. Otherwise it stays a gap with your reason.",
-    done: "is released",
+    done: "was released",
   },
   void: {
     action: "Void",
-    about: "The number stays a gap for good, with your reason. You cannot undo this.",
+    about: "The number becomes a permanent gap, recorded with your reason. You cannot undo this.",
     done: "is void",
   },
 } as const;
@@ -59,12 +59,12 @@ export function Explain({ prefix, documentRef, onDone }: ExplainProps) {
   const explain = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { reason, ...(documentRef === "" ? {} : { document_ref: documentRef }) };
     await connection.post(`api/v1/audit/${encodeURIComponent(prefix)}`, { body });
-    showToast(`Your explanation of ${about} is recorded`);
+    showToast(`Your explanation for ${about} was recorded`);
     onDone();
   };
   return (
-    <DialogButton label="Explain" title={`Explain ${about}`} action="Record it" save={explain}>
-      <p>It appears in the records. It changes nothing else.</p>
+    <DialogButton label="Explain" title={`Explain ${about}`} action="Save explanation" save={explain}>
+      <p>The explanation is added to the audit trail. Nothing else changes.</p>
       <ReasonField example="printed twice; the customer has the first copy" />
     </DialogButton>
   );
@@ -80,7 +80,7 @@ interface CorrectDateProps {
 export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
   const { connection, showToast } = useShared();
   /** The date whose warnings the user has seen. */
-  const [doubted, setDoubted] = useState<string>();
+  const [warnedDate, setWarnedDate] = useState<string>();
   const correct = async (fields: Readonly<Record<string, string>>): Promise<void> => {
     const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
     const send = (more: object) =>
@@ -88,8 +88,8 @@ export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
         body: { full_number: fullNumber, ...given, ...more },
       });
     const { warnings } = await send({ dry_run: true });
-    if (warnings.length > 0 && doubted !== fields["document_date"]) {
-      setDoubted(fields["document_date"]);
+    if (warnings.length > 0 && warnedDate !== fields["document_date"]) {
+      setWarnedDate(fields["document_date"]);
       throw new Error(`${warnings.join(". ")}. Check the date.`);
     }
     await send({});
@@ -100,10 +100,13 @@ export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
     <DialogButton
       label="Correct the date"
       title={`Correct the date of ${fullNumber}`}
-      action={doubted === undefined ? "Correct it" : "Correct it anyway"}
+      action={warnedDate === undefined ? "Correct it" : "Correct it anyway"}
       save={correct}
     >
-      <p>The number stays the same, and counts for the month of the new date. The audit trail keeps the old date.</p>
+      <p>
+        The number stays the same, and moves to the report for the month of the new date. The audit trail keeps the old
+        date.
+      </p>
       <Field label="Correct date" name="document_date" type="date" required />
       <ReasonField example="the invoice is dated 30 November" />
       <Field label="Your name" name="generated_by" maxLength={200} placeholder="optional" />

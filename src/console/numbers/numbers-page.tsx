@@ -59,7 +59,7 @@ function DocumentRecords({ documentRef, hasNumbers }: { readonly documentRef: st
   );
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
   if (value.records.length === 0)
-    return hasNumbers ? null : <Empty>No number and no document is called {documentRef}.</Empty>;
+    return hasNumbers ? null : <Empty>No number or document matches {documentRef}.</Empty>;
   return (
     <section class="card lives">
       <h2>{documentRef}</h2>

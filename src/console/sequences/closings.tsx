@@ -6,9 +6,9 @@ import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 
 const MODES = [
-  ["soft", "Only administrators draw numbers for it"],
-  ["hard", "Nothing can change its numbers, permanently"],
-  ["open", "Reopen it"],
+  ["soft", "Close: only administrators can draw numbers"],
+  ["hard", "Close permanently: its numbers can never change"],
+  ["open", "Reopen"],
 ] as const;
 
 const MONTHS_SHOWN = 12;
@@ -47,12 +47,12 @@ export function Closings({ prefix }: { readonly prefix: string }) {
       </datalist>
       <Failure error={error} onRetry={reload} />
       {value?.closings.length === 0 && (
-        <p class="aside">Nothing is closed yet. A closed month or year gets no more numbers.</p>
+        <p class="aside">Nothing is closed yet. Closing a month or year stops new numbers from being drawn for it.</p>
       )}
       <ul class="log">
         {value?.closings.map(({ first_day: first, last_day: last, mode }) => (
           <li key={first}>
-            {first} to {last}, {mode === "hard" ? "for good" : "open to administrators"}
+            {first} to {last}, {mode === "hard" ? "closed permanently" : "open to administrators only"}
           </li>
         ))}
       </ul>
@@ -64,7 +64,7 @@ export function Closings({ prefix }: { readonly prefix: string }) {
           save={close}
         >
           <Field label="Period" name="period" required list="periods" placeholder="2026-11, 2026-Q4 or 2026" />
-          <ChoiceField label="From now on" name="mode" choices={MODES} />
+          <ChoiceField label="Mode" name="mode" choices={MODES} />
           <p class="aside">A permanent close covers the days up to and including today. Later days can be reopened.</p>
           <ReasonField example="month-end closing" />
         </DialogButton>
@@ -75,8 +75,8 @@ export function Closings({ prefix }: { readonly prefix: string }) {
 
 /** Suggests the past months, newest first, and the previous year. */
 function periodsBefore(now: Date): readonly string[] {
-  const months = Array.from({ length: MONTHS_SHOWN }, (_, place) => {
-    const month = new Date(Date.UTC(now.getFullYear(), now.getMonth() - 1 - place, 1));
+  const months = Array.from({ length: MONTHS_SHOWN }, (_, index) => {
+    const month = new Date(Date.UTC(now.getFullYear(), now.getMonth() - 1 - index, 1));
     return month.toISOString().slice(0, "2026-11".length);
   });
   return [...months, String(now.getFullYear() - 1)];

@@ -25,14 +25,14 @@ export function Draw({ definition, onDrawn }: DrawProps) {
     const given = [...new FormData(form)].filter(([, value]) => String(value).trim() !== "");
     const drawn = await draw({ prefix, ...Object.fromEntries(given) });
     if (drawn === undefined) return;
-    setLast((before) => [drawn, ...before.filter((one) => one.message_id !== drawn.message_id)].slice(0, LAST_MAX));
+    setLast((before) => [drawn, ...before.filter((draw) => draw.message_id !== drawn.message_id)].slice(0, LAST_MAX));
     // The next number is for another document.
     const document = form.elements.namedItem("document_ref");
     if (document instanceof HTMLInputElement) document.value = "";
     onDrawn();
   };
   const forget = (released: Drawn): void => {
-    setLast((before) => before.filter((one) => one !== released));
+    setLast((before) => before.filter((draw) => draw !== released));
     onDrawn();
   };
   return (
@@ -61,7 +61,7 @@ export function Draw({ definition, onDrawn }: DrawProps) {
               {drawn.full_number}
             </a>
             <span class="aside">
-              {drawn.replayed ? "Not new: this document has had it since " : ""}
+              {drawn.replayed ? "Already issued for this document on " : ""}
               {instant(drawn.generated_at)}
             </span>
             {!drawn.replayed && (

@@ -33,7 +33,7 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
       class: "short",
     },
     { title: "By", cell: (gap) => (gap.generated_by || gap.principal ? callerName(gap) : "") },
-    { title: "Why", cell: ({ reason }) => reason },
+    { title: "Reason", cell: ({ reason }) => reason },
     {
       title: "Actions",
       cell: (gap) => gap.state === "reserved" && <Reserved prefix={prefix} gap={gap} onSettled={onSettled} />,
@@ -102,7 +102,7 @@ function Reserved({ prefix, gap, onSettled }: { readonly prefix: string } & { ga
         title={`Release ${numbers}`}
         action="Release"
         isDangerous
-        save={settle("release", "is released")}
+        save={settle("release", "was released")}
       >
         <ReasonField example="the order was cancelled" />
       </DialogButton>

@@ -3,7 +3,7 @@ import type { Definition, Status } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ReasonField } from "../components/field.js";
-import { count, fieldLabel } from "../format.js";
+import { capitalised, count, fieldLabel } from "../format.js";
 import { loadLists } from "../import/load-lists.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
 
@@ -17,7 +17,7 @@ export function NextNumber({ definition, onDone }: NextNumberProps) {
   const { connection, showToast } = useShared();
   const { prefix, scope, step } = definition;
   const [next, setNext] = useState("");
-  const [place, setPlace] = useState("");
+  const [scopeValue, setScopeValue] = useState("");
   const set = async ({ next: wanted, repeat, ...fields }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { ...fields, prefix, new_value: Number(wanted) - step, force: repeat === "on" };
     await connection.post("api/v1/reset", { body });
@@ -25,7 +25,13 @@ export function NextNumber({ definition, onDone }: NextNumberProps) {
     onDone();
   };
   return (
-    <DialogButton label="Set the next number" title={`Next number of ${prefix}`} action="Set it" isDangerous save={set}>
+    <DialogButton
+      label="Set the next number"
+      title={`Next number of ${prefix}`}
+      action="Set number"
+      isDangerous
+      save={set}
+    >
       <div class="columns">
         <Field
           label="Next number"
@@ -38,14 +44,14 @@ export function NextNumber({ definition, onDone }: NextNumberProps) {
         />
         {scope !== "global" && (
           <Field
-            label={`Of which ${fieldLabel(scope)}`}
+            label={capitalised(fieldLabel(scope))}
             name={scope}
             required
-            onInput={(event) => setPlace(event.currentTarget.value)}
+            onInput={(event) => setScopeValue(event.currentTarget.value)}
           />
         )}
       </div>
-      <Preview definition={definition} next={next} place={place} />
+      <Preview definition={definition} next={next} scopeValue={scopeValue} />
       <ReasonField example="the old system ended at 4710" />
     </DialogButton>
   );
@@ -54,14 +60,14 @@ export function NextNumber({ definition, onDone }: NextNumberProps) {
 interface PreviewProps {
   readonly definition: Definition;
   readonly next: string;
-  readonly place: string;
+  readonly scopeValue: string;
 }
 
 /** Shows the effect of the reset before it is made. */
-function Preview({ definition, next, place }: PreviewProps) {
+function Preview({ definition, next, scopeValue }: PreviewProps) {
   const { connection } = useShared();
   const { prefix, scope, step } = definition;
-  const where = useDebounced<Readonly<Record<string, string>>>(scope === "global" ? {} : { [scope]: place });
+  const where = useDebounced<Readonly<Record<string, string>>>(scope === "global" ? {} : { [scope]: scopeValue });
   const { value, error } = useLoaded(
     async (signal) => {
       if (where[scope] === "") return undefined;
@@ -86,7 +92,7 @@ function Preview({ definition, next, place }: PreviewProps) {
         </span>
         {next !== "" && Number.isSafeInteger(wanted) && (
           <span>
-            Then: <b>{write(wanted)}</b>
+            After: <b>{write(wanted)}</b>
           </span>
         )}
       </output>
@@ -99,7 +105,7 @@ function Preview({ definition, next, place }: PreviewProps) {
       {next !== "" && wanted < now && (
         <label class="check">
           <input type="checkbox" name="repeat" />
-          Issue numbers from {write(wanted)} to {write(now - step)} a second time if they were drawn
+          Issue numbers from {write(wanted)} to {write(now - step)} again, even if they were already drawn
         </label>
       )}
     </>

@@ -8,8 +8,8 @@ import { useLoaded, useShared } from "../state.js";
 import { loadAuditorFile, loadReport, type Report } from "./report.js";
 
 const MODES = [
-  ["soft", "Only administrators can add numbers, or reopen it"],
-  ["hard", "Nothing can change its numbers, permanently"],
+  ["soft", "Close: only administrators can add numbers or reopen it"],
+  ["hard", "Close permanently: its numbers can never change"],
 ] as const;
 
 /** The report of a month or another period: to review, close and print. */
@@ -102,12 +102,12 @@ function Close({
       label={isOpen ? `Close ${periodName}` : "Close permanently"}
       class={isOpen ? "primary" : ""}
       title={`Close ${periodName} of ${prefix}`}
-      action="Close it"
+      action="Close period"
       isDangerous={mode === "hard"}
       save={close}
     >
       <ChoiceField
-        label="From now on"
+        label="Mode"
         name="mode"
         choices={isOpen ? MODES : MODES.slice(1)}
         chosen={mode}

@@ -203,7 +203,7 @@ const MONTHS = Array.from({ length: 12 }, (_, index) => {
 });
 
 const FLAGS = [
-  ["chronological", "Document dates must not go back"],
+  ["chronological", "Documents must be numbered in date order"],
   ["document_required", "Every draw must name its document"],
   ["is_active", "Numbers can be drawn"],
 ] as const;
@@ -275,7 +275,7 @@ function Preview({ fields }: { readonly fields: Fields }) {
   return (
     <output class="preview" aria-live="polite">
       {isLocked ? (
-        <span class="aside">Previews need a key here. You are asked for it when you save.</span>
+        <span class="aside">The preview needs a key. You'll be asked for one when you save.</span>
       ) : problem !== undefined && problem !== null ? (
         <span class="bad-text">{problem}</span>
       ) : value === undefined ? (
@@ -301,7 +301,7 @@ interface Start {
   readonly scope: string;
 }
 
-/** Whether the first number can be limited to the current period: that takes a single counter to move. */
+/** Whether the first number can be limited to the current period: that only works with a single counter. */
 function canStartOnce({ start, reset_rule: rule, scope }: Start): boolean {
   return Number(start) > 1 && rule !== "never" && scope === "global";
 }

@@ -103,7 +103,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       </div>
       <Failure error={error ?? status.error} onRetry={reload} />
       {definition?.is_active === false && (
-        <p class="failure">This sequence is switched off, so no numbers can be drawn.</p>
+        <p class="failure">This sequence is deactivated, so no numbers can be drawn.</p>
       )}
       {status.value !== undefined && <StatusFigures status={status.value} scope={scope} />}
       {definition !== undefined && (
@@ -188,8 +188,8 @@ interface ReserveProps {
 function Reserve({ definition, onDone }: ReserveProps) {
   const { prefix } = definition;
   const { connection, showToast } = useShared();
-  const reserve = async ({ count, ttl_seconds: ttl, ...place }: Readonly<Record<string, string>>): Promise<void> => {
-    const body = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...place };
+  const reserve = async ({ count, ttl_seconds: ttl, ...scope }: Readonly<Record<string, string>>): Promise<void> => {
+    const body = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...scope };
     const { full_numbers: numbers } = await connection.post<Body<"reserve">>("api/v1/reservations", { body });
     const held = numbers.length === 1 ? `${numbers[0]} is` : `${numbers[0]} to ${numbers.at(-1)} are`;
     showToast(`${held} reserved for ${span(Number(ttl))}`);

@@ -67,7 +67,7 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
         )}
         <input
           type="search"
-          aria-label="Find a sequence by how its prefix begins"
+          aria-label="Search sequences by prefix"
           placeholder="Prefix begins with …"
           value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
@@ -121,18 +121,14 @@ interface TableProps {
 function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
   const { connection } = useShared();
   // Loaded after the sequences, because the first call may have to count a whole day of draws.
-  const { value: lately } = useLoaded<Body<"listActivity">>(
+  const { value: recent } = useLoaded<Body<"listActivity">>(
     (signal) => connection.get("api/v1/sequences/activity", { query: page, signal }),
     JSON.stringify(page),
     ACTIVITY_EVERY_MS,
   );
-  const activity = new Map(lately?.sequences.map((one) => [one.prefix, one]));
+  const activity = new Map(recent?.sequences.map((sequence) => [sequence.prefix, sequence]));
   if (sequences.length === 0) {
-    return (
-      <Empty>
-        {isSearched ? "No sequence begins with that." : "There are no sequences yet. Create the first one."}
-      </Empty>
-    );
+    return <Empty>{isSearched ? "No sequences match." : "There are no sequences yet. Create the first one."}</Empty>;
   }
   const columns: readonly Column<Listed>[] = [
     {
@@ -160,7 +156,7 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
 }
 
 function nextNumberCell({ is_active: isActive, scope, status }: Listed): ComponentChildren {
-  if (!isActive) return <span class="aside">switched off</span>;
+  if (!isActive) return <span class="aside">deactivated</span>;
   if (scope !== "global") return <span class="aside">one for each {fieldLabel(scope)}</span>;
   return status?.next_full_number ?? "…";
 }
@@ -213,11 +209,11 @@ const BAR = 4;
 
 /** A small row of bars. */
 function Spark({ values, label }: SparkProps) {
-  const most = Math.max(1, ...values);
+  const max = Math.max(1, ...values);
   return (
     <svg class="spark" viewBox={`0 0 ${values.length * BAR} ${HEIGHT}`} role="img" aria-label={label}>
       {values.map((value, index) => {
-        const height = value === 0 ? 1 : Math.max(2, (value / most) * HEIGHT);
+        const height = value === 0 ? 1 : Math.max(2, (value / max) * HEIGHT);
         const isNone = value === 0;
         return (
           <rect

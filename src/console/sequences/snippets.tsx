@@ -8,13 +8,13 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
   const [language, setLanguage] = useState("curl");
   const grpcAddresses = (cluster?.nodes ?? []).map((node) => node.grpc_address).filter((address) => address !== "");
   const snippets = buildSnippets({ bases: [...connection.bases].sort(), grpcAddresses, prefix, scope });
-  const text = snippets.find((one) => one.language === language)?.text ?? "";
+  const text = snippets.find((snippet) => snippet.language === language)?.text ?? "";
   const copy = async (): Promise<void> => {
     try {
       await navigator.clipboard.writeText(text);
       showToast("Copied");
     } catch {
-      // Browsers allow it to pages that came over HTTPS or from this machine.
+      // Browsers only allow this over HTTPS or on localhost.
       showToast("Your browser doesn't let this page copy. Select the text instead.", "bad");
     }
   };
@@ -27,20 +27,20 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
       </p>
       <fieldset class="tokens">
         <legend class="unseen">Language</legend>
-        {snippets.map((one) => (
-          <label key={one.language} class="token">
+        {snippets.map((snippet) => (
+          <label key={snippet.language} class="token">
             <input
               type="radio"
               name="language"
-              checked={one.language === language}
-              onChange={() => setLanguage(one.language)}
+              checked={snippet.language === language}
+              onChange={() => setLanguage(snippet.language)}
             />
-            {one.language}
+            {snippet.language}
           </label>
         ))}
       </fieldset>
       {/* Long lines scroll, also by the keyboard. */}
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls has to be reached */}
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard */}
       <pre class="code" tabIndex={0}>
         {text}
       </pre>

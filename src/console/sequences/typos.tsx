@@ -4,8 +4,8 @@ import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 
 const EVERY_MS = 30_000;
-/** A sequence with more numbers is in real use: one click must not make it repeat them. */
-const DELETABLE_MAX = 100;
+/** A sequence with more numbers is in real use, so one click must not stop it. */
+const DEACTIVATE_MAX = 100;
 
 export function useTypos() {
   const { connection } = useShared();
@@ -27,12 +27,9 @@ export function Typos({ value: typos = [], reload }: ReturnType<typeof useTypos>
     <ul class="notes">
       {typos.map(({ prefix, meant, issued, version }) => {
         const name = encodeURIComponent(prefix);
-        const query = new URLSearchParams({
-          reason: `a typo for ${meant}`,
-          force: "true",
-          expected_version: String(version),
-        });
-        const remove = () => connection.delete(`api/v1/sequences/${name}?${query}`);
+        // Deleting it would let the next draw with the same typo repeat its numbers.
+        const request = { body: { is_active: false }, headers: { "if-match": `"${version}"` } };
+        const deactivate = () => connection.post(`api/v1/config/${name}`, request);
         const keep = () => connection.post(`api/v1/config/${name}`, { body: {}, headers: { "if-match": "*" } });
         return (
           <li key={prefix} class="urgent">
@@ -41,16 +38,16 @@ export function Typos({ value: typos = [], reload }: ReturnType<typeof useTypos>
                 {prefix} looks like a typo for {meant}.
               </strong>{" "}
               A draw created it, and it has issued{" "}
-              <a href={linkTo(["numbers"], { prefix })}>{pluralize(issued, "number")}</a>. If you delete it, its records
-              stay, and another draw from {prefix} starts at 1 again.
+              <a href={linkTo(["numbers"], { prefix })}>{pluralize(issued, "number")}</a>. If you deactivate it, its
+              records stay, and further draws from {prefix} are rejected.
             </p>
             <div class="buttons">
-              {issued <= DELETABLE_MAX && (
-                <button type="button" onClick={() => act(remove, `${prefix} was deleted`)}>
-                  Delete {prefix}
+              {issued <= DEACTIVATE_MAX && (
+                <button type="button" onClick={() => act(deactivate, `${prefix} was deactivated`)}>
+                  Deactivate {prefix}
                 </button>
               )}
-              <button type="button" onClick={() => act(keep, `${prefix} stays`)}>
+              <button type="button" onClick={() => act(keep, `${prefix} was kept`)}>
                 Keep {prefix}
               </button>
             </div>

@@ -91,7 +91,7 @@ export class OrdersBackend implements OrdersPort {
       if ("refusal" in value) return value;
       const order = orderPart({ $case: "createOrder", value }, author);
       const draw = value.holdMs === undefined ? this.#parts.draw(reference, author) : undefined;
-      const stock = this.#parts.taken(piecesOf(value), author);
+      const stock = this.#parts.taken(describeItems(value), author);
       const joint = await this.#jointly([draw, order, stock], "cart" in created ? "invoices" : "orders");
       if (joint.order !== undefined) return joint.order;
       if (isOutdated(joint)) continue;
@@ -204,7 +204,7 @@ export class OrdersBackend implements OrdersPort {
       if (status !== CANCELLED || order.status === CANCELLED) return {};
       const { number, numberGone } = await parts.voided(order, reason, author);
       const cancellation = reason === "" && !numberGone ? undefined : { reason, numberGone };
-      return { number, stock: parts.returned(piecesOf(order), author, reason), cancellation };
+      return { number, stock: parts.returned(describeItems(order), author, reason), cancellation };
     }
     // A held order already has its pieces.
     if (order.status !== CANCELLED) return { number: parts.draw(order.reference, author, `order ${order.id}`) };
@@ -218,7 +218,7 @@ export class OrdersBackend implements OrdersPort {
     const cart = order.cart && lines && { ...order.cart, lines };
     const { productId = order.productId, product } = wares[0] ?? {};
     const retaken = { ...order, productId, takesStock: product !== undefined, cart };
-    return { number, stock: parts.taken(piecesOf(retaken), author), productId, cart };
+    return { number, stock: parts.taken(describeItems(retaken), author), productId, cart };
   }
 
   credit(id: number, { lines, reason, reference, restocks }: Credit, author: Author): Promise<Outcome> {
@@ -253,7 +253,7 @@ export class OrdersBackend implements OrdersPort {
       const change = { id, status: CANCELLED, revision, movesStock: true, userChecked: false, productId: "" };
       const order = orderPart({ $case: "changeOrder", value: { ...change, endsHold: true, cancellation } }, author);
       // If it is refused, another node was faster or the next round retries.
-      await this.#jointly([order, this.#parts.returned(piecesOf(held), author, cancellation.reason)]);
+      await this.#jointly([order, this.#parts.returned(describeItems(held), author, cancellation.reason)]);
     }
   }
 
@@ -336,7 +336,7 @@ function isLateRepeat({ cart, status }: Order, next: string): boolean {
 }
 
 /** The pieces that an order takes from stock. */
-function piecesOf(order: Pick<Order, "productId" | "quantity" | "takesStock" | "cart">) {
+function describeItems(order: Pick<Order, "productId" | "quantity" | "takesStock" | "cart">) {
   return (order.cart?.lines ?? [order]).filter(({ takesStock }) => takesStock);
 }
 

@@ -74,16 +74,16 @@ export interface List<Item> {
 }
 
 /** Describes an order's pieces. */
-export function piecesOf({ lines, ...single }: Order): string {
+export function describeItems({ lines, ...single }: Order): string {
   return (lines ?? [single]).map(({ quantity, product_id: id }) => `${count(quantity)} × ${id}`).join(", ");
 }
 
 /** Each status's successor, and the label of the button that sets it. */
 export const NEXT_STATUS: Partial<Record<OrderStatus, { readonly status: OrderStatus; readonly action: string }>> = {
   pending: { status: "confirmed", action: "Mark as paid" },
-  confirmed: { status: "shipped", action: "Ship it" },
-  shipped: { status: "delivered", action: "It has arrived" },
-  cancelled: { status: "pending", action: "Take it up again" },
+  confirmed: { status: "shipped", action: "Mark as shipped" },
+  shipped: { status: "delivered", action: "Mark as delivered" },
+  cancelled: { status: "pending", action: "Reopen the order" },
 };
 
 /** Loads users' names, since lists of orders only have their ids. */

@@ -58,7 +58,7 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
     await fill("Month or year", "2026-10");
     await press("Review and close");
     await press("Close October 2026");
-    await press("Close it");
+    await press("Close period");
     await page.getByText(/^Closed on .* by .*maria/).waitFor();
     t.match(world.refused(draw("RE", { documentDate: "2026-10-31" })), { code: "CONFLICT" });
     await requireAccessible(t, page, "a report");
@@ -112,13 +112,13 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
     await page.locator(".chart canvas").first().waitFor();
   });
 
-  await t.test("a typo is deleted with one click, and the first key warns", async (t) => {
+  await t.test("a mistyped sequence can be deactivated, and creating the first key shows a warning", async (t) => {
     world.entry([draw("REE"), draw("EVERX")]);
     await page.goto(`${home}#/cluster`);
-    await press("Delete REE");
+    await press("Deactivate REE");
     await press("Keep EVERX");
     await page.getByText("looks like a typo").first().waitFor({ state: "detached" });
-    t.match(await world.query({ kind: "definition", prefix: "REE" }), { kind: "absent" });
+    t.match(await world.query({ kind: "definition", prefix: "REE" }), { definition: { isActive: false } });
     t.match(await world.query({ kind: "definition", prefix: "EVERX" }), { kind: "definition" });
     await press("New key");
     await page.getByText(/makes keys mandatory/).waitFor();

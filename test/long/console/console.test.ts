@@ -68,7 +68,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     const page = await open(t, "#/sequences");
     const search = page.getByRole("searchbox");
     await search.fill("nothing");
-    await page.getByText("No sequence begins with that.").waitFor();
+    await page.getByText("No sequences match.").waitFor();
     await search.fill("we");
     await page.getByRole("button", { name: "Draw from WEB" }).waitFor();
   });
@@ -142,9 +142,9 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
 
   await t.test("leadership is transferred after a confirmation that explains the effect", async (t) => {
     const page = await open(t, "#/cluster");
-    // Who leads may have changed since anybody asked.
+    // The leader may have changed since it was last looked up.
     await page.getByRole("button", { name: "Make leader" }).first().click();
-    const said = await page.getByText(/^Node \d hands over once node \d has everything/).textContent();
+    const said = await page.getByText(/^Node \d hands over once node \d has caught up/).textContent();
     const heir = Number(/once node (\d)/.exec(said ?? "")?.[1]);
     await page.getByRole("button", { name: "Hand over" }).click();
     const transfer = page.waitForResponse(
@@ -152,14 +152,14 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     );
     await signIn(page);
     await assertTransferred(await transfer);
-    await page.getByText(`Node ${heir} leads, in term`).waitFor();
+    await page.getByText(`Node ${heir} became the leader in term`).waitFor();
     t.equal(await agreedLeader(cluster), heir);
   });
 
   await t.test("numbers show up while they are drawn", async (t) => {
     const page = await open(t, "#/live");
-    await page.getByText("Nothing was drawn since").waitFor();
-    await page.getByRole("heading", { name: /Numbers a second: \d/ }).waitFor();
+    await page.getByText("No draws since").waitFor();
+    await page.getByRole("heading", { name: /Numbers per second: \d/ }).waitFor();
     const headers = { "content-type": "application/json" };
     const body = JSON.stringify({ prefix: "WEB", site: "LYON", document_ref: "order-1" });
     await fetch(`${cluster.rest(2)}/api/v1/next`, { method: "POST", headers, body });
@@ -171,7 +171,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     const page = await open(t, "#/live");
     const refusal = { status: 401, headers: { "access-control-allow-origin": "*" }, json: { code: "UNAUTHENTICATED" } };
     await page.route("**/metrics", (route) => route.fulfill(refusal));
-    await page.getByRole("heading", { name: "Numbers a second: –" }).waitFor();
+    await page.getByRole("heading", { name: "Numbers per second: –" }).waitFor();
   });
 
   await t.test("the full audit trail is newest first and keeps its filters in the URL", async (t) => {
@@ -205,7 +205,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("button", { name: "Release" }).click();
     await page.getByLabel("Reason").fill("the order was cancelled");
     await page.getByRole("dialog").getByRole("button", { name: "Release" }).click();
-    await page.getByText("WEB-004 is released").waitFor();
+    await page.getByText("WEB-004 was released").waitFor();
     await page
       .locator(".lives")
       .getByText(/released by .*: the order was cancelled/)
@@ -240,7 +240,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
 
   await t.test("a demo reports its result", async (t) => {
     const page = await open(t, "#/demos");
-    await page.getByRole("button", { name: "Show it: An abandoned invoice" }).click();
+    await page.getByRole("button", { name: "Run: An abandoned invoice" }).click();
     await page.locator("p.good-text", { hasText: "was released and drawn again by the next invoice" }).waitFor();
   });
 
@@ -250,7 +250,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     t.teardown(() => store.stop());
     const page = await open(t, "");
     await page.goto(`http://127.0.0.1:${await store.app.listenAt("127.0.0.1", 0)}/`);
-    await page.getByText("In touch with the centre.").waitFor();
+    await page.getByText("Connected to central stock.").waitFor();
     await page.getByRole("button", { name: "Add Lamp to the cart" }).click();
     // From now on the page knows only what it has seen.
     await page.route("**/api/inventory?*", (route) => route.abort());
@@ -271,7 +271,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await fill("Product's number", "SKU-001");
     await fill("Name", "<b>Lamp</b>");
     await fill("Price", "39.90");
-    await submit("Put it into stock");
+    await submit("Add product");
     await signIn(page);
     await press("Add <b>Lamp</b> to the cart");
     await fill("How many: <b>Lamp</b>", "2");
@@ -299,12 +299,12 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByText(/voided by .*: order 1 was cancelled: the customer moved/).waitFor();
     await page.getByRole("link", { name: "Stock" }).click();
     await press("Top up <b>Lamp</b>");
-    await fill("How many have come", "5");
+    await fill("Quantity received", "5");
     await fill("Delivery", "<i>4711</i>");
     await page.keyboard.press("Enter");
     await page.getByText(/SKU-001 \+5 \(15 left\), <i>4711<\/i>, by/).waitFor();
     await press("Count <b>Lamp</b>");
-    await fill("How many there are", "14");
+    await fill("Counted quantity", "14");
     await page.keyboard.press("Enter");
     await page.getByText(/SKU-001 −1 \(14 left\)/).waitFor();
     await page.getByText(/SKU-001 −2 \(8 left\), order 1, by/).waitFor();
@@ -358,7 +358,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("combobox", { name: "Profile" }).selectOption("free");
     await page.getByRole("combobox", { name: "The fiscal year starts in" }).selectOption("April");
     await page.getByRole("combobox", { name: "On day" }).selectOption("6");
-    await page.getByLabel("Document dates must not go back").check();
+    await page.getByLabel("Documents must be numbered in date order").check();
     await page.getByLabel("Every draw must name its document").check();
     await page.getByRole("button", { name: "Save", exact: true }).click();
     await signIn(page);
@@ -390,7 +390,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await tab.setViewportSize({ width: 360, height: 740 });
     const month = new Date().toISOString().slice(0, 7);
     for (const path of ["sequences", "sequences/LONG", `sequences/LONG/${month}`, "numbers?prefix=LONG"]) {
-      await t.test(path, async (t) => {
+      await t.test(`#/${path} fits a phone screen`, async (t) => {
         const page = await open(t, `#/${path}`);
         await page
           .getByText(/SMALL-SCREEN-LONG-0/)
@@ -414,7 +414,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
       async (response) => response.url().endsWith("/cluster") && (await response.json()).leader_id === id,
     );
     await page.getByRole("link", { name: "Cluster", exact: true }).click();
-    await page.getByText(`Node ${id} leads, in term`).waitFor();
+    await page.getByText(`Node ${id} became the leader in term`).waitFor();
     t.pass();
   });
 

@@ -64,7 +64,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await open(page, "Release");
     await write(page, "Reason", "only a test");
     await close(page, "Release");
-    await page.getByText(`INV${year}-4712 is released`).waitFor();
+    await page.getByText(`INV${year}-4712 was released`).waitFor();
     await close(page, "Close");
 
     await follow("INV");
@@ -72,7 +72,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await write(page, "Next number", "5000");
     await page.getByText(`287 numbers from INV${year}-4713 to INV${year}-4999 are skipped.`).waitFor();
     await write(page, "Reason", "a new book");
-    await close(page, "Set it");
+    await close(page, "Set number");
     await page.getByText("The next number of INV is no. 5000").waitFor();
     await backAt("Set the next number");
 
@@ -190,9 +190,9 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await write(page, "Product's number", "SKU-1");
     await write(page, "Name", "Lamp");
     await write(page, "Price", "39.90");
-    await close(page, "Put it into stock");
+    await close(page, "Add product");
     await open(page, "Top up Lamp");
-    await write(page, "How many have come", "5");
+    await write(page, "Quantity received", "5");
     await close(page, "Save");
     await page.getByText(/SKU-1 \+5 \(15 left\)/).waitFor();
     await requireAccessible(t, page, "stock");
@@ -218,13 +218,13 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
   });
 
   await t.test("Live and Demonstrations: numbers as they are drawn", async (t) => {
-    await follow("Demonstrations");
-    await press(page, "Show it: An abandoned invoice");
+    await follow("Demos");
+    await press(page, "Run: An abandoned invoice");
     await page.locator("p.good-text").waitFor();
     t.notMatch(await page.locator("main").textContent(), /on-cycle/, "codes stay in the API");
     await requireAccessible(t, page, "a demonstration");
     await follow("Live");
-    await page.getByRole("heading", { name: /Numbers a second: \d/ }).waitFor();
+    await page.getByRole("heading", { name: /Numbers per second: \d/ }).waitFor();
     await page.emulateMedia({ colorScheme: "dark" });
     await requireAccessible(t, page, "what is drawn, in the dark");
   });

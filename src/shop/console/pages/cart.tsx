@@ -39,7 +39,7 @@ export function CartPage() {
     EVERY_MS,
   );
   const put = (product: Product, quantity: number): void => {
-    // Another quantity is another order: its key must be new.
+    // A changed quantity makes it a different order, which needs a new key.
     setCart(({ lines }) => ({
       lines: new Map(lines).set(product.product_id, { product, quantity }),
       key: newIdempotencyKey(),
@@ -50,7 +50,7 @@ export function CartPage() {
     <>
       <div class="title">
         <h1>New order</h1>
-        <span class="aside">Number, stock and order in one step</span>
+        <span class="aside">Creates the order, takes the stock and draws the invoice number in one step</span>
         <button type="button" onClick={() => setAdding(true)}>
           New product
         </button>
@@ -116,7 +116,7 @@ interface CartCardProps {
 function CartCard({ cart, user, onQuantity, onCart }: CartCardProps) {
   const { connection, withKey, showToast } = useShared();
   const [isOrdering, setOrdering] = useState(false);
-  const [refusal, setRefusal] = useState<string>();
+  const [rejection, setRejection] = useState<string>();
   const lines = [...cart.lines.values()];
   const order = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -126,7 +126,7 @@ function CartCard({ cart, user, onQuantity, onCart }: CartCardProps) {
       currency: new FormData(event.currentTarget as HTMLFormElement).get("currency"),
       // The prices come from stock, and include tax.
       taxes_included: true,
-      total_price: sumOf(lines),
+      total_price: totalPrice(lines),
       lines: lines.map(({ product, quantity }) => ({ product_id: product.product_id, quantity })),
     };
     setOrdering(true);
@@ -135,14 +135,14 @@ function CartCard({ cart, user, onQuantity, onCart }: CartCardProps) {
       showToast(`Ordered: ${data.invoice_number}`);
       location.hash = linkTo(["orders", String(data.id)]);
     } catch (failure) {
-      setRefusal((failure as Error).message);
+      setRejection((failure as Error).message);
       setOrdering(false);
     }
   };
   return (
     <section class="card" aria-label="Cart">
       <h2>Cart</h2>
-      {lines.length === 0 && <p class="aside">Nothing is in it yet.</p>}
+      {lines.length === 0 && <p class="aside">The cart is empty.</p>}
       <ul class="cart">
         {lines.map((line) => (
           <CartLine
@@ -159,13 +159,13 @@ function CartCard({ cart, user, onQuantity, onCart }: CartCardProps) {
             Currency
             <input name="currency" defaultValue="EUR" required pattern="[A-Z]{3}" />
           </label>
-          {refusal !== undefined && (
+          {rejection !== undefined && (
             <p class="bad-text" role="alert">
-              {refusal}
+              {rejection}
             </p>
           )}
           <button type="submit" class="primary whole" disabled={isOrdering || user === undefined}>
-            {user === undefined ? "Choose who orders" : `Order for ${money(sumOf(lines))}`}
+            {user === undefined ? "Choose a customer" : `Order for ${money(totalPrice(lines))}`}
           </button>
         </form>
       )}
@@ -198,8 +198,8 @@ function CartLine({ line, onQuantity, onDrop }: CartLineProps) {
         onInput={({ currentTarget }) => type(currentTarget.value)}
         onBlur={() => setTyped(undefined)}
       />
-      <span class="number">{money(sumOf([line]))}</span>
-      <button type="button" class="quiet" aria-label={`Take ${product.name} out of the cart`} onClick={onDrop}>
+      <span class="number">{money(totalPrice([line]))}</span>
+      <button type="button" class="quiet" aria-label={`Remove ${product.name} from the cart`} onClick={onDrop}>
         ×
       </button>
     </li>
@@ -211,7 +211,7 @@ function without({ lines }: Cart, { product }: Line): Cart {
 }
 
 /** Adds up the lines, rounded so that 3 × 0.1 is 0.3. */
-function sumOf(lines: readonly Line[]): number {
+function totalPrice(lines: readonly Line[]): number {
   return Math.round(lines.reduce((sum, { product, quantity }) => sum + product.price * quantity, 0) * 1e4) / 1e4;
 }
 
@@ -229,9 +229,9 @@ function UserNumber({ onChoose }: { readonly onChoose: (user: Buyer | undefined)
   const choose = (typed: string) => onChoose(/^[1-9][0-9]{0,14}$/.test(typed) ? { id: Number(typed) } : undefined);
   return (
     <fieldset class="card choices">
-      <legend>Who orders?</legend>
+      <legend>Customer</legend>
       <label>
-        Their number in the user service
+        Customer id in the user service
         <input type="text" inputMode="numeric" onInput={({ currentTarget }) => choose(currentTarget.value)} />
       </label>
     </fieldset>
@@ -252,7 +252,7 @@ function UserChoice({ chosen, onChoose }: UserChoiceProps) {
   const shown = chosen === undefined || found.some(({ id }) => id === chosen.id) ? found : [chosen, ...found];
   return (
     <fieldset class="card choices">
-      <legend>Who orders?</legend>
+      <legend>Customer</legend>
       <div class="search">
         <input
           type="search"
@@ -267,7 +267,7 @@ function UserChoice({ chosen, onChoose }: UserChoiceProps) {
       </div>
       <Failure error={error} onRetry={reload} />
       {value !== undefined && shown.length === 0 && (
-        <p class="aside">{wanted === "" ? "There are no customers yet: add one." : "No user matches."}</p>
+        <p class="aside">{wanted === "" ? "There are no customers yet: add one." : "No customer matches."}</p>
       )}
       {shown.map((user) => (
         <label key={user.id} class="check">

@@ -9,7 +9,15 @@ import { saveAs } from "../../../console/page.js";
 import { linkTo } from "../../../console/router.js";
 import { useLoaded, useShared } from "../../../console/state.js";
 import { Status } from "../parts/status.js";
-import { type List, NEXT_STATUS, type One, type Order, type OrderStatus, type Product, piecesOf } from "../shop.js";
+import {
+  describeItems,
+  type List,
+  NEXT_STATUS,
+  type One,
+  type Order,
+  type OrderStatus,
+  type Product,
+} from "../shop.js";
 
 const EVERY_MS = 2000;
 /** The page shows at most this many changes of an order. */
@@ -29,7 +37,7 @@ export function OrderPage({ id }: { readonly id: string }) {
   const { data: order, etag } = value;
   const isFinal = order.status === "cancelled" && order.lines !== undefined && order.invoice_number !== "";
   const next = isFinal ? undefined : NEXT_STATUS[order.status];
-  const goOn = async (status: OrderStatus): Promise<void> => {
+  const advance = async (status: OrderStatus): Promise<void> => {
     try {
       const { data } = await withKey(() => connection.put<One<Order>>(path, { status }, etag));
       showToast(`Order ${id} is ${data.status}`);
@@ -40,9 +48,9 @@ export function OrderPage({ id }: { readonly id: string }) {
   };
   const cancel = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const { data } = await connection.put<One<Order>>(path, { status: "cancelled", reason }, etag);
-    const fate = data.cancellation?.number_gone ? "gone from its sequence" : "void";
+    const numberState = data.cancellation?.number_gone ? "no longer in its sequence" : "void";
     showToast(
-      `Order ${id} is cancelled${order.invoice_number === "" ? "" : `, and ${order.invoice_number} is ${fate}`}`,
+      `Order ${id} is cancelled${order.invoice_number === "" ? "" : `, and ${order.invoice_number} is ${numberState}`}`,
     );
     reload();
   };
@@ -89,7 +97,7 @@ export function OrderPage({ id }: { readonly id: string }) {
           </button>
         )}
         {next !== undefined && (
-          <button type="button" class="primary" onClick={() => void goOn(next.status)}>
+          <button type="button" class="primary" onClick={() => void advance(next.status)}>
             {next.action}
           </button>
         )}
@@ -111,7 +119,7 @@ export function OrderPage({ id }: { readonly id: string }) {
         >
           <label>
             Reason
-            <input name="reason" required maxLength={500} placeholder="it came back" />
+            <input name="reason" required maxLength={500} placeholder="the goods were returned" />
           </label>
           <label>
             Can be sold again
@@ -132,8 +140,8 @@ export function OrderPage({ id }: { readonly id: string }) {
           onClose={() => setEnding(undefined)}
         >
           <p>
-            {order.invoice_number !== "" && `${order.invoice_number} becomes void for good, with your reason. `}
-            Stock gets back {piecesOf(order)}. All of it happens in one step, or nothing does.
+            {order.invoice_number !== "" && `${order.invoice_number} is voided permanently, with your reason. `}
+            Returned to stock: {describeItems(order)}. These changes are applied together or not at all.
           </p>
           <label>
             Reason
@@ -157,9 +165,9 @@ function Steps({ status }: { readonly status: OrderStatus }) {
   const reached = STEPS.findIndex(([step]) => step === status);
   if (status === "cancelled") return null;
   return (
-    <ol class="life" aria-label="How far the order is">
-      {STEPS.map(([step, name], place) => (
-        <li key={step} class={place <= reached ? "done" : ""} aria-current={place === reached ? "step" : undefined}>
+    <ol class="life" aria-label="Order progress">
+      {STEPS.map(([step, name], index) => (
+        <li key={step} class={index <= reached ? "done" : ""} aria-current={index === reached ? "step" : undefined}>
           {name}
         </li>
       ))}
@@ -183,7 +191,7 @@ function Facts({ order }: { readonly order: Order }) {
       </div>
       <div>
         <dt>Product</dt>
-        <dd>{piecesOf(order)}</dd>
+        <dd>{describeItems(order)}</dd>
       </div>
       <div>
         <dt>Total</dt>
@@ -259,7 +267,7 @@ function Stock({ order: { product_id: id } }: { readonly order: Order }) {
   return (
     <section class="card">
       <h2>Stock</h2>
-      {isUnknown && <p class="aside">Stock does not know {id}: it is sold without.</p>}
+      {isUnknown && <p class="aside">{id} is not tracked in stock.</p>}
       {value !== undefined && (
         <p>
           {value.data.name}: <strong>{count(value.data.available)}</strong> left

@@ -5,7 +5,7 @@ import { linkTo } from "../../../console/router.js";
 import { useLoaded, useShared } from "../../../console/state.js";
 import { Pager } from "../parts/pager.js";
 import { Status } from "../parts/status.js";
-import { type List, type Order, piecesOf, useNames } from "../shop.js";
+import { describeItems, type List, type Order, useNames } from "../shop.js";
 
 const PAGE = 20;
 const EVERY_MS = 3000;
@@ -16,16 +16,16 @@ const FILTERS = ["status", "product_id", "user_id"] as const;
 export function OrdersPage({ query }: { readonly query: URLSearchParams }) {
   const { connection } = useShared();
   const filters = Object.fromEntries(FILTERS.map((name) => [name, query.get(name) ?? ""]));
-  const asked = { ...filters, cursor: query.get("cursor") ?? "", page_size: PAGE };
+  const params = { ...filters, cursor: query.get("cursor") ?? "", page_size: PAGE };
   const { value, error, reload } = useLoaded<List<Order>>(
-    (signal) => connection.get("api/v1/orders", { query: asked, signal }),
-    JSON.stringify(asked),
+    (signal) => connection.get("api/v1/orders", { query: params, signal }),
+    JSON.stringify(params),
     EVERY_MS,
   );
   const choose = (event: SubmitEvent): void => {
     event.preventDefault();
     const given = new FormData(event.currentTarget as HTMLFormElement);
-    location.hash = linkTo(["orders"], Object.fromEntries(FILTERS.map((name) => [name, textOf(given, name)])));
+    location.hash = linkTo(["orders"], Object.fromEntries(FILTERS.map((name) => [name, readField(given, name)])));
   };
   const isFiltered = FILTERS.some((name) => filters[name] !== "");
   return (
@@ -70,14 +70,14 @@ export function OrdersPage({ query }: { readonly query: URLSearchParams }) {
   );
 }
 
-function textOf(form: FormData, name: string): string {
+function readField(form: FormData, name: string): string {
   return String(form.get(name) ?? "").trim();
 }
 
 function OrderTable({ orders, isFiltered }: { readonly orders: readonly Order[]; readonly isFiltered: boolean }) {
   const names = useNames(orders.map((order) => order.user_id));
   if (orders.length === 0) {
-    return <Empty>{isFiltered ? "No order fits." : "No orders yet."}</Empty>;
+    return <Empty>{isFiltered ? "No orders match." : "No orders yet."}</Empty>;
   }
   const columns: readonly Column<Order>[] = [
     {
@@ -85,7 +85,7 @@ function OrderTable({ orders, isFiltered }: { readonly orders: readonly Order[];
       cell: (order) => (
         <>
           <a href={linkTo(["orders", String(order.id)])}>{order.id}</a>
-          <span class="aside">{piecesOf(order)}</span>
+          <span class="aside">{describeItems(order)}</span>
         </>
       ),
       sortKey: ({ id }) => id,

@@ -120,14 +120,14 @@ function History({ productId, before }: { readonly productId: string; readonly b
   const next = value?.meta.next_cursor;
   return (
     <section class="card">
-      <h2>Who changed what{productId !== "" && `: ${productId}`}</h2>
+      <h2>Stock history{productId !== "" && `: ${productId}`}</h2>
       {productId !== "" && <a href={linkTo(["stock"])}>All products</a>}
       <Failure error={error} onRetry={reload} />
       {value?.data.length === 0 && <Empty>Nothing has changed yet.</Empty>}
       <ol class="log">
         {value?.data.map((change) => (
           <li key={change.id}>
-            <time>{instant(change.time)}</time> {sentenceOf(change)}
+            <time>{instant(change.time)}</time> {describeChange(change)}
           </li>
         ))}
       </ol>
@@ -137,7 +137,7 @@ function History({ productId, before }: { readonly productId: string; readonly b
 }
 
 /** Describes a change, such as "SKU-001 −2 (8 left), order 7, by Ada: broken". */
-function sentenceOf(change: StockChange): string {
+function describeChange(change: StockChange): string {
   const { product_id: id, kind, pieces, available, reference, reason, store_id: store, by, generated_by } = change;
   const moved =
     pieces === null || pieces === 0 ? fieldLabel(kind) : `${pieces > 0 ? "+" : "−"}${count(Math.abs(pieces))}`;
@@ -185,7 +185,7 @@ function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps
       <p>{count(product.available)} are available.</p>
       <div class="columns">
         <Field
-          label={isCount ? "How many there are" : "How many have come"}
+          label={isCount ? "Counted quantity" : "Quantity received"}
           name="pieces"
           type="number"
           required

@@ -22,10 +22,10 @@ export function UsersPage({ query }: { readonly query: URLSearchParams }) {
   const wanted = useDebounced(search.trim());
   // A new search starts at its first page.
   const cursor = wanted === searched ? (query.get("cursor") ?? "") : "";
-  const asked = { search: wanted, active, cursor, page_size: PAGE };
+  const params = { search: wanted, active, cursor, page_size: PAGE };
   const { value, error, reload } = useLoaded<List<User>>(
-    (signal) => connection.get("api/v1/users", { query: asked, signal }),
-    JSON.stringify(asked),
+    (signal) => connection.get("api/v1/users", { query: params, signal }),
+    JSON.stringify(params),
     EVERY_MS,
   );
   return (
@@ -48,8 +48,8 @@ export function UsersPage({ query }: { readonly query: URLSearchParams }) {
           }}
         >
           <option value="">all customers</option>
-          <option value="true">who may order</option>
-          <option value="false">who may not</option>
+          <option value="true">active</option>
+          <option value="false">inactive</option>
         </select>
         <button type="button" class="primary" onClick={() => setAdding(true)}>
           New customer
@@ -80,7 +80,7 @@ function UserTable({ users, isFiltered, onChanged }: TableProps) {
   const remove = async ({ id, name }: User): Promise<void> => {
     try {
       await withKey(() => connection.delete(`api/v1/users/${id}`));
-      showToast(`${name} is deleted`);
+      showToast(`${name} was deleted`);
     } catch (error) {
       showToast((error as Error).message, "bad");
     }
@@ -88,9 +88,7 @@ function UserTable({ users, isFiltered, onChanged }: TableProps) {
   };
   if (users.length === 0) {
     return (
-      <Empty>
-        {isFiltered ? "No customer matches." : "There are no customers yet. Add the first one, who can then order."}
-      </Empty>
+      <Empty>{isFiltered ? "No customer matches." : "There are no customers yet. Add one to start ordering."}</Empty>
     );
   }
   const columns: readonly Column<User>[] = [
@@ -140,7 +138,7 @@ function UserTable({ users, isFiltered, onChanged }: TableProps) {
           onConfirm={() => void remove(deleting)}
           onClose={() => setDeleting(undefined)}
         >
-          <p>Orders and invoices stay. The address {deleting.email} stays taken, too.</p>
+          <p>Their orders and invoices are kept. The address {deleting.email} can't be reused.</p>
         </Confirm>
       )}
     </>

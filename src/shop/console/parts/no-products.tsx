@@ -23,7 +23,7 @@ export function NoProducts({ onAdded }: { readonly onAdded: () => void }) {
   };
   return (
     <div class="card">
-      <Empty>Stock is empty. Put a first product into it, or look around with some samples.</Empty>
+      <Empty>There are no products yet. Create one, or add some samples.</Empty>
       <button type="button" onClick={() => void add()}>
         Add samples
       </button>

@@ -34,15 +34,15 @@ export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
     const known = isNew ? {} : { product_id: product.product_id, version: product.version };
     const list = { products: [{ ...body, ...known }], update: !isNew };
     const { data } = await connection.put<One<readonly [Saved]>>("api/v1/products", list);
-    const [{ result, message = "there is such a product already" }] = data;
+    const [{ result, message = "a product with this id already exists" }] = data;
     if ((isNew && result === "kept") || result === "refused") throw new Error(message);
-    showToast(isNew ? `${fields["name"]} is in stock` : `${fields["name"]} is changed`);
+    showToast(isNew ? `${fields["name"]} is in stock` : `${fields["name"]} was updated`);
     onSaved();
   };
   return (
     <FormDialog
       title={isNew ? "New product" : `Change ${product.name}`}
-      action={isNew ? "Put it into stock" : "Save"}
+      action={isNew ? "Add product" : "Save"}
       save={save}
       onClose={onClose}
     >

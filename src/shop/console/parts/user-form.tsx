@@ -23,9 +23,9 @@ export function UserForm({ user, onClose, onSaved }: UserFormProps) {
         ? await connection.post<One<User>>("api/v1/users", { body: { email, name, age: Number(age) } })
         : await connection.put<One<User>>(
             `api/v1/users/${user.id}`,
-            changesOf(user, { name, age: Number(age), active: state === "active" }),
+            changedFields(user, { name, age: Number(age), active: state === "active" }),
           );
-    showToast(user === undefined ? `${data.name} is here` : `${data.name} is changed`);
+    showToast(user === undefined ? `${data.name} was added` : `${data.name} was updated`);
     onSaved(data);
   };
   const title = user === undefined ? "New customer" : `Change ${user.name}`;
@@ -52,6 +52,6 @@ export function UserForm({ user, onClose, onSaved }: UserFormProps) {
 }
 
 /** Returns only the edited fields, so that concurrent changes to others are kept. */
-function changesOf(user: User, given: Readonly<Record<string, unknown>>): object {
+function changedFields(user: User, given: Readonly<Record<string, unknown>>): object {
   return Object.fromEntries(Object.entries(given).filter(([field, value]) => user[field as keyof User] !== value));
 }

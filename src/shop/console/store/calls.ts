@@ -16,7 +16,7 @@ export interface ProductList {
   readonly pagination: { readonly offset: number; readonly limit: number; readonly total_count: number };
 }
 
-export interface Standing {
+export interface SyncStatus {
   readonly storeId: string;
   readonly lastSyncSuccess: boolean;
   readonly ageSeconds: number;
@@ -33,7 +33,7 @@ export interface SaleResponse {
 
 const TIMEOUT_MS = 10_000;
 
-/** The store asks for a key. */
+/** The store requires an API key. */
 export class KeyNeeded extends Error {}
 
 export class StoreCalls {
@@ -53,7 +53,7 @@ export class StoreCalls {
     return this.#call(`inventory?offset=${offset}&limit=${limit}`);
   }
 
-  standing(): Promise<Standing> {
+  syncStatus(): Promise<SyncStatus> {
     return this.#call("sync/status");
   }
 
@@ -66,17 +66,17 @@ export class StoreCalls {
     return this.#call("inventory/updates", sale);
   }
 
-  /** Returns the body of a response, also of a refused sale. @throws KeyNeeded, or Error if there is no response */
-  async #call<Answer>(path: string, body?: object): Promise<Answer> {
+  /** Returns the body of a response, even for a rejected sale. @throws KeyNeeded, or Error if there is no response */
+  async #call<Result>(path: string, body?: object): Promise<Result> {
     const method = body === undefined ? "GET" : "POST";
     const request = { method, body, headers: { "x-api-key": this.#key }, timeoutMs: TIMEOUT_MS };
     try {
-      return (await sendJson(new URL(path, this.#base), { ...request, fetch: pageFetch(undefined) })).body as Answer;
+      return (await sendJson(new URL(path, this.#base), { ...request, fetch: pageFetch(undefined) })).body as Result;
     } catch (error) {
       if (!(error instanceof RestError)) throw error;
-      if (error.status === 401) throw new KeyNeeded("This store asks for another key.");
+      if (error.status === 401) throw new KeyNeeded("This store requires a different API key.");
       if (body === undefined || error.body === undefined) throw error;
-      return error.body as Answer;
+      return error.body as Result;
     }
   }
 }

@@ -5,8 +5,8 @@ import {
   type Product,
   type ProductList,
   type SaleResponse,
-  type Standing,
   type StoreCalls,
+  type SyncStatus,
 } from "./calls.js";
 
 const EVERY_MS = 1000;
@@ -25,13 +25,13 @@ const money = new Intl.NumberFormat(undefined, { minimumFractionDigits: 2, maxim
 /** Polls the store. The last data stays on screen while there is no response. */
 function useLive(calls: StoreCalls, offset: number) {
   const [list, setList] = useState<ProductList>();
-  const [standing, setStanding] = useState<Standing>();
+  const [syncStatus, setSyncStatus] = useState<SyncStatus>();
   const [error, setError] = useState<Error>();
   const read = useCallback(async () => {
     try {
-      const [products, now] = await Promise.all([calls.products(offset, PAGE), calls.standing()]);
+      const [products, now] = await Promise.all([calls.products(offset, PAGE), calls.syncStatus()]);
       setList(products);
-      setStanding(now);
+      setSyncStatus(now);
       setError(undefined);
     } catch (failure) {
       setError(failure as Error);
@@ -50,13 +50,13 @@ function useLive(calls: StoreCalls, offset: number) {
       window.clearTimeout(timer);
     };
   }, [read]);
-  return { list, standing, error, read };
+  return { list, syncStatus, error, read };
 }
 
 export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
   const [offset, setOffset] = useState(0);
   const [cart, setCart] = useState<Cart>(new Map());
-  const { list, standing, error, read } = useLive(calls, offset);
+  const { list, syncStatus, error, read } = useLive(calls, offset);
   const put = useCallback((line: Line) => {
     setCart((lines) => new Map(lines).set(line.product.productId, line));
   }, []);
@@ -81,12 +81,12 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
   return (
     <>
       <header>
-        <h1>Store {standing?.storeId}</h1>
-        <StandingLine standing={standing} />
+        <h1>Store {syncStatus?.storeId}</h1>
+        <SyncStatusLine syncStatus={syncStatus} />
       </header>
       <main>
         <section aria-label="Products">
-          {error !== undefined && <Trouble error={error} onKey={(key) => calls.setKey(key)} />}
+          {error !== undefined && <ErrorNotice error={error} onKey={(key) => calls.setKey(key)} />}
           <Products list={list} onAdd={add} onPage={setOffset} />
         </section>
         <CartBox cart={cart} onChange={put} onEmpty={() => setCart(new Map())} onBuy={checkOut} />
@@ -95,21 +95,20 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
   );
 }
 
-function StandingLine({ standing }: { readonly standing: Standing | undefined }) {
-  if (standing === undefined) return null;
-  const { lastSyncSuccess, ageSeconds, unsettledSales } = standing;
-  const unsettled = unsettledSales === 0 ? "" : ` ${unsettledSales} sales wait to be settled.`;
-  if (lastSyncSuccess) return <p class="standing">In touch with the centre.{unsettled}</p>;
+function SyncStatusLine({ syncStatus }: { readonly syncStatus: SyncStatus | undefined }) {
+  if (syncStatus === undefined) return null;
+  const { lastSyncSuccess, ageSeconds, unsettledSales } = syncStatus;
+  const unsettled = unsettledSales === 0 ? "" : ` ${unsettledSales} sales are waiting to sync.`;
+  if (lastSyncSuccess) return <p class="standing">Connected to central stock.{unsettled}</p>;
   return (
     <p class="standing cut-off" role="status">
-      Cut off from the centre for {ageSeconds} s: this store sells what was set aside for it.{unsettled}
+      Offline for {ageSeconds} s: this store can only sell its own allotment.{unsettled}
     </p>
   );
 }
 
-function Trouble({ error, onKey }: { readonly error: Error; readonly onKey: (key: string) => void }) {
-  if (!(error instanceof KeyNeeded))
-    return <p class="trouble">The store does not answer. This page tries again by itself.</p>;
+function ErrorNotice({ error, onKey }: { readonly error: Error; readonly onKey: (key: string) => void }) {
+  if (!(error instanceof KeyNeeded)) return <p class="trouble">Can't reach the store. Retrying …</p>;
   return (
     <label class="trouble">
       {error.message}{" "}
@@ -201,7 +200,7 @@ function CartBox({
   return (
     <section aria-label="Cart" class="cart">
       <h2>Cart</h2>
-      {lines.length === 0 && <p>Nothing in it yet.</p>}
+      {lines.length === 0 && <p>The cart is empty.</p>}
       <ul>
         {lines.map(({ product, quantity, purchase }) => (
           <li key={product.productId}>
@@ -260,11 +259,11 @@ async function buy(
 ): Promise<void> {
   let sale = { productId, delta: -quantity, version, idempotencyKey: randomHex(16) };
   for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
-    const answer = await calls.sell(sale).catch((error: unknown): SaleResponse => {
+    const response = await calls.sell(sale).catch((error: unknown): SaleResponse => {
       if (error instanceof KeyNeeded) throw error;
       return { errorType: "timeout" };
     });
-    const { applied, newQuantity = 0, newVersion, errorType, errorMessage } = answer;
+    const { applied, newQuantity = 0, newVersion, errorType, errorMessage } = response;
     if (applied === true)
       return report({
         state: "bought",
@@ -274,9 +273,9 @@ async function buy(
       report({ state: "under way", text: `Another buyer was faster: ${newQuantity} left. Trying again (${attempt}).` });
       sale = { ...sale, version: newVersion, idempotencyKey: randomHex(16) };
     } else if (errorType === "timeout" || errorType === "internal_error" || errorType === undefined) {
-      report({ state: "under way", text: `No answer yet. Asking again (${attempt}).` });
+      report({ state: "under way", text: `No response yet. Trying again (${attempt}).` });
     } else return report({ state: "refused", text: errorMessage ?? errorType });
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS * attempt));
   }
-  report({ state: "refused", text: "It did not work out. Look at what is left, and try again." });
+  report({ state: "refused", text: "The purchase failed. Check the remaining stock and try again." });
 }
