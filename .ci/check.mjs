@@ -28,12 +28,12 @@ async function load(selected) {
 const help = `Usage: npm run check [-- CHECK...]      all checks, or those named
        npm run lint [-- --fix]         format and lint only; --fix repairs what is safe to repair
 
-Exits 1 if a check fails or looked at nothing.
+Exits with 1 if a check fails or finds nothing to check.
 
 Options:
   --fix    let lint rewrite files
-  --list   names only
-  --help   this text
+  --list   list the names of the checks
+  --help   show this help
 
 Checks:
 `;
@@ -48,8 +48,8 @@ function runOne(check, options) {
   const started = process.hrtime.bigint();
   const spent = () => `${(Number(process.hrtime.bigint() - started) / 1e9).toFixed(1)} s`;
   try {
-    const looked = check.run(options);
-    process.stdout.write(`ok      ${check.name.padEnd(14)} ${spent().padStart(7)}  ${looked}\n`);
+    const summary = check.run(options);
+    process.stdout.write(`ok      ${check.name.padEnd(14)} ${spent().padStart(7)}  ${summary}\n`);
     return true;
   } catch (error) {
     process.stdout.write(`not ok  ${check.name.padEnd(14)} ${spent().padStart(7)}\n`);
@@ -68,7 +68,7 @@ async function main() {
   if (values.list) return void process.stdout.write(`${names.join("\n")}\n`);
   const unknown = positionals.filter((name) => !names.includes(name));
   if (unknown.length > 0)
-    throw new CheckFailure(`no such check: ${unknown.join(", ")}; there are ${names.join(", ")}.`);
+    throw new CheckFailure(`unknown check: ${unknown.join(", ")}; available checks: ${names.join(", ")}.`);
   const checks = await load(positionals.length > 0 ? positionals : names);
   const outcomes = checks.map((check) => runOne(check, { fix: values.fix === true }));
   if (!outcomes.every(Boolean)) process.exitCode = 1;

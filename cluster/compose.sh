@@ -1,5 +1,5 @@
 #!/bin/sh
-# The tasks that take Compose more than one command: docs/operations/containers.md#compose
+# Tasks that need more than one Compose command: docs/operations/containers.md#compose
 set -eu
 
 usage() {
@@ -9,11 +9,11 @@ Usage: cluster/compose.sh COMMAND
   upgrade                                build the image, then restart the nodes that changed, one at a time
   restore [SOURCE] --safety-distance N   replace the cluster with a backup; asks first, unless you add --yes
   restore [SOURCE] --dry-run             only verify and describe the backup
-                                         SOURCE: a file on this machine or in the backups' volume, /archive, or s3://...
-                                         Default: the archive, or without one the newest file in that volume
+                                         SOURCE: a file on this machine or in the backup volume, /archive, or s3://...
+                                         Default: the archive if there is one, otherwise the newest file in that volume
                                          Other options, such as --until and --keep-keys, go to `folio restore`
   certs [HOSTS]                          create or renew certificates in ./certs
-                                         HOSTS: more names that clients use, comma-separated
+                                         HOSTS: extra host names that clients use, comma-separated
 
 Compose's own variables apply, such as COMPOSE_ENV_FILES and COMPOSE_PROJECT_NAME.
 END
@@ -89,7 +89,7 @@ default_source() {
     [ -n "$archive" ] && [ -n "$(ls "$archive")" ] || exec echo /backups
     cluster=$(folio restore /backups --dry-run -o json 2>/dev/null | grep -oE "[0-9a-f]{32}" | head -n 1)
     [ ! -d "$archive/$cluster" ] || exec echo "$archive"
-    echo "The archive belongs to another cluster than the backups. To restore the archive instead, name $archive." >&2
+    echo "The archive and the backups are from different clusters. To restore the archive instead, pass $archive." >&2
     echo /backups' </dev/null
 }
 

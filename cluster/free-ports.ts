@@ -27,7 +27,7 @@ export async function freePorts(nodes: number, host: string): Promise<(id: numbe
 
 async function freePort(host: string): Promise<number> {
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
-    while (next >= end) await takeBlock(host);
+    while (next >= end) await claimBlock(host);
     const port = next++;
     if ((await whyPortIsTaken(port, host)) === undefined) return port;
   }
@@ -49,7 +49,7 @@ async function holdBlock(first: number, host: string): Promise<boolean> {
   return server !== undefined;
 }
 
-async function takeBlock(host: string): Promise<void> {
+async function claimBlock(host: string): Promise<void> {
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     const first = lowest + blockSize * randomInt(Math.floor((highest + 1 - lowest) / blockSize));
     if (!(await holdBlock(first, host))) continue;

@@ -1,6 +1,6 @@
-# Sequences that a new cluster begins with: `npm start`, `folio cluster` and docker compose take them from here.
-# For your own, copy this file and name it in SEQUENCES_FILE; `folio apply FILE` brings a running cluster in line.
-# Settings are called as in docs/numbering.md. Put texts in quotes: { } % : and # mean something in YAML.
+# The initial sequences of a new cluster, used by `npm start`, `folio cluster` and docker compose.
+# To define your own, copy this file and point SEQUENCES_FILE at it. `folio apply FILE` updates a running cluster.
+# docs/numbering.md describes the settings. Quote text values, because { } % : and # are special in YAML.
 sequences:
   SG:
     format_template: "%s%06d"

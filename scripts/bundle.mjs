@@ -1,37 +1,37 @@
 #!/usr/bin/env node
-// Makes `folio` of the sources and the libraries that they use: a few files instead of 1600. Most of the time that a
-// new node took to start went into finding, reading and linking those; and who installs Folio does not install them. Tests
-// bundle earlier versions by the same way: bundle.mjs [ENTRY FOLDER], both from the checkout's root on.
+// Bundles `folio` and its libraries into a few files instead of 1600. Finding and loading those files was most of a node's
+// startup time, and users don't have to install them. Tests bundle earlier versions the same way:
+// bundle.mjs [ENTRY FOLDER], with both paths relative to the repository root.
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { build } from "esbuild";
-import { licencesOf } from "./licences.mjs";
+import { collectLicences } from "./licences.mjs";
 import { root } from "./paths.mjs";
 
 /**
- * Compiled for each platform: they stay where npm has put them, and are dependencies of the package. The second is the first
- * one's own, by which earlier versions named it.
+ * Native modules, which stay in node_modules as dependencies of the package. `level` depends on `classic-level`, which
+ * earlier versions imported directly.
  */
 const external = ["level", "classic-level", "@node-rs/crc32"];
-/** Of earlier versions, and not installed any more: their nodes, which the tests run, do not load them. */
-const gone = ["read-excel-file"];
+/** Dependencies of earlier versions that are no longer installed. The old nodes that tests run never load them. */
+const removedDependencies = ["read-excel-file"];
 
-/** What libraries look for beside their code, from their own folder on. Every library that names its folder stands here. */
-const filesOfLibraries = {
+/** Files that libraries load relative to their own folder. Every library that uses __dirname must be listed here. */
+const libraryFiles = {
   "@fastify/swagger": ["package.json"],
   "@fastify/swagger-ui": ["static"],
   "@grpc/grpc-js": ["proto"],
   "@grpc/reflection": ["build/proto"],
   "grpc-health-check": ["proto"],
-  // Named in comments only.
+  // These only mention __dirname in comments.
   "@colors/colors": [],
   commander: [],
-  // Workers that write logs: Folio's writes its own.
+  // These only use it for logging workers, which Folio doesn't start.
   pino: [],
   "thread-stream": [],
 };
 
-/** CommonJS libraries ask for parts of Node by `require`, which modules do not have. Some libraries import `createRequire` themselves. */
+/** CommonJS libraries load Node's built-ins with `require`, which ES modules don't have. Some libraries import `createRequire` themselves. */
 const banner = `import { createRequire as requireFor } from "node:module";
 import { join as joinPath } from "node:path";
 import { fileURLToPath as pathOfUrl } from "node:url";
@@ -39,7 +39,7 @@ const require = requireFor(import.meta.url);
 const folderIn = (library, folder) => joinPath(pathOfUrl(new URL("libraries", import.meta.url)), library, folder);`;
 
 const [entry, folder = "dist/bin/folio"] = process.argv.slice(2);
-/** The command, and the thread of a node that runs in somebody's program. Earlier versions have the command only. */
+/** The command line, and the thread of an embedded node. Earlier versions only have the command line. */
 const entryPoints =
   entry === undefined
     ? { main: "src/cli/main.ts", "node-thread": "src/node/embedded/node-thread.ts" }
@@ -48,15 +48,15 @@ const outdir = join(root, folder);
 
 /** Lets libraries find their files beside the bundle. */
 const folders = {
-  name: "folders of libraries",
+  name: "library folders",
   setup({ onLoad }) {
     onLoad({ filter: /[\\/]node_modules[\\/].*\.js$/ }, ({ path }) => {
       const source = readFileSync(path, "utf8");
       if (!source.includes("__dirname")) return undefined;
       const [home, library] = /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path.replaceAll("\\", "/"));
-      const files = filesOfLibraries[library];
+      const files = libraryFiles[library];
       if (files === undefined) {
-        return { errors: [{ text: `${library} looks for files of its own: name them in scripts/bundle.mjs` }] };
+        return { errors: [{ text: `${library} uses __dirname: list the files that it needs in scripts/bundle.mjs` }] };
       }
       for (const file of files) cpSync(join(home, file), join(outdir, "libraries", library, file), { recursive: true });
       const inside = relative(home, dirname(path)).replaceAll("\\", "/");
@@ -66,13 +66,13 @@ const folders = {
   },
 };
 
-// Names of parts change with their content: the old ones would stay.
+// Chunk names contain a content hash, so stale chunks would pile up.
 rmSync(outdir, { recursive: true, force: true });
 const { metafile } = await build({
   entryPoints: Object.fromEntries(Object.entries(entryPoints).map(([name, path]) => [name, join(root, path)])),
   absWorkingDir: root,
   outdir,
-  external: [...external, ...(entry === undefined ? [] : gone)],
+  external: [...external, ...(entry === undefined ? [] : removedDependencies)],
   plugins: [folders],
   banner: { js: banner },
   bundle: true,
@@ -80,10 +80,10 @@ const { metafile } = await build({
   platform: "node",
   format: "esm",
   target: "node20",
-  // Only what has the same name as another part is renamed, by a digit at its end. To keep that name, too, each closure would define
-  // it anew whenever it is made, a tenth of what a draw over REST costs. Folio's errors state their names.
+  // Only clashing names are changed, by appending a digit. Keeping those too would redefine `name` on every closure that is
+  // created, which adds a tenth to the cost of a REST draw. Folio's errors set their names explicitly.
   keepNames: false,
   logLevel: "warning",
   metafile: true,
 });
-writeFileSync(join(outdir, "LICENSES.txt"), licencesOf(Object.keys(metafile.inputs)));
+writeFileSync(join(outdir, "LICENSES.txt"), collectLicences(Object.keys(metafile.inputs)));

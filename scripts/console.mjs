@@ -3,7 +3,7 @@
 import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
-import { licencesOf } from "./licences.mjs";
+import { collectLicences } from "./licences.mjs";
 import { root } from "./paths.mjs";
 
 const outdir = join(root, "dist/bin/console");
@@ -40,4 +40,4 @@ const { metafile } = await build({
 });
 cpSync(join(root, "src/console/index.html"), join(outdir, "index.html"));
 cpSync(join(root, "src/shop/console/store/store.html"), join(outdir, "store.html"));
-writeFileSync(join(outdir, "LICENSES.txt"), licencesOf(Object.keys(metafile.inputs)));
+writeFileSync(join(outdir, "LICENSES.txt"), collectLicences(Object.keys(metafile.inputs)));

@@ -4,7 +4,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { root } from "./paths.mjs";
 
-const run = (script, ...parameters) => [process.execPath, [join(root, script), ...parameters], { stdio: "inherit" }];
+const run = (script, ...args) => [process.execPath, [join(root, script), ...args], { stdio: "inherit" }];
 
 // After a compile error, wait for the next change.
 if (spawnSync(...run("scripts/prepare.mjs", "--folio")).status === 0) {

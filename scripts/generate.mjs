@@ -40,8 +40,8 @@ function generatedPaths() {
   return [...generatedFolders.flatMap((folder) => filesUnder(join(root, folder))), ...marked];
 }
 
-function buf(...parameters) {
-  execFileSync(process.execPath, [generator, ...parameters], {
+function buf(...args) {
+  execFileSync(process.execPath, [generator, ...args], {
     cwd: root,
     stdio: ["ignore", "inherit", "inherit"],
   });

@@ -27,7 +27,7 @@ function isUpToDate(projects, locked, installed) {
 /** Installs Folio's own libraries and those of these workspaces. Not with `npm ci`: a cluster may be running on node_modules. */
 export async function install(wanted) {
   const locked = readPackages("package-lock.json");
-  if (locked === undefined) throw new PrepareError("package-lock.json is missing or damaged.");
+  if (locked === undefined) throw new PrepareError("package-lock.json is missing or corrupt.");
   const installed = readPackages("node_modules/.package-lock.json") ?? {};
   const isInstalled = (folder) => `node_modules/${locked[folder].name}` in installed;
   const workspaces = locked[""].workspaces.filter((folder) => wanted.includes(folder) || isInstalled(folder));
@@ -48,7 +48,7 @@ export async function install(wanted) {
   const outcome = await npmInstall("--loglevel=error");
   if (outcome === 0) return;
   throw new PrepareError(
-    `npm could not install them (${outcome}); its message is above. ` +
-      "A first start needs the network, or a registry mirror that npm is configured for.",
+    `npm could not install the packages (${outcome}); its message is above. ` +
+      "The first run needs network access, or a registry mirror configured in npm.",
   );
 }

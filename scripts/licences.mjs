@@ -19,26 +19,26 @@ function swaggerUiLicence(version) {
   return [`swagger-ui-dist ${version} (Apache-2.0)`, ...suppliedTexts("swagger-ui-dist", "Apache-2.0")].join("\n\n");
 }
 
-function licencesIn(home) {
+function licencesIn(folder) {
   const { name, version, license, devDependencies } = JSON.parse(
-    readFileSync(join(root, home, "package.json"), "utf8"),
+    readFileSync(join(root, folder, "package.json"), "utf8"),
   );
-  const files = readdirSync(join(root, home)).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
-  const texts = files.sort().map((file) => readFileSync(join(root, home, file), "utf8").trim());
+  const files = readdirSync(join(root, folder)).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
+  const texts = files.sort().map((file) => readFileSync(join(root, folder, file), "utf8").trim());
   const own = [`${name} ${version} (${license})`, ...(texts.length > 0 ? texts : suppliedTexts(name, license))].join(
     "\n\n",
   );
   return name === "@fastify/swagger-ui" ? [own, swaggerUiLicence(devDependencies["swagger-ui-dist"])] : [own];
 }
 
-/** @returns the licences of the libraries that these files, named from the checkout's root on, belong to: they ask to go with copies */
-export function licencesOf(paths) {
-  const homes = paths.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []);
-  const texts = new Set([...new Set(homes)].sort().flatMap(licencesIn));
+/** Collects the licences that must ship with a bundle. @param paths the bundled files, relative to the repository root */
+export function collectLicences(paths) {
+  const packageFolders = paths.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []);
+  const texts = new Set([...new Set(packageFolders)].sort().flatMap(licencesIn));
   return `${title}\n\n${[...texts].join(`\n\n${line}\n\n`)}\n`;
 }
 
-/** @returns name@version of every library in such a text */
+/** @returns name@version of every library in the output of collectLicences() */
 export function librariesNamedIn(text) {
   const parts = text.replace(`${title}\n\n`, "").split(`\n\n${line}\n\n`);
   return parts.flatMap((part) => {

@@ -25,20 +25,20 @@ const targets = {
   "--all": { workspaces: ["test", "bench", ".ci"], parts: Object.keys(parts), generates: true },
 };
 
-const leastNode = [20, 19];
+const minNodeVersion = [20, 19];
 const stamps = join(root, "dist/.built");
 
 function checkNode() {
   const [major, minor] = process.versions.node.split(".").map(Number);
-  if (major > leastNode[0] || (major === leastNode[0] && minor >= leastNode[1])) return;
-  throw new PrepareError(`Folio needs Node ${leastNode.join(".")} or later; this is ${process.version}.`);
+  if (major > minNodeVersion[0] || (major === minNodeVersion[0] && minor >= minNodeVersion[1])) return;
+  throw new PrepareError(`Folio needs Node ${minNodeVersion.join(".")} or later; this is ${process.version}.`);
 }
 
 /** Whether npm called this after an install that this script started, or one without the build tools. */
-function isNeedless() {
-  const { npm_lifecycle_event: script, npm_command: command, FOLIO_PREPARING: underWay } = process.env;
+function shouldSkip() {
+  const { npm_lifecycle_event: script, npm_command: command, FOLIO_PREPARING: isPreparing } = process.env;
   if (script !== "prepare") return false;
-  return underWay === "1" || (["ci", "install"].includes(command) && !existsSync(compiler));
+  return isPreparing === "1" || (["ci", "install"].includes(command) && !existsSync(compiler));
 }
 
 async function build(name) {
@@ -63,7 +63,7 @@ async function prepare(option = "--all") {
     throw new PrepareError(`unknown option ${option}; expected one of ${Object.keys(targets).join(", ")}.`);
   }
   checkNode();
-  if (isNeedless()) return;
+  if (shouldSkip()) return;
   const target = targets[option];
   await install(target.workspaces);
   const changed = target.generates ? generate() : [];

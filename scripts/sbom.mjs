@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Writes to stdout which libraries come with Folio, as CycloneDX: npm's own list of all that is locked, without what only
-// builds and tests, and without binaries for other platforms. Run it after scripts/prepare.mjs.
+// Prints a CycloneDX bill of materials: npm's list of locked packages, without build and test tools or binaries
+// for other platforms. Run it after scripts/prepare.mjs.
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { librariesNamedIn } from "./licences.mjs";
 import { root } from "./paths.mjs";
 
-/** Libraries that stand inside these bundles are of no use to others, so npm counts them as such of development. */
+/** Bundled libraries are development dependencies to npm, but they ship with Folio. */
 const bundles = ["dist/bin/folio/LICENSES.txt", "dist/bin/console/LICENSES.txt"];
 
 export function billOfMaterials() {
@@ -23,7 +23,9 @@ export function billOfMaterials() {
   const isInstalled = ({ name, properties = [] }) =>
     !properties.some((property) => property.name === "cdx:npm:package:development") &&
     existsSync(join(root, "node_modules", name));
-  const shipped = components.filter((one) => isInstalled(one) || bundled.has(`${one.name}@${one.version}`));
+  const shipped = components.filter(
+    (component) => isInstalled(component) || bundled.has(`${component.name}@${component.version}`),
+  );
   // Swagger UI is a copy inside another package, so npm doesn't list it.
   for (const ref of [...bundled].filter((one) => one.startsWith("swagger-ui-dist@"))) {
     const [name, version] = ref.split("@");

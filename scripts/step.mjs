@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { compiler, root } from "./paths.mjs";
 
-/** A failed preparation. The message is for people. */
+/** A failed install or build step, reported without a stack trace. */
 export class PrepareError extends Error {}
 
 export function say(text) {
@@ -12,8 +12,8 @@ export function say(text) {
  * Runs a program with its output on stderr, since stdout belongs to the user's command. @returns its exit code or
  * signal
  */
-export function run(program, parameters, options = {}) {
-  const child = spawn(program, parameters, { cwd: root, stdio: ["ignore", 2, 2], ...options });
+export function run(program, args, options = {}) {
+  const child = spawn(program, args, { cwd: root, stdio: ["ignore", 2, 2], ...options });
   return new Promise((resolve, reject) => {
     child.once("error", (error) => reject(new PrepareError(`${program} could not be run: ${error.message}`)));
     child.once("exit", (code, signal) => resolve(code ?? signal));
@@ -21,8 +21,8 @@ export function run(program, parameters, options = {}) {
 }
 
 /** Runs the compiler without checking types. @returns whether it succeeded */
-export async function emit(...parameters) {
+export async function emit(...args) {
   // Other parts are built at the same time. One thread and fewer garbage collections take a third of the CPU time.
   const env = { ...process.env, GOGC: "400" };
-  return (await run(process.execPath, [compiler, "--noCheck", "--singleThreaded", ...parameters], { env })) === 0;
+  return (await run(process.execPath, [compiler, "--noCheck", "--singleThreaded", ...args], { env })) === 0;
 }

@@ -6,7 +6,7 @@ import { atLeast, CheckFailure } from "./outcome.mjs";
 
 export const name = "clocks";
 export const about =
-  "the core, the host and apply know no clock, timer, randomness, locale or environment of the platform";
+  "the Raft core, the replica and the state machines use no platform clock, timer, randomness, locale or environment";
 
 const timers = ["setTimeout", "setInterval", "setImmediate", "performance"];
 const randomness = ["Math.random", "randomBytes", "randomInt", "randomUUID", "getRandomValues", "crypto.webcrypto"];
@@ -50,7 +50,7 @@ function uses(node) {
   return reached ? [] : [node.text];
 }
 
-/** Methods of our own ports may bear a timer's name: `this.#timers.setTimeout` is no platform timer. */
+/** Methods of our own ports may share a timer's name: `this.#timers.setTimeout` is not a platform timer. */
 function isBanned(use, node, banned) {
   if (!banned.includes(use)) return false;
   const throughOwnPort = ts.isPropertyAccessExpression(node) && timers.concat("Date", "process").includes(use);
@@ -72,7 +72,7 @@ function scan(path, text, banned) {
   return found;
 }
 
-/** Samples that prove the scan: each must be caught, or let through. */
+/** Seeded violations, and code that must pass. */
 const samples = [
   [0, "const now = Date.now();", true],
   [0, "const day = new Date(0);", true],
@@ -96,7 +96,7 @@ const samples = [
   [1, "const year = new Date(time).getUTCFullYear(); Date.UTC(2026, 0);", false],
 ];
 
-function proveScan() {
+function selfTest() {
   for (const [rule, text, caught] of samples) {
     if (scan("sample.ts", text, rules[rule].banned).length > 0 === caught) continue;
     throw new CheckFailure(`the scan ${caught ? "does not catch" : "wrongly catches"}: ${text}`);
@@ -104,7 +104,7 @@ function proveScan() {
 }
 
 export function run() {
-  proveScan();
+  selfTest();
   const found = [];
   let files = 0;
   for (const { folders, banned } of rules) {

@@ -4,15 +4,15 @@ import { typescriptSources } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, runTool, withSeededCopy } from "./outcome.mjs";
 
 export const name = "dead-code";
-export const about = "no file, export or dependency that nothing uses (knip.json), and a seeded dead file is found";
+export const about = "there are no unused files, exports or dependencies (knip.json)";
 
 function knip(folder) {
-  const parameters = ["--no-progress", "--reporter", "./.ci/checks/knip-counts.mjs"];
-  const { stdout, output } = runTool("knip/bin/knip.js", parameters, { cwd: folder });
+  const args = ["--no-progress", "--reporter", "./.ci/checks/knip-counts.mjs"];
+  const { stdout, output } = runTool("knip/bin/knip.js", args, { cwd: folder });
   try {
     return JSON.parse(stdout.trim().split("\n").at(-1));
   } catch (error) {
-    throw new CheckFailure(`knip did not answer: ${output.slice(0, 2000)}`, { cause: error });
+    throw new CheckFailure(`knip printed no valid JSON: ${output.slice(0, 2000)}`, { cause: error });
   }
 }
 

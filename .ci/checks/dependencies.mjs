@@ -4,9 +4,9 @@ import { root } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure } from "./outcome.mjs";
 
 export const name = "dependencies";
-export const about = "exact versions, a lockfile that agrees, no registry addresses in it";
+export const about = "versions are pinned, and the lockfile matches them and has no registry URLs";
 
-function faultsOfProject(folder, locked) {
+function checkProject(folder, locked) {
   const manifest = JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8"));
   const lines = [];
   for (const kind of ["dependencies", "devDependencies"]) {
@@ -19,11 +19,11 @@ function faultsOfProject(folder, locked) {
   return lines;
 }
 
-function faultsOfPackage([path, entry]) {
+function checkPackage([path, entry]) {
   // Skips this repository's own workspaces.
   if (!path.includes("node_modules/") || entry.link === true) return [];
   const lines = [];
-  if (entry.resolved !== undefined) lines.push(`package-lock.json carries an address: ${path} ${entry.resolved}`);
+  if (entry.resolved !== undefined) lines.push(`package-lock.json contains a registry URL: ${path} ${entry.resolved}`);
   // Optional binaries for other platforms have no checksum if the registry used for locking didn't carry them.
   if (entry.integrity === undefined && entry.optional !== true)
     lines.push(`package-lock.json has no checksum: ${path}`);
@@ -34,8 +34,8 @@ export function run() {
   const locked = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8"));
   const projects = ["", ...locked.packages[""].workspaces];
   const found = [
-    ...projects.flatMap((folder) => faultsOfProject(folder, locked)),
-    ...Object.entries(locked.packages).flatMap(faultsOfPackage),
+    ...projects.flatMap((folder) => checkProject(folder, locked)),
+    ...Object.entries(locked.packages).flatMap(checkPackage),
   ];
   if (found.length > 0) throw new CheckFailure(found.join("\n"));
   return atLeast(Object.keys(locked.packages).length - 1, 20, "locked packages");

@@ -4,7 +4,7 @@ import { atLeast, CheckFailure, runTests } from "./outcome.mjs";
 export const name = "deployment";
 export const about =
   "Dockerfile and docker-compose.yml agree with the configuration contract and the repository, and the image's bill of " +
-  "materials has what comes with it";
+  "materials lists the libraries that ship";
 
 export function run() {
   const tested = runTests("test/deploy/deployment.test.ts", 10);
@@ -14,6 +14,6 @@ export function run() {
   const needless = ["tap", "esbuild"].filter((library) => names.has(library));
   if (missing.length > 0) throw new CheckFailure(`the bill of materials lacks ${missing.join(", ")}`);
   if (needless.length > 0)
-    throw new CheckFailure(`the bill of materials has ${needless.join(", ")}, which stay behind`);
+    throw new CheckFailure(`the bill of materials lists development tools: ${needless.join(", ")}`);
   return `${tested}, ${atLeast(names.size, 100, "libraries")}`;
 }

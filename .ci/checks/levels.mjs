@@ -5,7 +5,7 @@ import { root, typescriptSources } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure } from "./outcome.mjs";
 
 export const name = "levels";
-export const about = "only the tables of levels know what came with which level";
+export const about = "only the level tables compare against specific feature levels";
 
 const tables = [
   "src/lib/levels.ts",
@@ -37,7 +37,7 @@ function isFixed(node) {
   return /^([A-Z_]+$|[A-Z_]+\.|levelFor\()/.test(text) && !["FIRST_LEVEL", "NEWEST_LEVEL"].includes(text);
 }
 
-function problemOf(node, path) {
+function findProblem(node, path) {
   if (ts.isVariableDeclaration(node) && /_LEVEL$/.test(node.name.getText())) {
     return node.initializer && ts.isNumericLiteral(node.initializer) ? "defines a level" : undefined;
   }
@@ -52,7 +52,7 @@ function scan(path, text) {
   const source = ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true);
   const found = [];
   const visit = (node) => {
-    const problem = problemOf(node, path);
+    const problem = findProblem(node, path);
     if (problem !== undefined) {
       const { line } = source.getLineAndCharacterOfPosition(node.getStart());
       found.push(`${path}:${line + 1} ${problem}: ${node.getText()}`);

@@ -4,14 +4,14 @@ import { root } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, projectFiles } from "./outcome.mjs";
 
 export const name = "links";
-export const about = "every relative link, anchor and file name in the Markdown files leads somewhere";
+export const about = "every relative link, anchor and file name in the Markdown files resolves";
 
 function withoutFences(text) {
   return text.replace(/^( *)(```+|~~~+)[^\n]*\n[\s\S]*?^\1\2 *$/gm, "");
 }
 
 /** The anchors that GitHub gives to headings: lower case, no punctuation, blanks as hyphens, repeated ones numbered. */
-function anchorsOf(text) {
+function findAnchors(text) {
   const seen = new Map();
   const anchors = new Set();
   for (const [, heading] of withoutFences(text).matchAll(/^#{1,6} +(.+?)(?: +#+)? *$/gm)) {
@@ -27,7 +27,7 @@ function anchorsOf(text) {
   return anchors;
 }
 
-function linksOf(text) {
+function findLinks(text) {
   const prose = withoutFences(text).replace(/`[^`\n]*`/g, "``");
   return [...prose.matchAll(/\]\(<?([^()\s>]+)>?(?: +"[^"]*")?\)/g), ...prose.matchAll(/^\[[^\]]+\]: +(\S+)/gm)].map(
     ([, target]) => target,
@@ -40,37 +40,37 @@ function namedFiles(text) {
   return [...spans].map(([, path]) => path);
 }
 
-function faultOfLink(target, page, files) {
+function checkLink(target, page, files) {
   if (/^[a-z][a-z+.-]*:/i.test(target)) return undefined;
   const [path, anchor] = target.split("#");
   const linked = path === "" ? page : join(dirname(page), decodeURIComponent(path)).replace(/\/$/, "");
   if (!files.has(linked) && ![...files.keys()].some((file) => file.startsWith(`${linked}/`))) {
-    return `links to ${target}: there is no ${linked}`;
+    return `links to ${target}: ${linked} does not exist`;
   }
-  if (anchor === undefined || !linked.endsWith(".md") || anchorsOf(files.get(linked)()).has(anchor)) return undefined;
+  if (anchor === undefined || !linked.endsWith(".md") || findAnchors(files.get(linked)()).has(anchor)) return undefined;
   return `links to ${target}: ${linked} has no such heading`;
 }
 
 /** Checks a file name. One that starts with a dot is relative to the page; any other must be the end of a path. */
-function faultOfName(path, page, files) {
+function checkFileName(path, page, files) {
   const exists = path.startsWith(".")
     ? files.has(join(dirname(page), path))
     : [...files.keys()].some((file) => `/${file}`.endsWith(`/${path}`));
-  return exists ? undefined : `names ${path}: there is no such file`;
+  return exists ? undefined : `mentions ${path}: the file does not exist`;
 }
 
 /** Lists a page's broken links. @param files all files by path, each with a function that reads it */
-function faultsOf(page, files) {
+function checkPage(page, files) {
   const text = files.get(page)();
   const faults = [
-    ...linksOf(text).map((target) => faultOfLink(target, page, files)),
-    ...namedFiles(text).map((path) => faultOfName(path, page, files)),
+    ...findLinks(text).map((target) => checkLink(target, page, files)),
+    ...namedFiles(text).map((path) => checkFileName(path, page, files)),
   ];
   return faults.filter((fault) => fault !== undefined).map((fault) => `${page} ${fault}`);
 }
 
-/** Proves the check on pages with known faults: it must find these, and no others. */
-function proveCheck() {
+/** Tests the check on pages with known broken links: it must find exactly those. */
+function selfTest() {
   const samples = new Map([
     [
       "docs/a.md",
@@ -83,19 +83,19 @@ function proveCheck() {
     ["src/one.ts", ""],
   ]);
   const files = new Map([...samples].map(([path, text]) => [path, () => text]));
-  const found = [...faultsOf("docs/a.md", files), ...faultsOf("docs/b.md", files)];
+  const found = [...checkPage("docs/a.md", files), ...checkPage("docs/b.md", files)];
   const expected = ["gone.md", "a.md#two", "#two", "gone.ts", "src/two/one.ts", "../one.ts"];
-  if (found.length === expected.length && expected.every((target, place) => found[place].includes(` ${target}: `)))
+  if (found.length === expected.length && expected.every((target, index) => found[index].includes(` ${target}: `)))
     return;
-  throw new CheckFailure(`the samples have ${expected.length} faults; it found:\n${found.join("\n")}`);
+  throw new CheckFailure(`expected ${expected.length} broken links in the samples, but found:\n${found.join("\n")}`);
 }
 
 export function run() {
-  proveCheck();
+  selfTest();
   const files = new Map(projectFiles().map((path) => [path, () => readFileSync(join(root, path), "utf8")]));
   const pages = [...files.keys()].filter((path) => path.endsWith(".md"));
-  const faults = pages.flatMap((page) => faultsOf(page, files));
+  const faults = pages.flatMap((page) => checkPage(page, files));
   if (faults.length > 0) throw new CheckFailure(faults.join("\n"));
-  const count = pages.flatMap((page) => linksOf(files.get(page)())).length;
+  const count = pages.flatMap((page) => findLinks(files.get(page)())).length;
   return `${atLeast(pages.length, 10, "pages")}, ${atLeast(count, 20, "links")}`;
 }

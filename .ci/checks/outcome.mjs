@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../../scripts/paths.mjs";
 
-/** A failed check. The message is for people. */
+/** A failed check, reported without a stack trace. */
 export class CheckFailure extends Error {}
 
 /** Runs a program of a dependency with this Node. @returns its exit status and everything it printed */
-export function runTool(script, parameters, options = {}) {
-  const outcome = spawnSync(process.execPath, [join(root, "node_modules", script), ...parameters], {
+export function runTool(script, args, options = {}) {
+  const outcome = spawnSync(process.execPath, [join(root, "node_modules", script), ...args], {
     cwd: root,
     encoding: "utf8",
     maxBuffer: 256 * 1024 * 1024,
@@ -21,15 +21,13 @@ export function runTool(script, parameters, options = {}) {
 }
 
 /** A check that looked at nothing has proved nothing. */
-export function atLeast(count, least, what) {
-  if (Number.isInteger(count) && count >= least) return `${count} ${what}`;
-  throw new CheckFailure(
-    `it looked at ${count} ${what} where at least ${least} were expected: the check is not working.`,
-  );
+export function atLeast(count, minimum, what) {
+  if (Number.isInteger(count) && count >= minimum) return `${count} ${what}`;
+  throw new CheckFailure(`checked ${count} ${what}, but expected at least ${minimum}: the check is not working.`);
 }
 
 /** Builds and runs one test file, for checks that need running code. @returns how many assertions passed */
-export function runTests(test, least) {
+export function runTests(test, minimum) {
   const { status, stdout, stderr } = spawnSync(`npm test --silent -- ${test}`, {
     cwd: root,
     encoding: "utf8",
@@ -37,7 +35,7 @@ export function runTests(test, least) {
   });
   const output = `${stderr}${stdout}`;
   if (status !== 0) throw new CheckFailure(output);
-  return atLeast(Number(/^# \{ total: \d+, pass: (\d+)/m.exec(output)?.[1]), least, "assertions");
+  return atLeast(Number(/^# \{ total: \d+, pass: (\d+)/m.exec(output)?.[1]), minimum, "assertions");
 }
 
 /** The tracked and unignored files, as paths from the root. */

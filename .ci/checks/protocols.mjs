@@ -3,7 +3,7 @@ import { filesUnder, root } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, runTool } from "./outcome.mjs";
 
 export const name = "protocols";
-export const about = "proto/ follows buf's standard rules, save where callers that exist decided otherwise";
+export const about = "proto/ follows buf's standard rules, except where existing clients depend on a deviation";
 
 export function run() {
   const { status, output } = runTool("@bufbuild/buf/bin/buf", ["lint"]);
@@ -11,6 +11,6 @@ export function run() {
   const listed = runTool("@bufbuild/buf/bin/buf", ["ls-files"])
     .stdout.split("\n")
     .filter((path) => path.endsWith(".proto"));
-  const least = filesUnder(join(root, "proto")).filter((path) => path.endsWith(".proto")).length;
-  return atLeast(listed.length, Math.max(1, least), "protocols");
+  const minimum = filesUnder(join(root, "proto")).filter((path) => path.endsWith(".proto")).length;
+  return atLeast(listed.length, Math.max(1, minimum), "protocols");
 }

@@ -2,7 +2,7 @@ import { staleStubs } from "../../clients/generate.mjs";
 import { CheckFailure } from "./outcome.mjs";
 
 export const name = "stubs";
-export const about = "the Python and the Go client know the protocol that proto/ has now";
+export const about = "the Python and Go stubs are up to date with proto/";
 
 export function run() {
   const fault = staleStubs();

@@ -7,8 +7,8 @@ export const about = "the whole tree compiles under the strict settings of tscon
 
 /** @returns how many of Folio's files the compiler checked */
 function check(project) {
-  const parameters = ["-p", project, "--noEmit", "--listFiles", "--singleThreaded"];
-  const { status, output } = runTool("@typescript/native/bin/tsc", parameters, {
+  const args = ["-p", project, "--noEmit", "--listFiles", "--singleThreaded"];
+  const { status, output } = runTool("@typescript/native/bin/tsc", args, {
     env: { ...process.env, GOGC: "400" },
   });
   const lines = output.split("\n");

@@ -7,24 +7,24 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: All draws fail
-          description: No node knows a leader that has a majority. Start the nodes that are down; see docs/troubleshooting.md.
+          summary: The cluster has no leader, so all draws fail
+          description: No node can reach a leader with a quorum. Start the nodes that are down; see docs/troubleshooting.md.
           runbook: docs/operations/alerts.md#folionoleader
 
       - alert: FolioStateDiverged
         expr: sum by (instance, what) (raft_state_divergence_total{job="folio"}) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has other data than the leader"
-          description: /ready shows which node is wrong. Stop it, keep its folder, and replace its data.
+          summary: "{{ $labels.instance }} has diverged from the leader"
+          description: /ready shows which node has diverged. Stop it, keep its data directory, and replace its data.
           runbook: docs/operations/alerts.md#foliostatediverged
 
       - alert: FolioCommandFailed
         expr: time() - max by (message_id, command) (command_failure_timestamp_seconds{job="folio"}) < 86400
         labels: { severity: warning }
         annotations:
-          summary: "Entry {{ $labels.message_id }} ({{ $labels.command }}) hit a bug in Folio"
-          description: The command changed nothing, and all other requests go on. Report the bug with a node's log line for this entry.
+          summary: "Entry {{ $labels.message_id }} ({{ $labels.command }}) triggered a bug in Folio"
+          description: The command had no effect, and other requests are unaffected. Report the bug with a node's log line for this entry.
           runbook: docs/operations/alerts.md#foliocommandfailed
 
       - alert: FolioNodeDown
@@ -32,8 +32,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not respond"
-          description: The other nodes keep serving as long as they are a majority.
+          summary: "{{ $labels.instance }} is down"
+          description: The other nodes keep serving as long as they form a majority.
           runbook: docs/operations/alerts.md#folionodedown
 
       - alert: FolioVoterMissing
@@ -44,7 +44,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Voters that Prometheus doesn't scrape: {{ $value }}"
-          description: They are gone without being removed, or they run without a scrape target.
+          description: They were shut down without being removed from the cluster, or they have no scrape target.
           runbook: docs/operations/alerts.md#foliovotermissing
 
       - alert: FolioNodeNotReady
@@ -53,7 +53,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is running but not ready"
-          description: GET /ready at this node says why.
+          description: GET /ready on this node gives the reason.
           runbook: docs/operations/alerts.md#folionodenotready
 
       - alert: FolioMemberBehind
@@ -62,7 +62,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.member }} is {{ $value }} entries behind the leader"
-          description: Its disk or its network is too slow for the load. Until it has caught up it cannot take over.
+          description: Its disk or its network is too slow for the load. It cannot become the leader until it has caught up.
           runbook: docs/operations/alerts.md#foliomemberbehind
 
       - alert: FolioLeaderChangesOften
@@ -70,7 +70,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} elections in 15 minutes"
-          description: Look for a disk that hangs, a machine without enough CPU, or a network that drops packets between the nodes.
+          description: Look for a stalled disk, CPU starvation, or packet loss between the nodes.
           runbook: docs/operations/alerts.md#folioleaderchangesoften
 
       - alert: FolioDrawsFail
@@ -80,8 +80,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the draws fail"
-          description: Invalid requests don't count. Look at the health of the nodes first.
+          summary: "{{ $value | humanizePercentage }} of draws are failing"
+          description: Invalid requests don't count. Check the health of the nodes first.
           runbook: docs/operations/alerts.md#foliodrawsfail
 
       - alert: FolioDrawsSlow
@@ -90,16 +90,16 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "One draw in a hundred takes longer than {{ $value | humanizeDuration }}"
-          description: The performance dashboard tells disk, CPU and network apart.
+          summary: "p99 draw latency is {{ $value | humanizeDuration }}"
+          description: The performance dashboard shows whether the disk, CPU or network is the cause.
           runbook: docs/operations/alerts.md#foliodrawsslow
 
       - alert: FolioInternalErrors
         expr: sum by (instance) (increase(requests_refused_total{job="folio",reason="INTERNAL_ERROR"}[10m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} failed to answer a call"
-          description: Its log has the request's id and the error.
+          summary: "{{ $labels.instance }} is returning internal errors"
+          description: The node's log has the request id and the error.
           runbook: docs/operations/alerts.md#foliointernalerrors
 
       - alert: FolioNumbersRunOut
@@ -107,7 +107,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.prefix }} has used {{ $value | humanizePercentage }} of its numbers"
-          description: Raise its maximum, or have its next range ready. After the last number, draws are rejected.
+          description: Raise its maximum, or prepare the next range. Draws are rejected once the last number is used.
           runbook: docs/operations/alerts.md#folionumbersrunout
 
       - alert: FolioClockAhead
@@ -115,8 +115,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The cluster's time is {{ $value | humanizeDuration }} ahead of the clock of {{ $labels.instance }}"
-          description: Numbers get that date. docs/operations.md#recover-after-a-clock-ran-fast
+          summary: "Cluster time is {{ $value | humanizeDuration }} ahead of the clock of {{ $labels.instance }}"
+          description: New numbers are dated with the cluster's time. See docs/operations.md#recover-after-a-clock-ran-fast
           runbook: docs/operations/alerts.md#folioclockahead
 
       - alert: FolioFilesNotChecked
@@ -124,8 +124,8 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "The files of {{ $labels.instance }} were not checked for three days"
-          description: SCRUB_INTERVAL_HOURS says how often they should be; at 0 they are checked at each start only.
+          summary: "The files of {{ $labels.instance }} have not been scrubbed for three days"
+          description: SCRUB_INTERVAL_HOURS sets how often they are checked. With 0, they are only checked at startup.
           runbook: docs/operations/alerts.md#foliofilesnotchecked
 
       - alert: FolioKeysRunOut
@@ -142,7 +142,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The archive is {{ $value | humanizeDuration }} behind"
-          description: Draws continue, but losing every disk would lose the documents since then. folio doctor says why.
+          description: Draws continue, but anything not yet archived would be lost if every disk failed. Run folio doctor for the cause.
           runbook: docs/operations/alerts.md#folioarchivebehind
 
       - alert: FolioBackupOld
@@ -150,8 +150,8 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "The last good backup is {{ $value | humanizeDuration }} old"
-          description: The daily backup job has stopped or fails. Its own log says why.
+          summary: "The last successful backup is {{ $value | humanizeDuration }} old"
+          description: The daily backup job has stopped or is failing. Check its log.
           runbook: docs/operations/alerts.md#foliobackupold
 
       - alert: FolioNoBackup
@@ -159,8 +159,8 @@ groups:
         for: 26h
         labels: { severity: warning }
         annotations:
-          summary: The cluster has never had a backup
-          description: Set BACKUP_TO, or schedule folio backup. If it is scheduled, its own log says why it fails.
+          summary: The cluster has never been backed up
+          description: Set BACKUP_TO, or schedule folio backup. If it is already scheduled, check its log.
           runbook: docs/operations/alerts.md#folionobackup
 
       - alert: FolioCertificateEnds
@@ -168,8 +168,8 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "The certificate of {{ $labels.instance }} for {{ $labels.to }}, or its authority, expires in {{ $value | humanizeDuration }}"
-          description: Renew it; nodes read new files within a minute. docs/security.md#renew-certificates
+          summary: "The certificate of {{ $labels.instance }} for {{ $labels.to }}, or its CA, expires in {{ $value | humanizeDuration }}"
+          description: Renew it; nodes reload certificates within a minute. See docs/security.md#renew-certificates
           runbook: docs/operations/alerts.md#foliocertificateends
 
       - alert: FolioDiskFull
@@ -178,13 +178,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} is almost full"
-          description: A node that cannot write stops. Free space, or give it a larger disk.
+          description: The node stops if it cannot write. Free up space, or enlarge the disk.
           runbook: docs/operations/alerts.md#foliodiskfull
 
       - alert: FolioLogLinesDropped
         expr: increase(log_lines_dropped_total{job="folio"}[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Lines are missing in the log of {{ $labels.instance }}"
-          description: The log's reader is too slow, or its disk is full.
+          summary: "{{ $labels.instance }} is dropping log lines"
+          description: The log collector is too slow, or the log disk is full.
           runbook: docs/operations/alerts.md#foliologlinesdropped

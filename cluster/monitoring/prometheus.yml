@@ -1,4 +1,4 @@
-# What Prometheus reads, for the profile `monitoring` of docker-compose.yml. docs/monitoring.md
+# Prometheus configuration for the profile `monitoring` of docker-compose.yml. docs/monitoring.md
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

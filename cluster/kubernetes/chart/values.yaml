@@ -1,38 +1,38 @@
-# The image, as your machines pull it.
+# The container image.
 image: folio:local
 # How many nodes vote: 3 or 5 (1 and 7 work too). Unset: 3, or as many as the older value `voters` lists.
 replicas: null
-# For each node.
+# Disk size and memory limit of each node.
 storage: 10Gi
 memory: 2Gi
 # Variables of docs/configuration.md. Keys belong in the secret that has the release's name, which must have API_KEYS.
 # USERS_PORT, ORDERS_PORT, AUDIT_LOGS_PORT and INVENTORY_PORT also become ports of the service.
 settings:
   LOG_LEVEL: info
-  # Services route clients to a stopping pod for a moment longer.
+  # Services keep routing clients to a stopping pod for a few seconds.
   SHUTDOWN_DRAIN_MS: 5000
 # The sequences of a new cluster, as text: --set-file sequences=sequences.yaml
 sequences: ""
 # true: nodes use TLS with each other, with certificates in the secrets RELEASE-node-1, -2, ... and -auto.
 # With TLS_DIR: /tls in the settings, clients use TLS too.
 tls: false
-# The most learners that the autoscaler may start; 0: none.
+# The maximum number of learners that the autoscaler may start; 0: none.
 learners: 0
 backups:
   # The archive for continuous backup, as s3://bucket/path; "": none.
   to: ""
   # A secret with the archive's AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, outside AWS, AWS_ENDPOINT_URL.
   secret: ""
-  # Backup files, as in cron; "": none. Their volume, RELEASE-backups, survives upgrades and `helm uninstall`.
+  # The cron schedule for backup files; "": none. Their volume, RELEASE-backups, survives upgrades and `helm uninstall`.
   # They use the first of ADMIN_API_KEYS, or FOLIO_API_KEY in the secret RELEASE-backup.
   schedule: ""
   keep: 7
   storage: 20Gi
 # `helm install` restores if safetyDistance is set. These values apply once, and upgrades ignore them.
 restore:
-  # How many numbers each counter skips: more than any sequence has drawn since the backup. auto: what the archive proposes.
+  # How many numbers each counter skips: more than any sequence has drawn since the backup. auto: estimated from the archive.
   safetyDistance: null
-  # A file in the backups' volume; "": the archive, or without one the newest file.
+  # A file in the backups' volume; "": the archive if there is one, otherwise the newest file.
   file: ""
   # The time up to which the archive is replayed; "": its end.
   until: ""

@@ -79,7 +79,7 @@ async function measuredStock(t: Test): Promise<{ readonly target: string; use():
 }
 
 /**
- * The series that the "who uses it" panels add up. Callers choose most labels, so a series doesn't exist before its
+ * The series that the usage panels add up. Callers choose most labels, so a series doesn't exist before its
  * first call.
  */
 const FIRST_VALUES: readonly string[] = [
@@ -90,8 +90,8 @@ const FIRST_VALUES: readonly string[] = [
   'http_requests_total{job="folio",method="POST",status="200",route="/api/v1/reset"}',
 ];
 
-t.test('the "who uses it" dashboard shows events that happened only once', { skip: noPrometheus }, async (t) => {
-  const found = (await dashboards()).filter(({ title }) => title === "Folio: who uses it");
+t.test("the usage dashboard shows events that happened only once", { skip: noPrometheus }, async (t) => {
+  const found = (await dashboards()).filter(({ title }) => title === "Folio: usage");
   const panels = queriesOf(found);
   t.equal(panels.length, FIRST_VALUES.length);
   const folder = await temporaryFolder(t);

@@ -3,7 +3,7 @@
 {{- define "folio.replicas" }}
 {{- $voters := .Values.voters | default (list 1 2 3) }}
 {{- if ne (join "," $voters) (seq (len $voters) | replace " " ",") }}
-{{- fail (printf "voters is %v; expected the ids from 1 on without a gap. Use replicas=3 or replicas=5 instead" $voters) }}
+{{- fail (printf "voters is %v; expected consecutive ids starting at 1. Use replicas=3 or replicas=5 instead" $voters) }}
 {{- end }}
 {{- .Values.replicas | default (len $voters) | int }}
 {{- end }}
@@ -135,7 +135,7 @@ env:
   secret: { secretName: {{ .Release.Name }}-node-1, optional: true, items: [{ key: ca.crt, path: ca.crt }] }
 {{- end }}
 
-{{- /* The restore values in one spelling; {} if none is set. */}}
+{{- /* The restore values in canonical form; {} if none is set. */}}
 {{- define "folio.restore" }}
 {{- $restore := .Values.restore | default dict }}
 {{- $set := dict }}

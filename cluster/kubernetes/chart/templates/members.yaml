@@ -60,7 +60,7 @@ spec:
               if [ "$voters" -gt {{ $replicas }} ]; then exec folio members resize {{ $replicas }} --deadline 240000; fi
               {{- if eq $task "upgrade" }}
               # Kubernetes would replace healthy pods while another is down. An even count means that a voter is rejoining.
-              # Never fewer than there are pods, or this would remove the voters that join meanwhile.
+              # Never go below the number of pods, or this would remove the voters that join meanwhile.
               expected=$(((voters | 1) > {{ $running }} ? voters | 1 : {{ $running }}))
               exec folio members resize $((expected < {{ $replicas }} ? expected : {{ $replicas }})) --deadline 240000
               {{- end }}
