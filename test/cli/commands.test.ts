@@ -3,7 +3,7 @@ import type { MemberView } from "../../src/api/backend.js";
 import { definition, drawn, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
 import { folio, restNode } from "./harness/command-line.js";
 
-t.test("next draws a number and prints the server's answer", async (t) => {
+t.test("folio next draws a number and prints the server's response", async (t) => {
   const { backend, url } = await restNode(t);
   const { code, stdout, stderr } = await folio(
     `next SG --server ${url} --client-id erp --generated-by anna --correlation-id c-1 --site B1 --partition p ` +
@@ -24,7 +24,7 @@ t.test("next draws a number and prints the server's answer", async (t) => {
   ]);
 });
 
-t.test("next prints a table or the bare number where asked", async (t) => {
+t.test("folio next prints a table or just the number on request", async (t) => {
   const { url } = await restNode(t);
   const table = await folio("next SG -o table", { FOLIO_SERVER: url });
   t.match(table.stdout, /full_number +│ SG000001/);
@@ -49,7 +49,7 @@ t.test("batch draws many numbers", async (t) => {
   t.match(table.stdout, /SG000001 +│ SG000003 +│ 1 +│ 3/);
 });
 
-t.test("a batch too large to list is answered in ranges", async (t) => {
+t.test("a batch that is too large to list is returned as ranges", async (t) => {
   const { backend, url } = await restNode(t);
   backend.result = async () => ({ ...drawn, count: 20_000, ranges: [{ first: 1, last: 20_000 }] });
   const { code, stdout, stderr } = await folio("batch SG 20000", { FOLIO_SERVER: url });
@@ -60,7 +60,7 @@ t.test("a batch too large to list is answered in ranges", async (t) => {
   t.match(plain.stderr, /count must be an integer from 1 to 10000/);
 });
 
-t.test("status shows where a sequence stands", async (t) => {
+t.test("folio status shows a sequence's current state", async (t) => {
   const { backend, url } = await restNode(t);
   backend.answer = async () => statusAnswer;
   const parameters = ["status", "SG", "--consistency", "local", "--site", "B1"];
@@ -69,7 +69,7 @@ t.test("status shows where a sequence stands", async (t) => {
   t.match(backend.queries, [{ consistency: "local", query: { kind: "status", prefix: "SG", scope: { site: "B1" } } }]);
 });
 
-t.test("config get, set and list", async (t) => {
+t.test("folio config shows, changes and lists definitions", async (t) => {
   const { backend, url } = await restNode(t);
   backend.answer = async ({ kind }) =>
     kind === "definitions" ? { kind, definitions: [definition], next: undefined } : { kind: "definition", definition };
@@ -180,7 +180,7 @@ t.test("audit shows a page, its filters, and how to get the next page", async (t
   t.notMatch(all.stdout, /more:/);
 });
 
-t.test("a spreadsheet gets the whole trail in one table, unless a part was asked for", async (t) => {
+t.test("CSV output contains the whole audit trail unless a limit is given", async (t) => {
   const { backend, url } = await restNode(t);
   backend.answer = async (query) => {
     const isLast = query.kind === "audit" && query.after === "2-0";

@@ -62,7 +62,7 @@ zpty -d editor`;
   for (const [place, [typed, word]] of TYPED.entries()) t.match(lines[place], word, typed);
 });
 
-t.test("another shell is refused by name", async (t) => {
+t.test("completion rejects an unsupported shell", async (t) => {
   const { code, stderr } = await folio("completion csh");
   t.equal(code, 2);
   t.match(stderr, /Allowed choices are bash, zsh, fish/);

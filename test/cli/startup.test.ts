@@ -12,7 +12,7 @@ function loadedWith(file: URL, seen = new Map<string, string>()): ReadonlyMap<st
   return seen;
 }
 
-t.test("the command line starts without the server, the storage and gRPC", async (t) => {
+t.test("the CLI starts without loading the server, storage or gRPC modules", async (t) => {
   const loaded = loadedWith(new URL(import.meta.resolve("#folio")));
   t.ok(loaded.size > 3);
   for (const [file, source] of loaded) {

@@ -98,7 +98,7 @@ t.test("suggested commands are quoted for the platform's shell", async (t) => {
   t.equal(shellQuote('{"prefix":"INV"}', "linux"), `'{"prefix":"INV"}'`);
 });
 
-t.test("start.cmd does what npm start does, and says where Node is missing", async (t) => {
+t.test("start.cmd behaves like npm start, and reports a missing Node.js", async (t) => {
   const read = (name: string) => readFileSync(new URL(`../../../${name}`, import.meta.url), "utf8");
   const { scripts } = JSON.parse(read("package.json")) as { readonly scripts: { readonly start: string } };
   const script = read("start.cmd");

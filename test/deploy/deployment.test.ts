@@ -100,7 +100,7 @@ for (const { title, nodes, size } of clusters) {
   });
 }
 
-t.test("stores and their centre are published on the legacy ports, without clashing with nodes", (t) => {
+t.test("stores and central stock are published on the legacy ports without clashing with nodes", (t) => {
   const file = compose(parseEnv(read("cluster/stores.env")) as NodeJS.ProcessEnv);
   const all = startedBy(file, "stores");
   const stock = all.filter(([, { profiles }]) => profiles !== undefined);
@@ -174,7 +174,7 @@ t.test("one address routes to every possible node, but only while it is ready", 
 const learner = three.services["learner"];
 const container = () => ({ eth0: [{ address: "172.18.0.7", internal: false }] });
 
-t.test("--scale learner=N starts learners that ask any founder to let them in and leave when they are stopped", (t) => {
+t.test("--scale learner=N starts learners that join through any initial member and leave when stopped", (t) => {
   if (learner === undefined) throw new Error("there is a service of learners");
   t.equal(learner.deploy?.replicas, 0, "without --scale there is none");
   const config = loadConfig(environmentOf(learner), container);
@@ -224,7 +224,7 @@ t.test("docs/operations/containers.md walks through scaling with the ports and v
   t.end();
 });
 
-t.test("a copy of .env.example with all its settings suits every node", async (t) => {
+t.test("every node accepts a copy of .env.example with all its settings", async (t) => {
   const dotEnv = parseEnv(read(".env.example").replaceAll(/^#(?=[A-Z_]+=)/gm, "")) as NodeJS.ProcessEnv;
   const nodes = Object.entries(compose({}).services).filter(([, { environment }]) => environment?.["NODE_ID"]);
   t.equal(nodes.length, 11);
@@ -236,7 +236,7 @@ t.test("a copy of .env.example with all its settings suits every node", async (t
   }
 });
 
-t.test("Compose's own lines in .env change no node, so they restart none", async (t) => {
+t.test("Compose-only variables in .env don't change or restart any node", async (t) => {
   const dotEnv = Object.fromEntries(FOR_COMPOSE.map((name) => [name, "true"]));
   for (const [name, node] of Object.entries(compose(dotEnv).services)) {
     const before = three.services[name];
@@ -244,7 +244,7 @@ t.test("Compose's own lines in .env change no node, so they restart none", async
   }
 });
 
-t.test("every node and the restore use one archive, unless .env names another or none", async (t) => {
+t.test("all nodes and the restore service share one archive, unless .env overrides it", async (t) => {
   const targets = (dotEnv: NodeJS.ProcessEnv) =>
     Object.entries(compose(dotEnv).services)
       .filter(([name, { environment }]) => name === "restore" || environment?.["NODE_ID"])
@@ -257,7 +257,7 @@ t.test("every node and the restore use one archive, unless .env names another or
   t.match(instructions("RUN").join("\n"), /install -d -o node .* \/archive/, "the image's user may write there");
 });
 
-t.test("no key is built in, administrator calls need one, and nothing is open by default", (t) => {
+t.test("Compose has no built-in key, admin calls need one, and nothing is exposed by default", (t) => {
   const ports = Object.values(three.services).flatMap((service) => service.ports ?? []);
   t.ok(ports.every((port) => port.startsWith("127.0.0.1:")));
   for (const [, node] of startedBy(five, "five")) {
@@ -280,7 +280,7 @@ t.test("proxy, monitoring and order settings in .env reach every node", (t) => {
   t.end();
 });
 
-t.test("voters open the ports of older services that .env names, and drain for the proxy", async (t) => {
+t.test("voters open the legacy service ports set in .env, and drain connections for the proxy", async (t) => {
   const file = compose({ FOLIO_USERS_PORT: "8081", FOLIO_ORDERS_PORT: "8082", FOLIO_AUDIT_LOGS_PORT: "8083" });
   const checkMs = Number(/check inter (\d+)ms fall 1 /.exec(read("cluster/proxy/haproxy.cfg"))?.[1]);
   const found = startedBy(file, undefined).map(([, node]) => {
@@ -295,7 +295,7 @@ t.test("every container's log has a size limit", async (t) => {
   t.strictSame(unlimited, []);
 });
 
-t.test("one service, which every cluster has, builds the image that all run", (t) => {
+t.test("a single always-enabled service builds the image that all services run", (t) => {
   const services = Object.entries(five.services).filter(([name]) => /^(folio-\d|learner)$/.test(name));
   t.equal(services.length, 6);
   const builders = services.filter(([, { build }]) => build !== undefined).map(([name]) => name);
@@ -310,7 +310,7 @@ t.test("one service, which every cluster has, builds the image that all run", (t
   t.end();
 });
 
-t.test("the image is built from what is in the repository and let through by .dockerignore", (t) => {
+t.test("the image only copies files that exist and that .dockerignore allows", (t) => {
   t.equal(startedBy(three, undefined)[0]?.[1].build, ".", "with the Dockerfile at the top");
   const ignore = read(".dockerignore").split("\n");
   t.ok(ignore.includes("*"), "everything is left out but what is named");

@@ -39,7 +39,7 @@ async function installNode(version: number, home: OwnProject): Promise<string> {
 
 const commonJs = `const { FolioClient } = require("folio-numbers"); console.log(typeof FolioClient);`;
 
-t.test("Folio runs in a project of one's own", async (t) => {
+t.test("the package works in a user's project", async (t) => {
   const scratch = await mkdtemp(join(tmpdir(), "folio-package-"));
   t.teardown(() => rm(scratch, { recursive: true, force: true }));
   const guide = await guideIn("README.md");
@@ -48,7 +48,7 @@ t.test("Folio runs in a project of one's own", async (t) => {
     return new OwnProject(join(scratch, name), guide, node);
   };
 
-  await t.test("from git", { skip: !isLong }, async (t) => {
+  await t.test("the package installs from git", { skip: !isLong }, async (t) => {
     const own = await project("from-git");
     await own.install(`git+${pathToFileURL(root)}`);
     const { cluster, number } = await own.firstNumber(t);
@@ -58,7 +58,7 @@ t.test("Folio runs in a project of one's own", async (t) => {
 
   const tarball = join(scratch, "folio-numbers.tgz");
   const own = await project("from-tarball");
-  await t.test("from the tarball of a fresh clone", async (t) => {
+  await t.test("the package installs from the tarball of a fresh clone", async (t) => {
     const packer = await project("clone");
     await packer.output(`git clone --quiet "${pathToFileURL(root)}" .`);
     // Reuses the checkout's packages. The install from git tests a fresh installation.
@@ -94,7 +94,7 @@ t.test("Folio runs in a project of one's own", async (t) => {
     t.match((await own.firstNumber(t)).number, aNumber, "three commands draw a number");
   });
 
-  await t.test("inside a program, as the page shows it", async (t) => {
+  await t.test("an embedded node runs as documented", async (t) => {
     const page = await readFile(join(root, "docs/start.md"), "utf8");
     const [single = "", member = "", tests = ""] = codeIn(page, "ts");
     const offset = await freeOffset();
@@ -114,11 +114,11 @@ t.test("Folio runs in a project of one's own", async (t) => {
   const tools = await project("tools");
   await tools.output(`npm install --silent --no-audit ${TOOLS}`);
   const modules = join(tools.folder, "node_modules");
-  await t.test("with its types", (t) => compiles(t, own, modules));
-  await t.test("without findings of package linters", (t) => lints(t, own, modules, tarball));
-  await t.test("from CommonJS", (t) => requires(t, own, modules));
-  await t.test("in a bundle", (t) => bundles(t, own, modules));
-  await t.test("in Next.js", { skip: !isLong }, async (t) => {
+  await t.test("the package's type declarations compile", (t) => compiles(t, own, modules));
+  await t.test("package linters report no problems", (t) => lints(t, own, modules, tarball));
+  await t.test("the package can be required from CommonJS", (t) => requires(t, own, modules));
+  await t.test("the package works in a bundle", (t) => bundles(t, own, modules));
+  await t.test("the package works in Next.js", { skip: !isLong }, async (t) => {
     const app = await project("next");
     await app.install(tarball);
     await runsInNext(t, app);
@@ -127,7 +127,7 @@ t.test("Folio runs in a project of one's own", async (t) => {
   const installed = own.folder;
   const versions = isLong ? [22, 24, 26] : [24, 26];
   for (const version of versions) {
-    await t.test(`with Node ${version}`, async (t) => {
+    await t.test(`the package works on Node ${version}`, async (t) => {
       const node = await installNode(version, await project(`node-${version}`));
       // Reuses the installed package: its native libraries work with every Node.
       await rm(join(installed, "data"), { recursive: true });

@@ -31,7 +31,7 @@ async function read(template: string, rows: string, picks: readonly string[] = [
   }
 }
 
-t.test("neither a name nor a sign before the digits rules out a column of numbers", async (t) => {
+t.test("a number column is detected despite a misleading header or a symbol before the digits", async (t) => {
   for (const rows of [
     ...["No. ", "No.", "#", "Nr. ", "№", "N° ", "Invoice no. "].map((sign) => `Doc,Job / ${sign}71,30 / ${sign}72,31`),
     "Tax Doc,Job / 71,30 / 72,31",
@@ -60,7 +60,7 @@ t.test("a list with one plausible column of numbers is read without a question",
   t.equal((await read(DIGITS, "Number,Document / 71,a-1 / 72,a-2")).numbers, "71 a-1, 72 a-2");
 });
 
-t.test("an unusual id doesn't drop a column of documents", async (t) => {
+t.test("one unusual id doesn't disqualify a document column", async (t) => {
   for (const name of ["Document", "Vorgang"]) {
     const { numbers } = await read(LETTERED, `Invoice,${name} / R-1,A7KQ2ZP0XM / R-2,WJKNUQAFIS`);
     t.equal(numbers, "R-1 A7KQ2ZP0XM, R-2 WJKNUQAFIS", name);
@@ -79,7 +79,7 @@ t.test("an unusual id doesn't drop a column of documents", async (t) => {
   t.equal((await read(LETTERED, "Invoice,Who / R-1,Smith / R-2,Jones")).numbers, "R-1, R-2", "names are no ids");
 });
 
-t.test("a column isn't taken for the documents just because it alone has UUIDs", async (t) => {
+t.test("a column isn't chosen as the document column just because it is the only one with UUIDs", async (t) => {
   for (const [name, ...ids] of [
     ["invoice_id", "WJKNUQAFIS", "A7KQ2ZP0XM"],
     ["id", "alpha", "beta"],

@@ -13,7 +13,7 @@ INV2025-0002;09.01.2025;"a ""b""; c"
 `;
 const NUMBERS = ["INV2025-0001 Größe 1", 'INV2025-0002 a "b"; c'];
 
-t.test("a list is the same however it was saved", async (t) => {
+t.test("a list is read the same way in every file format and encoding", async (t) => {
   const rows = [
     ["Rechnungsnummer", "Datum", "Auftrag"],
     ["INV2025-0001", new Date("2025-01-07"), "Größe 1"],

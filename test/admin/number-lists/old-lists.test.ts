@@ -9,7 +9,7 @@ const digits = (template: string): Definition => ({ ...defaultDefinition("R", 0)
 const SEQ = digits("{SEQ}");
 const SEQ7 = digits("{SEQ:7}");
 
-t.test("all sheets with the list are read, however the program writes them", async (t) => {
+t.test("every sheet that contains the list is read, whichever program wrote the workbook", async (t) => {
   const names = ["Invoice no.", "Order"];
   const year = {
     Notes: [["Printed on 2025-03-31"]],
@@ -67,7 +67,7 @@ t.test("the user picks the sheets when they have numbers in different columns", 
   t.same(summary(await placed(SEQ, customers)), ["1001", "1002"]);
 });
 
-t.test("the column's name decides where several may hold the numbers", async (t) => {
+t.test("the header decides when several columns could contain the numbers", async (t) => {
   for (const [list, numbers] of [
     ["Num,Customer,Amount\n1001,Birch,120\n,deposit,75\n1002,Ostra,60", ["1001", "1002"]],
     ["Nr.;Rechnungsnummer\n1;1001\n2;1002", ["1001", "1002"]],

@@ -49,14 +49,14 @@ t.test("numbers are recognized in every format the sequence has used", async (t)
   t.same(summary(held), ["absent INV000002", "absent INV2025-0005", "absent INV2025-0007"]);
 });
 
-t.test("a list of counters agrees whatever the format was", async (t) => {
+t.test("a list of bare counters reconciles across format changes", async (t) => {
   const held = await reconciliation([YEARLY, PLAIN], "Counter,Date\n1,2025-01-01\n2,2025-12-31\n4,2025-12-31\n");
   held.issue(issue(PLAIN, 1));
   held.issue(issue(YEARLY, 2, 3));
   t.same(summary(held), ["absent INV2025-0003", "unknown INV2025-0004"]);
 });
 
-t.test("each number has its own check digits and step", async (t) => {
+t.test("reconciliation respects check digits and the sequence's step", async (t) => {
   const text = (counter: number) => issue(CHECKED, counter).firstFullNumber;
   const held = await reconciliation([CHECKED], `Invoice\n${text(11)}\n${text(31)}\n`);
   held.issue(issue(CHECKED, 1, 51));
@@ -64,7 +64,7 @@ t.test("each number has its own check digits and step", async (t) => {
   t.equal(held.numbersIssued, 6);
 });
 
-t.test("a list of some years and sites need not have the others", async (t) => {
+t.test("a list for some years and sites isn't expected to include the others", async (t) => {
   const held = await reconciliation([BY_SITE], "Invoice\nINV-SIN-2024-0001\nINV-SIN-2026-0001\n");
   for (const date of ["2023-01-01", "2024-01-01", "2025-01-01", "2026-01-01", "2027-01-01"]) {
     for (const site of ["MUC", "SIN"]) held.issue(issue(BY_SITE, 1, 1, { date, site }));
@@ -72,7 +72,7 @@ t.test("a list of some years and sites need not have the others", async (t) => {
   t.same(summary(held), ["absent INV-SIN-2025-0001"]);
 });
 
-t.test("any number of rows may name one number, and a range stands for all of its numbers", async (t) => {
+t.test("reconciliation accepts repeated rows for a number, and expands ranges", async (t) => {
   const rows = Array.from({ length: 30_000 }, (_, place) => `INV000001,order-${place}`);
   const held = await reconciliation([PLAIN], `Invoice,Order\n${rows.join("\n")}`);
   held.issue({ ...issue(PLAIN, 1), documentRef: "order-29999" });

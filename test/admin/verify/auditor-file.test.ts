@@ -63,7 +63,7 @@ t.test("the file that `folio close` saves", async (t) => {
     return types(["verify", ...before, path("edited.json")]);
   };
 
-  await t.test("verifies by itself, and holds no other sequence", async (t) => {
+  await t.test("the auditor's file verifies offline and contains no other sequence", async (t) => {
     t.has(file, { total: 5, void: 1, released: 2, skipped: 3 });
     t.match(await verifyEdited(text), {
       code: 0,
@@ -73,7 +73,7 @@ t.test("the file that `folio close` saves", async (t) => {
     t.match(await verifyEdited(text, "--key", "other"), { code: 4, stdout: /a different key/ });
   });
 
-  await t.test("fails on any edit", async (t) => {
+  await t.test("any edit to the auditor's file fails verification", async (t) => {
     const all = [...edits(file)];
     const options = { others: [], trustedKey: undefined };
     const missed = all.filter(
@@ -92,7 +92,7 @@ t.test("the file that `folio close` saves", async (t) => {
     t.match(await verifyEdited(text.slice(0, -9)), { code: 4, stderr: /truncated/ });
   });
 
-  await t.test("is also checked as the checkpoint of an export", async (t) => {
+  await t.test("the auditor's file can serve as the checkpoint for an export", async (t) => {
     await script(["export", "INV", path("INV.ndjson")]);
     t.match(await verifyEdited(text, path("INV.ndjson"), "--checkpoint"), { code: 0, stdout: /match the records/ });
     t.match(await verifyEdited(JSON.stringify({ ...file, void: 0 }), path("INV.ndjson"), "--checkpoint"), {
@@ -101,19 +101,19 @@ t.test("the file that `folio close` saves", async (t) => {
     });
   });
 
-  await t.test("starts with the first record that affects its period", async (t) => {
+  await t.test("the auditor's file starts with the first record that affects its period", async (t) => {
     await script(["close", "INV", "2026-12", "--yes", "--folder", folder]);
     const verified = JSON.parse((await script(["verify", path("INV-2026-12.json")])).stdout);
     t.has(verified, { valid: true, first_record: 7, checked_reports: 1 });
   });
 
-  await t.test("verifies for a month without any record", async (t) => {
+  await t.test("the auditor's file for a month without records verifies", async (t) => {
     await script(["close", "INV", "2026-03", "--yes", "--folder", folder]);
     t.match(await types(["verify", path("INV-2026-03.json")]), { code: 0, stdout: /Count: 0 / });
   });
 });
 
-t.test("a report that was saved before reports had seals", async (t) => {
+t.test("an unsealed report from an earlier version can still be verified", async (t) => {
   const { types } = await person(t);
   const [saved, exported] = ["INV-2020-11.json", "INV.ndjson"].map((name) => join("test/admin/verify/unsealed", name));
   const text = readFileSync(String(saved), "utf8");

@@ -14,7 +14,7 @@ async function journalNode(t: Test) {
   return { app, world, url: await app.listen({ host: "127.0.0.1", port: 0 }) };
 }
 
-t.test("events prints one event a line, for people or for programs", async (t) => {
+t.test("folio events prints one event per line, as text or JSON", async (t) => {
   const { world, url } = await journalNode(t);
   world.number("A", { documentRef: "order-1" });
   world.number("B");

@@ -5,7 +5,7 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
-t.test("an export is verified offline, and each way to tamper with it is found", async (t) => {
+t.test("an export is verified offline, and every kind of tampering is detected", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
   const folder = t.testdir();

@@ -61,19 +61,19 @@ t.test("a cluster whose disks were rolled back deletes nothing, and warns", asyn
   t.match(stderr, "ahead of the cluster");
 });
 
-t.test("backups from a clock that ran fast are as old as their contents", async (t) => {
+t.test("backups are ordered by log index, even if their timestamps are wrong", async (t) => {
   const folder = folderWith(t, { [named("29990101")]: "middle", [named("29990102")]: "early" });
   t.same((await rotate(t, folder, "late", 2)).left, [named("29990101")]);
 });
 
-t.test("the partial file of a killed backup is swept, that of a running one is not", async (t) => {
+t.test("a killed backup's partial file is deleted, but a running backup's is kept", async (t) => {
   const [killed, running] = [named("20200101", "backup.0a1b.partial"), named("20200102", "backup.2c3d.partial")];
   const folder = folderWith(t, { [killed]: "early", [running]: "early" });
   utimesSync(join(folder, killed), 0, 0);
   t.same((await rotate(t, folder, "late", 2)).left, [running]);
 });
 
-t.test("restore takes a folder's newest backup, but never chooses between clusters", async (t) => {
+t.test("restore picks a folder's newest backup, but fails if the backups are from several clusters", async (t) => {
   const folder = folderWith(t, { [named("20200101")]: "late", [named("29990101")]: "early" });
   const dataDir = join(folder, "node");
   const restore = (...more: string[]) =>

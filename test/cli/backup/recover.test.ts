@@ -15,7 +15,7 @@ function killedAfter(writes: number): Readonly<Record<string, string>> {
   return { NODE_OPTIONS: `--import=${preload.href}`, FOLIO_TEST_WRITES: String(writes) };
 }
 
-t.test("recover makes the survivor the only member of a new cluster, having said what may be lost", async (t) => {
+t.test("recover lists what may be lost, then makes the survivor the only member of a new cluster", async (t) => {
   const dataDir = join(t.testdir(), "node-1");
   await leave(dataDir, { SG: 4 });
   const place = ["--data-dir", dataDir, "--node-id", "1"];
@@ -98,7 +98,7 @@ t.test("recover rejects a running node", async (t) => {
   await node.stop(1000);
 });
 
-t.test("a folder without data, and one of another node, are refused", async (t) => {
+t.test("recover rejects an empty folder and another node's folder", async (t) => {
   const folder = t.testdir({ empty: {} });
   const nothing = await folio(["recover", "--new-cluster", "--data-dir", join(folder, "empty"), "--node-id", "1"]);
   t.equal(nothing.code, 2);
@@ -136,7 +136,7 @@ async function loseMembership(dataDir: string): Promise<void> {
   await closeStores(stores);
 }
 
-t.test("without --new-cluster nothing is recovered", async (t) => {
+t.test("recover requires --new-cluster", async (t) => {
   const { code, stderr } = await folio("recover --data-dir d --node-id 1 --yes");
   t.equal(code, 2);
   t.match(stderr, /--new-cluster/);

@@ -35,7 +35,7 @@ async function stepsOf(place: LostMember, members: readonly Member[]): Promise<s
   return rejoinSteps(place, await requireLost(place, callsTo(members)));
 }
 
-t.test("a voter rejoins with JOIN, or by hand where PEERS stay in its environment", async (t) => {
+t.test("repair explains how a voter rejoins with JOIN, or manually if it keeps PEERS", async (t) => {
   const place = { nodeId: 4, dataDir: t.testdir(), join: [OTHER] };
   const steps = await stepsOf(place, [voter, lost]);
   t.match(
@@ -74,7 +74,7 @@ t.test("repair says that the role is unknown if the node was already removed", a
   t.match(steps, "folio members add 4 HOST:PEER_PORT --voter");
 });
 
-t.test("if no node answers, repair changes nothing and lists the options without a majority", async (t) => {
+t.test("if no node responds, repair changes nothing and suggests recover or restore", async (t) => {
   const place = ["--data-dir", t.testdir(), "--node-id", "4", "--join", "127.0.0.1:1"];
   const { code, stderr } = await folio(["repair", "--rejoin", ...place]);
   t.equal(code, 6);

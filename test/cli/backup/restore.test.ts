@@ -54,7 +54,7 @@ t.test("restore skips a safety distance in every series and prints it with the n
   await node.stop(1000);
 });
 
-t.test("the caller's full list brings back the numbers drawn after the backup", async (t) => {
+t.test("importing the client's full list recovers the numbers drawn after the backup", async (t) => {
   const { file, folder, dataDir } = await backupOf(t, { SG: 3 });
   const place = ["--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
   await folio(["restore", file, ...place, "--safety-distance", "10"]);
@@ -72,7 +72,7 @@ t.test("the caller's full list brings back the numbers drawn after the backup", 
   t.match(await folio(["verify", records]), { code: 0 });
 });
 
-t.test("a folder that is not empty is refused, and stays as it is", async (t) => {
+t.test("restore rejects a non-empty folder and leaves it unchanged", async (t) => {
   const { file, folder } = await backupOf(t, { SG: 1 });
   const dataDir = join(folder, "old");
   const before = readdirSync(dataDir);
@@ -102,7 +102,7 @@ t.test("a full disk fails the restore, and a retry into the same folder works", 
   await node.stop(1000);
 });
 
-t.test("a backup that is damaged or cut off is refused before anything is written", async (t) => {
+t.test("restore rejects a corrupt or truncated backup before writing anything", async (t) => {
   const { file, folder, dataDir } = await backupOf(t, { SG: 3 });
   const sound = readFileSync(file);
   const flipped = Buffer.from(sound);

@@ -32,7 +32,7 @@ t.test("folio certs creates the CA once, and node and host certificates on each 
   t.match(await folio(line), { code: 2, stderr: /ca\.crt is there, but .*ca\.key is not/ });
 });
 
-t.test("folio certs names the value that is not valid", async (t) => {
+t.test("folio certs reports which value is invalid", async (t) => {
   const folder = join(t.testdir(), "certs");
   for (const [options, stderr] of [
     ["--peers 1=10.0.0.1", /--peers holds .*id=host:port/],

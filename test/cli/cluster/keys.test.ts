@@ -3,7 +3,7 @@ import t from "tap";
 import { folio, restNode } from "../harness/command-line.js";
 import { folioProcess } from "../harness/subprocess.js";
 
-t.test("folio keys creates a key that a script can capture, and updates its caller", async (t) => {
+t.test("folio keys prints a new key so that a script can capture it, and updates its client", async (t) => {
   const { backend, url } = await restNode(t);
   backend.result = async (command) => {
     t.equal(command.kind, "changeKey");
@@ -40,7 +40,7 @@ t.test("folio reads the key from stdin, so it doesn't appear in the process list
   t.match(await folioProcess(keys, {}, "exec < /dev/null"), { code: 2, stderr: /reads the key from standard input/ });
 });
 
-t.test("create and revoke are the names in the help, and make and end do the same", async (t) => {
+t.test("keys make and keys end still work as hidden aliases of create and revoke", async (t) => {
   const { stdout: help } = await folio("keys --help");
   t.match(help, /^ +create .*^ +revoke /ms);
   t.notMatch(help, /^ +(make|end) /m);

@@ -27,7 +27,7 @@ t.test("members add, promote, remove and transfer send the matching requests", a
   ]);
 });
 
-t.test("a change prints what was done and who belongs to the cluster now", async (t) => {
+t.test("a membership change prints its result and the current members", async (t) => {
   const { url } = await restNode(t);
   const env = { FOLIO_SERVER: url, FOLIO_API_KEY: "admin-key" };
   const table = await folio("members promote 4 -o table", env);
@@ -37,7 +37,7 @@ t.test("a change prints what was done and who belongs to the cluster now", async
   t.match(JSON.parse(json.stdout), { leader_id: 3, members: [{ id: 1 }, { id: 4, kind: "learner" }] });
 });
 
-t.test("a refusal, a missing key and a leaderless cluster have distinct exit codes", async (t) => {
+t.test("a rejected request, a missing key and a leaderless cluster have distinct exit codes", async (t) => {
   const { administration, url } = await restNode(t);
   const env = { FOLIO_SERVER: url, FOLIO_API_KEY: "admin-key" };
   const nobody = await folio("members remove 4", { FOLIO_SERVER: url });
@@ -58,7 +58,7 @@ t.test("a refusal, a missing key and a leaderless cluster have distinct exit cod
   t.equal(administration.changes.length, before + 1, "what may have happened is not repeated unseen");
 });
 
-t.test("without a leader a change ends as certainly not executed, with the reason", async (t) => {
+t.test("without a leader, a membership change fails as not executed and gives the reason", async (t) => {
   const { restUrl, adminKey } = await lonelyNode(t);
   const env = { FOLIO_SERVER: restUrl, FOLIO_API_KEY: adminKey };
   const lines = ["members remove 2", "members promote 2", "members transfer"];
@@ -79,7 +79,7 @@ t.test("an unknown subcommand is reported as unknown", async () => {
   t.match(excess.stderr, "too many arguments for 'list'");
 });
 
-t.test("invalid ids and addresses are not sent", async (t) => {
+t.test("invalid node ids and addresses are rejected before any request is sent", async (t) => {
   const { administration, url } = await restNode(t);
   const env = { FOLIO_SERVER: url, FOLIO_API_KEY: "admin-key" };
   for (const line of ["members add 0 a:1", "members add x a:1", "members remove 65536", "members transfer -1"]) {

@@ -47,7 +47,7 @@ t.test("doctor finds no faults in a healthy cluster", async (t) => {
   t.same(diagnose([look(well), look({ ...well, node_id: 2 }, { address: "10.0.0.2:8080" })], NOW), []);
 });
 
-t.test("each fault is named once, with what to do", async (t) => {
+t.test("doctor reports each problem once, with a remedy", async (t) => {
   const faults: readonly (readonly [NodeReport | readonly NodeReport[], RegExp])[] = [
     [
       look({ ...well, healthy: false, nodes: [member(1), member(2)] }),
@@ -105,7 +105,7 @@ t.test("each fault is named once, with what to do", async (t) => {
   }
 });
 
-t.test("every runbook section that a fault refers to exists", async (t) => {
+t.test("every runbook section that a finding refers to exists", async (t) => {
   const runbook = readFileSync("docs/operations/alerts.md", "utf8");
   const named = readFileSync("src/admin/doctor/diagnose.ts", "utf8").matchAll(/alert(?:: | = )"(\w+)"/g);
   const alerts = [...named].map(([, alert]) => alert);
@@ -190,7 +190,7 @@ t.test("folio doctor reports faults in its output and exit code", async (t) => {
   t.equal((await folio("doctor --server 127.0.0.1:9")).code, 6);
 });
 
-t.test("folio doctor says that it needs a key for monitoring, and takes one", async (t) => {
+t.test("folio doctor asks for a monitoring key, and accepts --monitoring-key", async (t) => {
   const { backend, url } = await restNode(t, 0, ["watch-key"]);
   const nodes = [1, 3, 4].map((id) => ({ ...peer, id, reachable: true, restAddress: new URL(url).host }));
   backend.view = { ...backend.view, nodes, lastBackup: { time: Date.now(), index: 1, bytes: 1 } };
@@ -216,7 +216,7 @@ function filesIn(folder: string): readonly (readonly unknown[])[] {
   });
 }
 
-t.test("folio doctor reads the data of a node that does not run, and changes nothing", async (t) => {
+t.test("folio doctor checks a stopped node's data without changing it", async (t) => {
   const folder = t.testdir();
   const dataDir = join(folder, "node");
   await leave(dataDir, { SG: 2 });
@@ -298,7 +298,7 @@ t.test("a debug bundle has what a maintainer needs, and no secret", async (t) =>
   t.match(await folio(parameters, env), { code: 4, stderr: /exists/ });
 });
 
-t.test("what looks like a secret is hidden, and other text stays", async (t) => {
+t.test("a debug bundle redacts anything that looks like a secret and keeps other text", async (t) => {
   const hide = redactor(["abcd", "abcdef", "x"]);
   t.equal(hide("x abcdef abcd"), "x [hidden] [hidden]");
   t.equal(hide("authorization: Bearer ab.cd-ef"), "authorization: Bearer [hidden]");

@@ -21,10 +21,10 @@ Wren,a@example.com,1 Elm St,6011,NZ,@71,,02/03/2026,01/04/2026,,120.0000,L1,Lamp
 Birch,b@example.com,2 Oak St,3000,AU,@72,,14/03/2026,13/04/2026,,80.0000,D1,Desk,1.0000,80.0000,260,NONE,R2,AUD,Sales invoice,Unsent,Awaiting Payment`,
 };
 
-t.test("exports of accounting programs are imported right, or asked about", async (t) => {
+t.test("exports from accounting programs are imported correctly or prompt a question", async (t) => {
   const { file, run, define, imported, voided } = await listDesk(t);
 
-  await t.test("Odoo: newest first, drafts without a number, a row for each further line", async (t) => {
+  await t.test("imports an Odoo export: newest first, unnumbered drafts, and one row per invoice line", async (t) => {
     await define("INV", "{PREFIX}/{YYYY}/{SEQ:5}", { reset_rule: "yearly" });
     const due = new Date("2026-04-30");
     const rows = [
@@ -42,7 +42,7 @@ t.test("exports of accounting programs are imported right, or asked about", asyn
     t.same(await voided("INV"), ["INV/2026/00002"]);
   });
 
-  await t.test("ERPNext: a row number, a naming series, and an amended invoice", async (t) => {
+  await t.test("imports an ERPNext export with row numbers, a naming series and an amended invoice", async (t) => {
     await define("SINV", "ACC-{PREFIX}-{YYYY}-{SEQ:5}", { reset_rule: "yearly" });
     const list = file(`"Sr","ID","Series","Customer","Date","Payment Due Date","Amended From","Status","Grand Total"
 1,"ACC-SINV-2026-00001","ACC-SINV-.YYYY.-","Wren","13-01-2026","12-02-2026","","Paid",120.0
@@ -53,7 +53,7 @@ t.test("exports of accounting programs are imported right, or asked about", asyn
     t.same(await imported("SINV"), ["ACC-SINV-2026-00001 2026-01-13", "ACC-SINV-2026-00002 2026-02-02"]);
   });
 
-  await t.test("QuickBooks: a report with titles, where checks and estimates have numbers too", async (t) => {
+  await t.test("imports a QuickBooks report with title rows, and numbered checks and estimates", async (t) => {
     await define("QB", "{SEQ}");
     const list = file(`Wren Lighting,,,,,,
 Transaction List by Date,,,,,,
@@ -81,7 +81,7 @@ TOTAL,,,,,,"$2,650.00"
     t.same(await imported("QB"), ["1001 2026-01-05", "1002 2026-02-03"]);
   });
 
-  await t.test("Stripe: times in UTC, a draft, and a void invoice", async (t) => {
+  await t.test("imports a Stripe export with UTC times, a draft and a void invoice", async (t) => {
     await define("WREN", "{PREFIX}-{SEQ:4}", { time_zone: "America/Los_Angeles" });
     const list = file(`id,Amount Due,Customer,Date (UTC),Due Date (UTC),Number,Paid,Status
 in_3,10.00,cus_1,2026-02-03 18:00,,,false,draft
@@ -94,7 +94,7 @@ in_1,25.00,cus_1,2026-01-12 17:40,2026-02-11 17:40,WREN-0001,true,paid`);
   });
 
   await t.test(
-    "Zoho, Wave, FreshBooks and Xero need no question, with letters in the numbers or without",
+    "imports Zoho, Wave, FreshBooks and Xero exports without prompting, with or without letters in the numbers",
     async (t) => {
       for (const [program, text] of Object.entries(EXPORTS)) {
         for (const head of [`${program}-`, ""]) {
@@ -107,7 +107,7 @@ in_1,25.00,cus_1,2026-01-12 17:40,2026-02-11 17:40,WREN-0001,true,paid`);
     },
   );
 
-  await t.test("a French FEC: three date columns, and the first invoice far down", async (t) => {
+  await t.test("imports a French FEC file with three date columns and the first invoice far down", async (t) => {
     await define("FA", "{PREFIX}{SEQ:4}");
     const bank = Array.from(
       { length: 1700 },
@@ -123,24 +123,27 @@ VE|1702|20260331|411000|C002|FA0002|20260314|Facture Birch|60,00|0,00|20260401`)
     t.same(await imported("FA"), ["FA0001 2026-03-02", "FA0002 2026-03-14"]);
   });
 
-  await t.test("DATEV: a line about the batch, days without a year, a row for each tax rate", async (t) => {
-    for (const [prefix, head, options] of [
-      ["RE", "RE-", []],
-      ["DV", "", []],
-      ["DN", "", ["--number-column", "Belegfeld 1"]],
-    ] as const) {
-      await define(prefix, `${head}{SEQ}`);
-      const lines = [
-        '"EXTF";700;21;"Buchungsstapel";13;20260203101500000;;"RE";"";"";1001;456;20250701;4;20251201;20260131;"Erlöse";"";1;0;0;"EUR"',
-        "Umsatz (ohne Soll/Haben-Kz);Soll/Haben-Kennzeichen;Konto;Gegenkonto (ohne BU-Schlüssel);Belegdatum;Belegfeld 1;Belegfeld 2;Buchungstext",
-        `119,00;"S";10001;8400;3012;"${head}41";"290126";"Müller"`,
-        `10,70;"S";10001;8300;3012;"${head}41";"290126";"Müller"`,
-        `238,00;"S";10002;8400;501;"${head}42";"";"Weiß"`,
-      ];
-      const list = file(Buffer.from(lines.join("\r\n"), "latin1"));
-      await run("import", prefix, list, ...options, ...WRITE);
-      t.same(await imported(prefix), [`${head}41 2025-12-30`, `${head}42 2026-01-05`]);
-      t.match(await run("reconcile", prefix, list, ...options), { code: 0 });
-    }
-  });
+  await t.test(
+    "imports a DATEV file with a batch header, dates without a year, and one row per tax rate",
+    async (t) => {
+      for (const [prefix, head, options] of [
+        ["RE", "RE-", []],
+        ["DV", "", []],
+        ["DN", "", ["--number-column", "Belegfeld 1"]],
+      ] as const) {
+        await define(prefix, `${head}{SEQ}`);
+        const lines = [
+          '"EXTF";700;21;"Buchungsstapel";13;20260203101500000;;"RE";"";"";1001;456;20250701;4;20251201;20260131;"Erlöse";"";1;0;0;"EUR"',
+          "Umsatz (ohne Soll/Haben-Kz);Soll/Haben-Kennzeichen;Konto;Gegenkonto (ohne BU-Schlüssel);Belegdatum;Belegfeld 1;Belegfeld 2;Buchungstext",
+          `119,00;"S";10001;8400;3012;"${head}41";"290126";"Müller"`,
+          `10,70;"S";10001;8300;3012;"${head}41";"290126";"Müller"`,
+          `238,00;"S";10002;8400;501;"${head}42";"";"Weiß"`,
+        ];
+        const list = file(Buffer.from(lines.join("\r\n"), "latin1"));
+        await run("import", prefix, list, ...options, ...WRITE);
+        t.same(await imported(prefix), [`${head}41 2025-12-30`, `${head}42 2026-01-05`]);
+        t.match(await run("reconcile", prefix, list, ...options), { code: 0 });
+      }
+    },
+  );
 });

@@ -1,24 +1,27 @@
 import t from "tap";
 import { listDesk, WRITE } from "../harness/import-fixture.js";
 
-t.test("an import proposes, and a person decides", async (t) => {
+t.test("import asks the user about ambiguous columns", async (t) => {
   const { world, file, run, type, define, imported } = await listDesk(t);
   const DASHED = "{PREFIX}-{SEQ}";
 
-  await t.test("two columns of plain digits: a script gets the option, a person the question", async (t) => {
-    await define("N", "{SEQ}");
-    const list = file("Inv #,Quote Number\n12,10\n13,11");
-    const stderr = /Inv # \(12, 13\) and Quote Number \(10, 11\)\. Choose with --number-column/;
-    t.match(await run("import", "N", list, ...WRITE), { code: 2, stderr });
-    for (const typed of ["\n", "3\n", "yes\n"])
-      t.match(await type(typed, "import", "N", list, ...WRITE), { code: 2, stderr });
-    t.same(await imported("N"), []);
-    t.match(await type("1\n", "import", "N", list, ...WRITE), {
-      code: 0,
-      stderr: /Which column contains the numbers\?\n {2}1\) Inv # \(12, 13\)\n.*add --number-column "Inv #"/s,
-    });
-    t.same(await imported("N"), ["12..13"]);
-  });
+  await t.test(
+    "two numeric columns prompt a question at a terminal, and an error naming the option in a script",
+    async (t) => {
+      await define("N", "{SEQ}");
+      const list = file("Inv #,Quote Number\n12,10\n13,11");
+      const stderr = /Inv # \(12, 13\) and Quote Number \(10, 11\)\. Choose with --number-column/;
+      t.match(await run("import", "N", list, ...WRITE), { code: 2, stderr });
+      for (const typed of ["\n", "3\n", "yes\n"])
+        t.match(await type(typed, "import", "N", list, ...WRITE), { code: 2, stderr });
+      t.same(await imported("N"), []);
+      t.match(await type("1\n", "import", "N", list, ...WRITE), {
+        code: 0,
+        stderr: /Which column contains the numbers\?\n {2}1\) Inv # \(12, 13\)\n.*add --number-column "Inv #"/s,
+      });
+      t.same(await imported("N"), ["12..13"]);
+    },
+  );
 
   await t.test("column detection looks at every row", async (t) => {
     await define("L", "{SEQ}");
@@ -32,7 +35,7 @@ t.test("an import proposes, and a person decides", async (t) => {
     t.same(await imported("L"), ["7 6000"]);
   });
 
-  await t.test("the preview names every role, and the columns that could have served", async (t) => {
+  await t.test("the preview shows the column chosen for each role, and the other candidates", async (t) => {
     await define("P", DASHED);
     const { stdout } = await run(
       "import",
@@ -53,7 +56,7 @@ t.test("an import proposes, and a person decides", async (t) => {
     t.match(partly.stdout, /^no date, or one outside the number's period: lines 3 are assigned to/m);
   });
 
-  await t.test("doubtful dates are asked about", async (t) => {
+  await t.test("ambiguous dates prompt a question", async (t) => {
     await define("D", DASHED);
     const due = "Invoice,Due Date\nD-1,2026-04-01";
     t.match(await run("import", "D", file(due), ...WRITE), { code: 2, stderr: /Due Date.*--date-column.*--no-dates/ });
@@ -67,7 +70,7 @@ t.test("an import proposes, and a person decides", async (t) => {
     t.same(await imported("D"), ["D-1", "D-2 2026-01-02", "D-3 2026-02-01"]);
   });
 
-  await t.test("two dates for one number are a conflict", async (t) => {
+  await t.test("a number listed with two dates is reported as a conflict", async (t) => {
     await define("C", DASHED);
     const list = file("Type,Invoice,Date\nPayment,C-1,2026-04-01\nInvoice,C-1,2026-03-02\nInvoice,C-1,");
     t.match(await run("import", "C", list, ...WRITE), {
@@ -93,7 +96,7 @@ t.test("an import proposes, and a person decides", async (t) => {
     t.equal(world.number("BAK", { documentRef: "5005" }), "BAK-5");
   });
 
-  await t.test("a column of series is recognised by its cells", async (t) => {
+  await t.test("a series column is detected from its values", async (t) => {
     await define("A", DASHED);
     const counters = ["--counter-column", "Folio", ...WRITE];
     const { stdout } = await run("import", "A", file("Serie Factura,Folio\nA,1\nNC,900"), ...counters);

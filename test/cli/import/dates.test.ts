@@ -8,7 +8,7 @@ t.test("wrong dates are found by reconcile, and corrected by importing the list 
       (one) => `${one["first_full_number"]} ${one["old_document_date"]} ${one["document_date"]} ${one["reason"]}`,
     );
 
-  await t.test("a list that was imported with the wrong column", async (t) => {
+  await t.test("dates imported from the wrong column are corrected by a second import", async (t) => {
     await define("INV", "{PREFIX}{YYYY}-{SEQ}", { reset_rule: "yearly" });
     const list = file(`Invoice,Order,Kelt,Paid
 INV2025-1,a,2025-03-02,2025-04-01
@@ -40,7 +40,7 @@ INV2025-3,c,2025-03-20,2025-05-06`);
     t.match((await run("reconcile", "INV", march, "--period", "2025-03")).stdout, /2 missing from the list/);
   });
 
-  await t.test("numbers without dates, a range, and Folio's own draws and reservations", async (t) => {
+  await t.test("date checks cover undated numbers, ranges, and Folio's own draws and reservations", async (t) => {
     await define("R", "{PREFIX}-{SEQ}");
     await run("import", "R", file("From,To\nR-1,R-2"), ...WRITE);
     await run("import", "R", file("From,To,Date\nR-1,R-2,2026-03-02"), ...WRITE);
@@ -58,7 +58,7 @@ INV2025-3,c,2025-03-20,2025-05-06`);
     t.match(stdout, /R-3.*2026-12-02 in the list, 2026-11-30 in Folio.*4 issued: 1 with a different date\.\n$/s);
   });
 
-  await t.test("a closed month keeps its dates, and the others are corrected", async (t) => {
+  await t.test("dates in a closed month are kept while the others are corrected", async (t) => {
     await define("C", "{PREFIX}-{SEQ}");
     await run("import", "C", file("No,Date\nC-1,2026-01-05\nC-2,2026-02-05"), ...WRITE);
     t.match(await post("periods/C/close", { period: "2026-01", mode: "hard", reason: "done" }), { status: 200 });

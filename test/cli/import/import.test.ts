@@ -111,7 +111,7 @@ t.test("a dry run fails where the real run would, and says so without an adminis
   });
 });
 
-t.test("import calls name the invalid number", async (t) => {
+t.test("import errors identify the invalid number", async (t) => {
   const { app, next } = await oldSystem(t);
   const take = (numbers: readonly object[], headers: Record<string, string> = ADMIN) =>
     call(app, { method: "POST", url: "/api/v1/import/INV", payload: { numbers, reason: "old" }, headers });

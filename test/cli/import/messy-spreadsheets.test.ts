@@ -8,7 +8,7 @@ t.test("importing messy spreadsheets", async (t) => {
   const { world, folder, file, run, define, imported, voided } = await listDesk(t);
   const DASHED = "{PREFIX}-{SEQ}";
 
-  await t.test("among bare numbers, Order, ID or No. never wins against an unknown name", async (t) => {
+  await t.test("with bare numbers, a header such as Order or ID isn't preferred over an unknown one", async (t) => {
     await define("BARE", "{SEQ}");
     const names = [
       "Inv. No.",
@@ -39,7 +39,7 @@ t.test("importing messy spreadsheets", async (t) => {
     t.same(await imported("BARE"), ["1041 880"]);
   });
 
-  await t.test("a column of series chooses the rows", async (t) => {
+  await t.test("a series column selects which rows are imported", async (t) => {
     await define("A", DASHED);
     const counters = ["--counter-column", "Folio"];
     const done = await run("import", "A", file("Serie,Folio\nA,1\nA,2\nNC,900"), ...counters, ...WRITE);
@@ -71,7 +71,7 @@ t.test("importing messy spreadsheets", async (t) => {
     t.same(await imported("YEAR"), ["007-2025 2025-12-31"]);
   });
 
-  await t.test("rows above a second header count, and those below follow its columns", async (t) => {
+  await t.test("rows above a second header are kept, and rows below it use its columns", async (t) => {
     await define("CAT", "{PREFIX}-{SEQ:3}");
     const list = "Number,Date\nCAT-001,2026-01-05\nCAT-002,2026-01-06\nNumber,Date,Customer\nCAT-003,2026-02-07,Wren";
     await run("import", "CAT", file(`${list}\nCustomer,Date,Invoice no.\nWren,2026-03-08,CAT-004`), ...WRITE);
@@ -85,19 +85,22 @@ t.test("importing messy spreadsheets", async (t) => {
     t.match(headless.stdout, /numbers above the header row are ignored: lines 1, 2/);
   });
 
-  await t.test("the preview names the numbers before the list, and an older list fills them", async (t) => {
-    await define("LATE", DASHED);
-    t.match(
-      (await run("import", "LATE", file("No\nLATE-103\nLATE-104"))).stdout,
-      /1 to 102 would be marked as skipped/,
-    );
-    await run("import", "LATE", file("No\nLATE-103\nLATE-104"), ...WRITE);
-    t.notMatch((await run("import", "LATE", file("No\nLATE-105"))).stdout, /skipped/);
-    await run("import", "LATE", file("No\nLATE-101\nLATE-102"), ...WRITE);
-    t.same(await imported("LATE"), ["LATE-103..LATE-104", "LATE-101..LATE-102"]);
-  });
+  await t.test(
+    "the preview warns about skipped earlier numbers, and importing an older list fills them in",
+    async (t) => {
+      await define("LATE", DASHED);
+      t.match(
+        (await run("import", "LATE", file("No\nLATE-103\nLATE-104"))).stdout,
+        /1 to 102 would be marked as skipped/,
+      );
+      await run("import", "LATE", file("No\nLATE-103\nLATE-104"), ...WRITE);
+      t.notMatch((await run("import", "LATE", file("No\nLATE-105"))).stdout, /skipped/);
+      await run("import", "LATE", file("No\nLATE-101\nLATE-102"), ...WRITE);
+      t.same(await imported("LATE"), ["LATE-103..LATE-104", "LATE-101..LATE-102"]);
+    },
+  );
 
-  await t.test("the full list completes a restore", async (t) => {
+  await t.test("importing the full list fills in the numbers that a restore lost", async (t) => {
     await define("BAK", DASHED);
     for (const documentRef of ["b1", "b2", "b3"]) world.number("BAK", { documentRef });
     world.reset("BAK", 13, { mayBeIssued: true });
@@ -107,7 +110,7 @@ t.test("importing messy spreadsheets", async (t) => {
     t.match(await run("reconcile", "BAK", list), { code: 0 });
   });
 
-  await t.test("several files are one list", async (t) => {
+  await t.test("several files are read as one list", async (t) => {
     await define("ALL", DASHED);
     const files = [
       file("Invoice\nALL-1\nALL-3", "invoices.csv"),
@@ -152,7 +155,7 @@ t.test("importing messy spreadsheets", async (t) => {
     t.same(await imported("NY"), ["NY-1 2026-02-01"], "a column of nothing but midnights has plain dates");
   });
 
-  await t.test("cancelled rows are voided on request, and compared as such", async (t) => {
+  await t.test("--void voids cancelled rows, and reconcile treats them as void", async (t) => {
     await define("V", DASHED);
     const list = file("Invoice,Order,Status\nV-1,a,cancelled\nV-2,b,paid\nV-3,a,paid");
     const choice = ["--void", "Status=cancelled"];
@@ -169,7 +172,7 @@ t.test("importing messy spreadsheets", async (t) => {
     });
   });
 
-  await t.test("documents of a column that isn't unique are left out", async (t) => {
+  await t.test("a document column with duplicate values is ignored", async (t) => {
     await define("XE", DASHED);
     const list = file("InvoiceNumber,Reference\nXE-1,Monthly\nXE-2,Monthly\nXE-3,PO 7");
     t.match(
@@ -179,24 +182,27 @@ t.test("importing messy spreadsheets", async (t) => {
     t.same(await imported("XE"), ["XE-1..XE-3"]);
   });
 
-  await t.test("Western text is read whole, and errors about other text name the encoding", async (t) => {
-    await define("W", DASHED);
-    const bytes = (text: string) => Buffer.from(text, "latin1");
-    await run("import", "W", file(bytes("Invoice;Order\nW-1;Men\x92s caf\xe9 5\x80")), ...WRITE);
-    t.same(await imported("W"), ["W-1 Men’s café 5€"]);
-    t.match(await readProductList(bytes("sku;name\nM;Men\x92s caf\xe9 5\x80")), [{ name: "Men’s café 5€" }]);
-    const cyrillic = bytes("\xcd\xee\xec\xe5\xf0;x\n\xd1-1;5");
-    await t.rejects(readProductList(cyrillic), /no column is named product_id.*--encoding/);
-    const hints: string[] = [];
-    for (const name of ["Tea", "\xd7\xe0\xe9"]) {
-      await readProductList(bytes(`sku;name\nT;${name}`), { onHint: (hint) => hints.push(hint) });
-    }
-    t.same(hints, ["Read as windows-1252. If characters look wrong, pass --encoding."]);
-    t.match((await run("import", "W", file(cyrillic))).stderr, /Íîìåð.*--encoding/);
-    t.match((await run("import", "W", file(cyrillic), "--encoding", "windows-1251")).stderr, /Номер/);
-  });
+  await t.test(
+    "windows-1252 text is decoded correctly, and errors for other encodings mention --encoding",
+    async (t) => {
+      await define("W", DASHED);
+      const bytes = (text: string) => Buffer.from(text, "latin1");
+      await run("import", "W", file(bytes("Invoice;Order\nW-1;Men\x92s caf\xe9 5\x80")), ...WRITE);
+      t.same(await imported("W"), ["W-1 Men’s café 5€"]);
+      t.match(await readProductList(bytes("sku;name\nM;Men\x92s caf\xe9 5\x80")), [{ name: "Men’s café 5€" }]);
+      const cyrillic = bytes("\xcd\xee\xec\xe5\xf0;x\n\xd1-1;5");
+      await t.rejects(readProductList(cyrillic), /no column is named product_id.*--encoding/);
+      const hints: string[] = [];
+      for (const name of ["Tea", "\xd7\xe0\xe9"]) {
+        await readProductList(bytes(`sku;name\nT;${name}`), { onHint: (hint) => hints.push(hint) });
+      }
+      t.same(hints, ["Read as windows-1252. If characters look wrong, pass --encoding."]);
+      t.match((await run("import", "W", file(cyrillic))).stderr, /Íîìåð.*--encoding/);
+      t.match((await run("import", "W", file(cyrillic), "--encoding", "windows-1251")).stderr, /Номер/);
+    },
+  );
 
-  await t.test("an export is a workbook if its name says so", async (t) => {
+  await t.test("an export is written as a workbook if the file name ends in .xlsx", async (t) => {
     await define("OUT", "{PREFIX}{SEQ:4}");
     for (const documentRef of ["=1+1", "a<b]]>"]) world.number("OUT", { documentRef });
     const path = join(folder, "numbers.xlsx");

@@ -2,7 +2,7 @@ import t from "tap";
 import { configure, reset, voided } from "../../sequence/world.js";
 import { listDesk, WRITE } from "../harness/import-fixture.js";
 
-t.test("a list with two texts for one counter is rejected, and a text is never rewritten", async (t) => {
+t.test("a list with two full numbers for one counter is rejected, and full numbers are never rewritten", async (t) => {
   const { file, run, define, imported } = await listDesk(t);
   await define("INV", "{PREFIX}{YYYY}-{SEQ:4}");
   const conflict = { code: 4, stderr: /same counter.*reset_rule/ };
@@ -16,7 +16,7 @@ t.test("a list with two texts for one counter is rejected, and a text is never r
   t.same(await imported("S"), ["S/A/01", "S/B/02"]);
 });
 
-t.test("reconcile doesn't take a void number of one series for its twin in another", async (t) => {
+t.test("reconcile doesn't confuse a void number with an identical one in another series", async (t) => {
   const { world, file, run, define } = await listDesk(t);
   await define("INV", "OLD-{SEQ:4}");
   for (let count = 0; count < 2; count++) world.number("INV");

@@ -15,13 +15,13 @@ t.test("a table that fits is left as it is", (t) => {
   t.end();
 });
 
-t.test("empty columns go first, then long texts are cut, and short ones stay whole", (t) => {
+t.test("a wide table drops empty columns first, then truncates long values and keeps short ones", (t) => {
   t.same(fitted([10, 6, 20], 37, [1]), { widths: { 0: 10, 2: 20 }, leftOut: [] });
   t.same(fitted([10, 200, 24, 80], 100), { widths: { 0: 10, 1: 26, 2: 24, 3: 26 }, leftOut: [] });
   t.end();
 });
 
-t.test("where there is no room for whole numbers, the last columns are left out and named", (t) => {
+t.test("if numbers would be truncated, the last columns are dropped and listed instead", (t) => {
   t.same(fitted([24, 10, 24, 24], 80), { widths: { 0: 24, 1: 10, 2: 24 }, leftOut: [3] });
   t.same(fitted([50, 10], 20), { widths: { 0: 16 }, leftOut: [1] });
   t.end();

@@ -1,7 +1,7 @@
 import t from "tap";
 import { person } from "../harness/terminal-user.js";
 
-t.test("a terminal gets what a person needs, and pipes get everything", async (t) => {
+t.test("output is condensed on a terminal and complete in a pipe", async (t) => {
   const { types, script } = await person(t);
   t.same(await types("next INV"), { code: 0, stdout: "INV2026-0001\n", stderr: "" });
   t.match((await types("next INV -o table")).stdout, /counter +│ 2/);
@@ -22,7 +22,7 @@ t.test("a terminal gets what a person needs, and pipes get everything", async (t
   t.match(await types(["keys", "list", "--api-key", ""]), { code: 5, stderr: /set FOLIO_API_KEY/ });
 });
 
-t.test("a mistyped prefix is questioned at a terminal, and reported everywhere else", async (t) => {
+t.test("a mistyped prefix needs confirmation at a terminal, and doctor gives safe advice for it", async (t) => {
   const { types, script, asked } = await person(t);
   for (const line of ["next INVV", "batch IVN 2", "reserve INB --ttl 60", "next inv"]) {
     t.match(await types(line, "\n"), { code: 2, stdout: /^$/, stderr: /Did you mean INV\?.*nothing was drawn/s }, line);

@@ -92,7 +92,7 @@ t.test("if the cluster rejects one definition, nothing changes and the error nam
   t.match(await definition("NEW"), { code: "NOT_FOUND" });
 });
 
-t.test("only administrators may look or change, and a file that is wrong reaches no node", async (t) => {
+t.test("apply requires an administrator, and an invalid file is rejected before any request is sent", async (t) => {
   const { apply, file } = await cluster(t);
   t.match(await apply(FILE, "--dry-run", "other"), { code: 5 });
   t.match(await apply("sequences:\n  INV:\n    colour: red\n"), {

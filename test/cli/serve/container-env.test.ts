@@ -9,28 +9,31 @@ function adapted(written: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return env;
 }
 
-t.test("a setting counts with or without FOLIO_, and an empty one never turns the other off", async (t) => {
-  const env = adapted({
-    FOLIO_TIME_ZONE: "Europe/Berlin",
-    AUTO_CREATE: "false",
-    FOLIO_OTEL_SERVICE_NAME: "numbers",
-    API_KEYS: "",
-    FOLIO_API_KEYS: "one",
-    ADMIN_API_KEYS: "two",
-    FOLIO_ADMIN_API_KEYS: '""',
-    LOG_LEVEL: "info",
-    FOLIO_LOG_LEVEL: "warn",
-  });
-  t.match(loadConfig(env), {
-    timeZone: "Europe/Berlin",
-    autoCreate: false,
-    apiKeys: ["one"],
-    adminApiKeys: ["two"],
-    logLevel: "warn",
-  });
-  t.equal(env["OTEL_SERVICE_NAME"], "numbers");
-  t.same(misspeltVariables(env), []);
-});
+t.test(
+  "a setting applies with or without the FOLIO_ prefix, and an empty value never overrides the other",
+  async (t) => {
+    const env = adapted({
+      FOLIO_TIME_ZONE: "Europe/Berlin",
+      AUTO_CREATE: "false",
+      FOLIO_OTEL_SERVICE_NAME: "numbers",
+      API_KEYS: "",
+      FOLIO_API_KEYS: "one",
+      ADMIN_API_KEYS: "two",
+      FOLIO_ADMIN_API_KEYS: '""',
+      LOG_LEVEL: "info",
+      FOLIO_LOG_LEVEL: "warn",
+    });
+    t.match(loadConfig(env), {
+      timeZone: "Europe/Berlin",
+      autoCreate: false,
+      apiKeys: ["one"],
+      adminApiKeys: ["two"],
+      logLevel: "warn",
+    });
+    t.equal(env["OTEL_SERVICE_NAME"], "numbers");
+    t.same(misspeltVariables(env), []);
+  },
+);
 
 t.test("a container keeps the identity that the Compose file gives it", async (t) => {
   const env = adapted({ NODE_ID: "2", FOLIO_NODE_ID: "1", PEERS: "", FOLIO_PEERS: "1=a:7070", FOLIO_JOIN: "a:7070" });
@@ -45,7 +48,7 @@ t.test("Kubernetes variables for other services aren't treated as settings", asy
   t.same(loadConfig(adapted(env)), loadConfig({ USERS_PORT: "8081" }));
 });
 
-t.test("commands call the container's own node, unless they are told otherwise", async (t) => {
+t.test("commands connect to the container's own node by default", async (t) => {
   const folder = t.testdir({ "ca.crt": "", keys: "operations: first\nsecond\n" });
   t.has(adapted({ FOLIO_TLS_DIR: folder, PORT: "8443", ADMIN_API_KEYS_FILE: join(folder, "keys"), API_KEYS: "erp" }), {
     FOLIO_SERVER: "https://127.0.0.1:8443",

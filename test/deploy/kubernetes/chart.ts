@@ -23,7 +23,7 @@ t.test("the plain manifests are what cluster/kubernetes/render.sh writes", { ski
     t.same(byName(resourcesIn(read(manifests, name))), byName(resourcesIn(read(folder, name))), name);
 });
 
-t.test("values that make no sense are rejected by name", { skip }, async (t) => {
+t.test("the chart rejects invalid values and names them", { skip }, async (t) => {
   t.throws(() => render({ voters: [1, 2, 4] }), /voters is \[1 2 4\]/);
   t.throws(() => render({ replicas: 4 }), /replicas/);
   t.throws(() => render({ replica: 5 }), /replica/);
@@ -35,7 +35,7 @@ t.test("values that make no sense are rejected by name", { skip }, async (t) => 
   t.throws(() => render({ settings: { BACKUP_TO: "s3://bucket" } }), /expected backups.to/);
 });
 
-t.test("a wildcard host renders, and so does a restore of one file", { skip }, async (t) => {
+t.test("the chart renders with a wildcard host and with a restore from one file", { skip }, async (t) => {
   const restore = { safetyDistance: 1_000_000, file: "one.backup" };
   const found = byName(render({ host: "*.example.com", restore }));
   t.match(found["Ingress folio"], { spec: { rules: [{ host: "*.example.com" }] } });
@@ -65,7 +65,7 @@ t.test("five nodes, settings and a custom name are applied everywhere they are n
   t.end();
 });
 
-t.test("callers reach the ports of older services that the settings open", { skip }, async (t) => {
+t.test("the service exposes the legacy ports that the settings enable", { skip }, async (t) => {
   const settings = { USERS_PORT: 8081, ORDERS_PORT: "8082", AUDIT_LOGS_PORT: 8083, INVENTORY_PORT: "" };
   const found = byName(render({ settings }));
   const portsOf = (name: string) =>
@@ -95,7 +95,7 @@ t.test("a changed setting restarts every node, and upgrades keep the learner cou
   t.end();
 });
 
-t.test("growing and shrinking restart no node", { skip }, async (t) => {
+t.test("changing the replica count doesn't restart existing nodes", { skip }, async (t) => {
   const [three, ...others] = [3, 1, 5, 7].map((replicas) => podsOf(render({ replicas })).map(({ pod }) => pod));
   t.same(others, [three, three, three]);
 });
@@ -124,7 +124,7 @@ t.test("probes use the same protocol as the port", { skip }, (t) => {
   t.end();
 });
 
-t.test("with TLS a node sees its own key alone, and gets a renewed one without a restart", { skip }, async (t) => {
+t.test("with TLS, a node sees only its own key, and picks up a renewed one without a restart", { skip }, async (t) => {
   const [voter, learner] = podsOf(render({ tls: true, learners: 2 }).toReversed()).toSorted((one, other) =>
     other.kind.localeCompare(one.kind),
   );

@@ -41,7 +41,7 @@ async function chaos(t: Test, line: string) {
   return { code, output, calls, page: read("page"), report: JSON.parse(read("json") || "{}") as ChaosReport };
 }
 
-t.test("faults of the leader take effect, and every kind of call stays correct", async (t) => {
+t.test("injected leader faults take effect, and every kind of call stays correct", async (t) => {
   const { code, output, calls, report } = await chaos(t, "--seconds 19 --faults partition,slow-disk,clock,member");
   t.equal(code, 0, output);
   const { faults, leaders, checked } = report.systems[0] as ChaosReport["systems"][number];
@@ -57,7 +57,7 @@ t.test("faults of the leader take effect, and every kind of call stays correct",
   }
 });
 
-t.test("a planted stale read fails a real run", async (t) => {
+t.test("an injected stale read makes a chaos run fail", async (t) => {
   const { code, output, page } = await chaos(t, "--seconds 1 --faults kill --plant stale-read");
   t.equal(code, 1);
   t.match(output, /WRONG: real time: CHAOS: draw \S+ returned before read #\d+ was invoked/);
@@ -65,7 +65,7 @@ t.test("a planted stale read fails a real run", async (t) => {
 });
 
 const skip = !isInstalled("etcd") && process.env["FOLIO_TEST_ALL"] === undefined && "etcd is not installed";
-t.test("etcd gets the same fault with both sets of timeouts", { skip }, async (t) => {
+t.test("the chaos harness injects the same fault into etcd with both timeout settings", { skip }, async (t) => {
   const { code, output, report } = await chaos(t, "--seconds 1 --faults partition --against etcd");
   t.equal(code, 0, output);
   t.same(

@@ -6,7 +6,7 @@ import { twoFailures } from "../../../bench/endurance/two-failures.js";
 import { endures } from "../../cluster/harness/endurance.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 
-t.test("three nodes become five and three again under load, the leader removed while it leads", (t) =>
+t.test("a cluster grows to five nodes and shrinks to three under load, removing the active leader", (t) =>
   endures(t, growth, { clients: 3, rounds: 1 }, { run: InProcessNode.start }),
 );
 

@@ -175,7 +175,7 @@ t.test(
   },
 );
 
-t.test("a file that appears while the backup is taken stays, without --force", async (t) => {
+t.test("without --force, a file created during the backup isn't overwritten", async (t) => {
   const { folder, original, administration, env, file } = await backedUp(t);
   const slow = halved(readFileSync(original));
   administration.chunks = slow.chunks;

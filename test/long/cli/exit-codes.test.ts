@@ -37,7 +37,7 @@ async function closedPort(t: Test): Promise<string> {
   return `http://127.0.0.1:${port}`;
 }
 
-t.test("a server refusal sets the exit code, with one sentence on stderr and nothing on stdout", async (t) => {
+t.test("a rejected request sets the exit code, with one sentence on stderr and nothing on stdout", async (t) => {
   const { backend, url } = await restNode(t);
   const cases: readonly [RefusalCode, number][] = [
     ["VALIDATION_ERROR", 2],
@@ -56,7 +56,7 @@ t.test("a server refusal sets the exit code, with one sentence on stderr and not
   }
 });
 
-t.test("not executed and outcome unknown are told apart", async (t) => {
+t.test("NOT_EXECUTED and OUTCOME_UNKNOWN have different exit codes", async (t) => {
   const { backend, url } = await restNode(t);
   const server = ["--server", url, "--deadline", "2000"];
   backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "there is no leader", 100));
@@ -75,7 +75,7 @@ t.test("not executed and outcome unknown are told apart", async (t) => {
   t.equal(backend.commands.length, before + 1, "a reset was not");
 });
 
-t.test("without a leader a draw and a reset were certainly not executed, and the code says so", async (t) => {
+t.test("without a leader, draws and resets exit with the NOT_EXECUTED code", async (t) => {
   const { restUrl, adminKey } = await lonelyNode(t);
   const servers = ["--server", `${restUrl},${restUrl}`, "--deadline", "6000"];
   const outcomes = await Promise.all([
@@ -89,7 +89,7 @@ t.test("without a leader a draw and a reset were certainly not executed, and the
   }
 });
 
-t.test("an answer lost on the way leaves a draw's outcome unknown, a read's not executed", async (t) => {
+t.test("a lost response is OUTCOME_UNKNOWN for a draw and NOT_EXECUTED for a read", async (t) => {
   const url = await oddServer(t, (request) => request.socket.destroy());
   t.equal((await folio(["next", "SG", "--server", url, "--deadline", "200"])).code, 7);
   t.equal((await folio(["status", "SG", "--server", url, "--deadline", "200"])).code, 6);
@@ -108,7 +108,7 @@ t.test("a refused connection is reported as not executed", async (t) => {
   t.match(outcome.stderr, /127\.0\.0\.1:\d+ did not answer: ECONNREFUSED/);
 });
 
-t.test("with no server listening, a command says how to name nodes, and waits only with a deadline", async (t) => {
+t.test("with no server listening, a command suggests --server, and only waits if --deadline is set", async (t) => {
   const server = await closedPort(t);
   let hasEnded = false;
   const waiting = folioProcess(["members", "--deadline", "60000"], { FOLIO_SERVER: server }).finally(() => {
@@ -138,7 +138,7 @@ t.test("missing and wrong keys are reported", async (t) => {
   t.equal((await folio([...reset, "--api-key", "wrong"])).code, 5);
 });
 
-t.test("a server that is not Folio is reported as what it is", async (t) => {
+t.test("a response from a non-Folio server is reported as such", async (t) => {
   const page = await oddServer(t, (_request, response) => response.writeHead(404).end("<html>"));
   const outcome = await folio(["status", "SG", "--server", page]);
   t.equal(outcome.code, 3);
@@ -147,7 +147,7 @@ t.test("a server that is not Folio is reported as what it is", async (t) => {
   t.equal((await folio(["next", "SG", "--server", text, "--deadline", "200"])).code, 7);
 });
 
-t.test("a command line that is wrong never reaches the server", async (t) => {
+t.test("an invalid command line never reaches the server", async (t) => {
   const { backend, url } = await restNode(t);
   const lines = [
     "next",
@@ -187,7 +187,7 @@ t.test("a prefix that the server rejects is a usage error", async (t) => {
   t.equal(slash.code, 2, slash.stderr);
 });
 
-t.test("every command explains itself, with examples and exit codes", async (t) => {
+t.test("every command's help has examples and exit codes", async (t) => {
   const names = [
     ...["next", "batch", "status", "config get", "config set", "config list", "reset", "audit", "events", "backup"],
     ...["members list", "members add", "members promote", "members remove", "members transfer"],

@@ -66,19 +66,23 @@ t.test("a cluster exits with an error if its folder can't be created", { skip },
   t.match(output, `folio cluster: the folder ${noPlace} cannot be made`);
 });
 
-t.test("restore says which folder cannot be made, in a working directory that is gone, too", { skip }, async (t) => {
-  const source = t.testdir();
-  await leave(join(source, "node-1"), { SG: 1 });
-  const file = join(source, "backup");
-  await backUp(join(source, "node-1"), file);
-  const restore = `restore '${file}' --node-id 1 --address 127.0.0.1:7070 --data-dir`;
-  const nowhere = await run(t, source, `${folio} ${restore} ${noPlace}`);
-  t.equal(nowhere.code, 2, nowhere.output);
-  t.match(nowhere.output, `folio: the folder ${noPlace} cannot be made`);
-  const gone = await run(t, source, `mkdir gone; cd gone; rmdir ../gone; ${folio} ${restore} node-2`);
-  t.equal(gone.code, 2, gone.output);
-  t.match(gone.output, "the folder node-2 cannot be made: the working directory is not there any more");
-});
+t.test(
+  "restore names the folder that it can't create, even if the working directory was deleted",
+  { skip },
+  async (t) => {
+    const source = t.testdir();
+    await leave(join(source, "node-1"), { SG: 1 });
+    const file = join(source, "backup");
+    await backUp(join(source, "node-1"), file);
+    const restore = `restore '${file}' --node-id 1 --address 127.0.0.1:7070 --data-dir`;
+    const nowhere = await run(t, source, `${folio} ${restore} ${noPlace}`);
+    t.equal(nowhere.code, 2, nowhere.output);
+    t.match(nowhere.output, `folio: the folder ${noPlace} cannot be made`);
+    const gone = await run(t, source, `mkdir gone; cd gone; rmdir ../gone; ${folio} ${restore} node-2`);
+    t.equal(gone.code, 2, gone.output);
+    t.match(gone.output, "the folder node-2 cannot be made: the working directory is not there any more");
+  },
+);
 
 t.test("repair moves the markers of incomplete stores aside last", async (t) => {
   const names = ["log", "recovering", "claim", "restoring", "state", "state-1"];
@@ -98,7 +102,7 @@ async function volume(t: Test, names: readonly string[]): Promise<string> {
   return folder;
 }
 
-t.test("files that don't belong to the node are not read, not moved and not in the way", async (t) => {
+t.test("unrelated files in the data folder are ignored and left in place", async (t) => {
   await requireEmpty(await volume(t, []));
   const folder = await volume(t, ["log", "state-2", "notes"]);
   await requireUnused(folder);

@@ -83,7 +83,7 @@ t.test("the signals listed in the help shut a node down cleanly", async (t) => {
   }
 });
 
-t.test("DATA_DIR from a file with Windows line ends is one folder, whether it is repaired or not", async (t) => {
+t.test("DATA_DIR from a file with CRLF line endings resolves to the same folder after the file is fixed", async (t) => {
   const folder = t.testdir();
   const ended = async (env: NodeJS.ProcessEnv) => {
     const node = await listening(t, { PEER_PORT: String(peer), PEERS: `1=${HOST}:${peer}`, ...env });
@@ -126,7 +126,7 @@ t.test(
   },
 );
 
-t.test("a node that cannot start says why on stderr where its log is silent", async (t) => {
+t.test("a node that can't start prints the reason on stderr if logging is off", async (t) => {
   const { port } = await takenPort(t);
   const env = { PORT: String(port), GRPC_PORT: "0", PEER_PORT: "0", DATA_DIR: join(t.testdir(), "node-1") };
   const silent = await folioProcess("node", { ...env, LOG_LEVEL: "silent" });

@@ -81,7 +81,7 @@ t.test(
   },
 );
 
-t.test("a list that tells more or less than the sequence's numbers gives no false alarm", async (t) => {
+t.test("reconcile reports no false differences for a list with extra or missing details", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
   for (const [place, day] of ["2026-01-30", "2026-02-02", "2026-02-27", "2026-03-01"].entries()) {
@@ -129,7 +129,7 @@ t.test("a list that tells more or less than the sequence's numbers gives no fals
   t.same(JSON.parse((await reconcile(orders, "--no-documents", "-o", "json")).stdout).findings, []);
 });
 
-t.test("a list with a finding for each of its many rows becomes a table", async (t) => {
+t.test("reconcile can print a table with a finding for every row of a huge list", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
   t.equal((await folio("next INV", env)).code, 0);
@@ -153,7 +153,7 @@ t.test("a list with a finding for each of its many rows becomes a table", async 
   t.same(others, []);
 });
 
-t.test("the advice for a wrong date is a command that works", async (t) => {
+t.test("the command that reconcile suggests for a wrong date works", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
   await folio("next INV --document-ref order-1", env);

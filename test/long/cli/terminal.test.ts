@@ -57,7 +57,7 @@ async function printed(columns: number, parameters: string): Promise<readonly st
   return stdout.split("\r\n");
 }
 
-t.test("a list is as wide as its terminal: a table, or lines of text if that is narrow", { skip }, async (t) => {
+t.test("lists fit the terminal, as a table or as text lines on a narrow one", { skip }, async (t) => {
   const { backend, url } = await restNode(t);
   const named = { ...definition, template: "{PREFIX}/a rather long name of the whole department/{SEQ:6}" };
   backend.answer = async () => ({ kind: "definitions", definitions: [named], next: undefined });

@@ -39,7 +39,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
     t.comment(`the slowest draw took ${Math.round(load.longestMs)} ms`);
   });
 
-  await t.test("a follower stopped for five seconds changes no leader; only its own clients wait", async (t) => {
+  await t.test("pausing a follower for five seconds causes no election and only delays its own clients", async (t) => {
     const leader = await agreedLeader(cluster);
     const [paused, awake] = cluster.ids.filter((id) => id !== leader);
     if (paused === undefined || awake === undefined) throw new Error("three nodes have two followers");
@@ -85,7 +85,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
     },
   );
 
-  await t.test("one key returns one number, on all nodes at once and after the leader dies", async (t) => {
+  await t.test("an idempotency key returns the same number on all nodes, even after the leader dies", async (t) => {
     const draw = (id: number, key: string) => drawFrom(cluster.rest(id), key);
     const leader = await agreedLeader(cluster);
     const others = cluster.ids.filter((id) => id !== leader);

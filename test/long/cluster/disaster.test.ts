@@ -115,7 +115,7 @@ async function loseEveryDisk(t: Test, store: Store): Promise<void> {
   t.pass("it continues the archive");
 }
 
-t.test("losing every disk costs two seconds of an archive in a folder, and no duplicate", async (t) => {
+t.test("with a folder archive, losing every disk loses at most two seconds and repeats no number", async (t) => {
   const root = await mkdtemp(join(tmpdir(), "folio-disaster-"));
   t.teardown(() => rm(root, { recursive: true, force: true }));
   const [folder, away] = [join(root, "archive"), join(root, "unmounted")];

@@ -44,7 +44,7 @@ async function damagedCluster(t: Parameters<typeof realClusterIn>[0]) {
   return { cluster, leader, wrong, third };
 }
 
-t.test("a node whose rules throw on a lost row issues no number, doesn't lead, and stays out", async (t) => {
+t.test("a node that throws on a missing row issues no number, doesn't lead, and stays out of service", async (t) => {
   const { cluster, leader, wrong } = await damagedCluster(t);
   t.match(await draw(cluster, leader, "x"), { text: /INV000002/ });
   t.match(await draw(cluster, wrong, "y"), { text: /NOT_EXECUTED|OUTCOME_UNKNOWN/ });

@@ -82,7 +82,7 @@ function clientReader(folio: FolioClient, signal: AbortSignal): Reader {
   return { name: "the client's events", counters, nodes: new Set(), ended: read() };
 }
 
-t.test("a reader of the events misses none and sees none twice when leaders are killed", async (t) => {
+t.test("an event consumer sees every event exactly once while leaders are killed", async (t) => {
   const cluster = await realCluster(t);
   const load = startClientLoad(
     PREFIX,

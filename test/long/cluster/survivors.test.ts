@@ -1,31 +1,34 @@
 import t from "tap";
 import { deployment } from "../../cluster/harness/deployment.js";
 
-t.test("a cluster that counts from 1 stops when a survivor calls, until an administrator decides", async (t) => {
-  const nodes = await deployment(t, [1]);
-  await nodes.up(1, 4, 5);
-  t.equal(await nodes.draw(1), 1);
-  const { cluster_id: older } = await nodes.view(1);
-  await nodes.stop(1, 4, 5);
-  await nodes.wipe(1);
-  await nodes.up(1);
-  t.equal(await nodes.draw(1), 1, "nothing tells it of the survivors yet");
+t.test(
+  "a cluster that started empty stops when an old member contacts it, until an administrator decides",
+  async (t) => {
+    const nodes = await deployment(t, [1]);
+    await nodes.up(1, 4, 5);
+    t.equal(await nodes.draw(1), 1);
+    const { cluster_id: older } = await nodes.view(1);
+    await nodes.stop(1, 4, 5);
+    await nodes.wipe(1);
+    await nodes.up(1);
+    t.equal(await nodes.draw(1), 1, "nothing tells it of the survivors yet");
 
-  await nodes.start(4);
-  await nodes.until(1, ({ ready }) => !ready);
-  t.equal(await nodes.draw(1), "HTTP 503");
-  await nodes.stop(4, 1);
-  await nodes.start(1);
-  await nodes.until(1, ({ reason }) => reason.includes(`folio members dismiss ${older}`));
-  t.match((await nodes.folio("doctor")).stdout, /started empty.*decide which data to keep/s);
+    await nodes.start(4);
+    await nodes.until(1, ({ ready }) => !ready);
+    t.equal(await nodes.draw(1), "HTTP 503");
+    await nodes.stop(4, 1);
+    await nodes.start(1);
+    await nodes.until(1, ({ reason }) => reason.includes(`folio members dismiss ${older}`));
+    t.match((await nodes.folio("doctor")).stdout, /started empty.*decide which data to keep/s);
 
-  t.match(await nodes.folio("members dismiss 12"), { stderr: /cluster_id.*32 hexadecimal digits/ });
-  t.match(await nodes.folio(`members dismiss ${"0".repeat(32)}`), { stderr: `Blocking clusters: ${older}` });
-  t.match(await nodes.folio(`members dismiss ${older}`), { code: 0, stdout: /no longer stops this one/ });
-  await nodes.until(1, ({ ready }) => ready);
-  t.equal(await nodes.draw(1), 2);
-  t.match((await nodes.folio("audit --kind cluster -o json")).stdout, /"action": ?"dismiss"/);
-});
+    t.match(await nodes.folio("members dismiss 12"), { stderr: /cluster_id.*32 hexadecimal digits/ });
+    t.match(await nodes.folio(`members dismiss ${"0".repeat(32)}`), { stderr: `Blocking clusters: ${older}` });
+    t.match(await nodes.folio(`members dismiss ${older}`), { code: 0, stdout: /no longer stops this one/ });
+    await nodes.until(1, ({ ready }) => ready);
+    t.equal(await nodes.draw(1), 2);
+    t.match((await nodes.folio("audit --kind cluster -o json")).stdout, /"action": ?"dismiss"/);
+  },
+);
 
 t.test("a duplicate node doesn't disturb the member, and a retired machine doesn't vote again", async (t) => {
   const nodes = await deployment(t, [1, 2, 3]);

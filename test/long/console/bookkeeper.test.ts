@@ -21,7 +21,7 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
     t.same(await page.locator("header nav a").allTextContents(), ["Sequences", "Numbers", "Live", "Cluster"]);
   });
 
-  await t.test("a first number is for this year only, unless that is unticked", async (t) => {
+  await t.test("a first number applies to this year only, unless the box is unticked", async (t) => {
     for (const prefix of ["RE", "EVERY"]) {
       await press("New sequence");
       await fill("Prefix", prefix);
@@ -35,7 +35,7 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
     t.same(numbers, ["RE2026-4712", "RE2027-0001", "EVERY2027-4712"]);
   });
 
-  await t.test("a draw takes a date, and its number is found as people type it", async (t) => {
+  await t.test("a draw accepts a date, and search finds its number however it is typed", async (t) => {
     await press("Draw from RE");
     await fill("Document date", "2026-10-30");
     t.same(await page.locator("dialog label").allTextContents(), ["Document", "Document date"]);

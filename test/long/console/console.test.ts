@@ -73,7 +73,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("button", { name: "Draw from WEB" }).waitFor();
   });
 
-  await t.test("the page is light, and loads nothing from elsewhere", async (t) => {
+  await t.test("the console is small and loads no third-party resources", async (t) => {
     const context = await browser.newContext();
     context.setDefaultTimeout(STEP_TIMEOUT_MS);
     t.teardown(() => context.close());
@@ -130,7 +130,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("paragraph").getByText("for A\\u202eB").waitFor();
   });
 
-  await t.test("users' text stays text", async (t) => {
+  await t.test("user input is rendered as text, never as HTML", async (t) => {
     const text = `<img src=x onerror="document.title='broken'">`;
     const page = await open(t, "#/sequences/WEB");
     await page.getByLabel("Document", { exact: true }).fill(text);
@@ -180,7 +180,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     t.equal(await page.locator("tbody tr").count(), 1);
   });
 
-  await t.test("a document leads to its numbers, too", async (t) => {
+  await t.test("searching for a document finds its numbers", async (t) => {
     const page = await open(t, "#/numbers");
     await page.getByLabel("A number or a document").fill("order-1");
     await page.getByRole("button", { name: "Find" }).click();
@@ -431,7 +431,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     t.equal(sent, 1);
   });
 
-  await t.test("the page outlives the node that served it", async (t) => {
+  await t.test("the console keeps working after the node that served it stops", async (t) => {
     const page = await open(t, "#/sequences/WEB", 1);
     await page.getByRole("button", { name: "Draw a number" }).click();
     await page.getByRole("link", { name: "WEB-005" }).waitFor();

@@ -32,7 +32,7 @@ async function openConsole(t: Test): Promise<Page> {
 
 const year = new Date().getUTCFullYear();
 
-t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async (t) => {
+t.test("every console page can be used with the keyboard alone", { skip: noBrowser }, async (t) => {
   const page = await openConsole(t);
   const follow = async (name: string): Promise<void> => {
     await reach(page, page.getByRole("link", { name, exact: true }));
@@ -42,57 +42,60 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
   const backAt = (name: string) =>
     page.getByRole("button", { name, exact: true }).and(page.locator(":focus")).waitFor();
 
-  await t.test("Sequences: a first number, a draw, a jump, a reservation and a closed year", async (t) => {
-    await open(page, "New sequence");
-    await write(page, "Prefix", "INV");
-    await write(page, "First number", "4711");
-    await page.getByText(`INV${year}-4711`).waitFor();
-    await requireAccessible(t, page, "the form of a sequence");
-    await open(page, "Create the sequence");
-    await write(page, "Key", ADMIN_KEY);
-    await close(page, "Use this key");
-    await page.getByText("INV is ready").waitFor();
-    await backAt("New sequence");
-    await requireAccessible(t, page, "the list of sequences");
+  await t.test(
+    "the Sequences page sets a first number, draws, resets, reserves and closes a year by keyboard",
+    async (t) => {
+      await open(page, "New sequence");
+      await write(page, "Prefix", "INV");
+      await write(page, "First number", "4711");
+      await page.getByText(`INV${year}-4711`).waitFor();
+      await requireAccessible(t, page, "the form of a sequence");
+      await open(page, "Create the sequence");
+      await write(page, "Key", ADMIN_KEY);
+      await close(page, "Use this key");
+      await page.getByText("INV is ready").waitFor();
+      await backAt("New sequence");
+      await requireAccessible(t, page, "the list of sequences");
 
-    await open(page, "Draw from INV");
-    await write(page, "Document", "invoice-1");
-    await press(page, "Draw a number");
-    await page.getByRole("link", { name: `INV${year}-4711` }).waitFor();
-    await press(page, "Draw a number");
-    await page.getByRole("link", { name: `INV${year}-4712` }).waitFor();
-    await open(page, "Release");
-    await write(page, "Reason", "only a test");
-    await close(page, "Release");
-    await page.getByText(`INV${year}-4712 was released`).waitFor();
-    await close(page, "Close");
+      await open(page, "Draw from INV");
+      await write(page, "Document", "invoice-1");
+      await press(page, "Draw a number");
+      await page.getByRole("link", { name: `INV${year}-4711` }).waitFor();
+      await press(page, "Draw a number");
+      await page.getByRole("link", { name: `INV${year}-4712` }).waitFor();
+      await open(page, "Release");
+      await write(page, "Reason", "only a test");
+      await close(page, "Release");
+      await page.getByText(`INV${year}-4712 was released`).waitFor();
+      await close(page, "Close");
 
-    await follow("INV");
-    await open(page, "Set the next number");
-    await write(page, "Next number", "5000");
-    await page.getByText(`287 numbers from INV${year}-4713 to INV${year}-4999 are skipped.`).waitFor();
-    await write(page, "Reason", "a new book");
-    await close(page, "Set number");
-    await page.getByText("The next number of INV is no. 5000").waitFor();
-    await backAt("Set the next number");
+      await follow("INV");
+      await open(page, "Set the next number");
+      await write(page, "Next number", "5000");
+      await page.getByText(`287 numbers from INV${year}-4713 to INV${year}-4999 are skipped.`).waitFor();
+      await write(page, "Reason", "a new book");
+      await close(page, "Set number");
+      await page.getByText("The next number of INV is no. 5000").waitFor();
+      await backAt("Set the next number");
 
-    await open(page, "Reserve");
-    await close(page, "Reserve");
-    await page.getByText(`INV${year}-5000 is reserved for 15 minutes`).waitFor();
-    await open(page, "Use");
-    await write(page, "Document", "invoice-2");
-    await close(page, "Use it");
-    await page.getByText(`INV${year}-5000 is in use`).waitFor();
+      await open(page, "Reserve");
+      await close(page, "Reserve");
+      await page.getByText(`INV${year}-5000 is reserved for 15 minutes`).waitFor();
+      await open(page, "Use");
+      await write(page, "Document", "invoice-2");
+      await close(page, "Use it");
+      await page.getByText(`INV${year}-5000 is in use`).waitFor();
 
-    await open(page, "Close or reopen a period");
-    await write(page, "Period", "2020");
-    await write(page, "Reason", "audited");
-    await close(page, "Save");
-    await page.getByText("2020-01-01 to 2020-12-31, open to administrators").waitFor();
-    await requireAccessible(t, page, "a sequence");
-  });
+      await open(page, "Close or reopen a period");
+      await write(page, "Period", "2020");
+      await write(page, "Reason", "audited");
+      await close(page, "Save");
+      await page.getByText("2020-01-01 to 2020-12-31, open to administrators").waitFor();
+      await requireAccessible(t, page, "a sequence");
+    },
+  );
 
-  await t.test("Sequences: importing an old system's list and comparing another", async (t) => {
+  await t.test("the Sequences page imports and compares lists by keyboard", async (t) => {
     const choose = (text: string) =>
       page.getByLabel(/^Drop a list here/).setInputFiles({
         name: "invoices.csv",
@@ -150,7 +153,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await close(page, "Close");
   });
 
-  await t.test("Numbers: who drew one, for which document, and all numbers of a day", async (t) => {
+  await t.test("the Numbers page finds who drew a number, its document, and a day's numbers by keyboard", async (t) => {
     await follow("Numbers");
     await until(async () => (await page.title()) === "Numbers · Folio");
     await write(page, "A number or a document", `INV${year}-4711`);
@@ -168,7 +171,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await requireAccessible(t, page, "the trail");
   });
 
-  await t.test("Cluster: what needs attention, its runbook, and a new key", async (t) => {
+  await t.test("the Cluster page shows findings and their runbook, and creates a key by keyboard", async (t) => {
     await follow("Cluster");
     await page.getByText(/no backup has been taken/).waitFor();
     await reach(page, page.getByText("Runbook"));
@@ -184,7 +187,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await requireAccessible(t, page, "the cluster");
   });
 
-  await t.test("Stock, Users and Orders: a product, a customer and an invoice", async (t) => {
+  await t.test("the shop pages create a product, a customer and an invoice by keyboard", async (t) => {
     await follow("Stock");
     await open(page, "New product");
     await write(page, "Product's number", "SKU-1");
@@ -217,7 +220,7 @@ t.test("every page's task is done by keyboard alone", { skip: noBrowser }, async
     await requireAccessible(t, page, "an order");
   });
 
-  await t.test("Live and Demonstrations: numbers as they are drawn", async (t) => {
+  await t.test("the Live and Demos pages show draws and are usable by keyboard", async (t) => {
     await follow("Demos");
     await press(page, "Run: An abandoned invoice");
     await page.locator("p.good-text").waitFor();

@@ -4,7 +4,7 @@ import { folio } from "../../cli/harness/command-line.js";
 import { noBrowser, openBrowser } from "../../console/browser.js";
 import { NOWHERE, voided } from "../../sequence/world.js";
 
-t.test("the printed report can be read without the screen", { skip: noBrowser }, async (t) => {
+t.test("the printed report is complete and legible on paper", { skip: noBrowser }, async (t) => {
   const { app, world, make } = await startServerWithKeys(t);
   const server = await app.listen({ host: "127.0.0.1", port: 0 });
   const description = 'Delivery notes "north" \\ </style>';

@@ -142,7 +142,7 @@ function testOf({ series, every = "1m" }: Situation, firing: readonly string[]):
   });
 }
 
-t.test("each alert fires in the situation that it is for, and no other does", { skip: noPrometheus }, async (t) => {
+t.test("each alert fires in its own scenario, and no other alert does", { skip: noPrometheus }, async (t) => {
   const alerts = (await alertRules()).map(({ alert }) => alert);
   t.same(Object.keys(SITUATIONS), alerts, "none is untried");
   const folder = await temporaryFolder(t);
@@ -156,7 +156,7 @@ t.test("each alert fires in the situation that it is for, and no other does", { 
   await t.resolves(promtool("test", "rules", quiet), "a cluster that is well");
 });
 
-t.test("each alert names its section, which says what it means, where to look and what to do", async (t) => {
+t.test("each alert links to a runbook section with its meaning, diagnosis and remedy", async (t) => {
   const page = "docs/operations/alerts.md";
   const [, ...sections] = (await readFile(join(MONITORING, "../..", page), "utf8")).split("\n## ");
   const rules = await alertRules();

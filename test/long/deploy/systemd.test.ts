@@ -77,7 +77,7 @@ async function playedUnit(t: Test) {
 }
 
 t.test(
-  "under its unit a node reports when it is ready, feeds the watchdog and stops",
+  "under systemd, a node reports readiness, pings the watchdog and stops cleanly",
   { skip: noFilter },
   async (t) => {
     t.same(
@@ -102,7 +102,7 @@ t.test(
   },
 );
 
-t.test("the units run commands that folio knows, on folders that systemd makes", async (t) => {
+t.test("the systemd units run valid folio commands on folders that systemd creates", async (t) => {
   const [backup = ""] = valuesOf("folio-backup.service", "ExecStart");
   const [, , name, target, ...options] = backup.split(" ");
   const command = backupCommand().exitOverride();

@@ -1,7 +1,7 @@
 import t from "tap";
 import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
 
-t.test("the leader is killed while numbers are drawn, whichever node is asked", async (t) => {
+t.test("the failover demo kills the leader while numbers are drawn, whichever node runs it", async (t) => {
   const killed: number[] = [];
   const cluster = await realCluster(t, {
     env: { DEMO_ENABLED: "true" },

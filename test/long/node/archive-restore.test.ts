@@ -32,7 +32,7 @@ async function threeRuns(world: ArchiveWorld): Promise<string[]> {
   return (await world.objects()).filter((name) => name.endsWith(".log")).map((name) => join(world.archive, name));
 }
 
-t.test("a restore knows every document, and the new cluster continues the archive", async (t) => {
+t.test("a restore from the archive keeps every document, and the new cluster continues the archive", async (t) => {
   const world = await archiveWorld(t);
   const old = await world.start("old");
   await old.draw("INV", { documentRef: "a" });
@@ -57,7 +57,7 @@ t.test("a restore knows every document, and the new cluster continues the archiv
   t.equal(await again.draw("INV"), 114);
 });
 
-t.test("the proposed distance is twice what the recent rate would draw since the archive's end", async (t) => {
+t.test("the suggested safety distance is twice the numbers expected since the archive ended", async (t) => {
   t.equal(proposeDistance(50, 3_590_000), 360_000);
   t.equal(proposeDistance(0, 3_600_000), 100);
   t.equal(proposeDistance(1000, -5000), 20_000, "a clock that is behind doesn't shrink it");
@@ -68,7 +68,7 @@ t.test("the proposed distance is twice what the recent rate would draw since the
   t.ok(shown.proposed_safety_distance >= 10_000);
 });
 
-t.test("--until undoes later commands, and skips every number that the archive knows", async (t) => {
+t.test("--until drops later commands, and skips every number in the archive", async (t) => {
   const world = await archiveWorld(t);
   const old = await world.start("old");
   await old.draw("INV", { documentRef: "kept" });
@@ -198,7 +198,7 @@ t.test("restoring a file also skips the numbers that BACKUP_TO holds", async (t)
   t.equal(await drawAndStop(world, "new", 1, { BACKUP_TO: "" }), 16);
 });
 
-t.test("locations that aren't archives are explained", async (t) => {
+t.test("restore gives a clear error for a location that isn't an archive", async (t) => {
   const world = await archiveWorld(t);
   t.match(await folio(["restore", "gs://bucket", "--dry-run"]), {
     code: 2,

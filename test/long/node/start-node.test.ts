@@ -47,7 +47,7 @@ t.test("a program draws numbers, exits silently, and continues on its next run",
   await again.close();
 });
 
-t.test("a program that is killed at any moment loses and repeats nothing, whatever else it tries", async (t) => {
+t.test("an embedded node that is killed at any moment loses and repeats no number", async (t) => {
   const { path } = await program(
     t,
     `const folio = await startNode({ dataDir });

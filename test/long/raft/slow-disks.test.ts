@@ -37,7 +37,7 @@ function isQuick(t: Test, { took, winners }: Election): void {
 
 for (const slow of ["one survivor", "both survivors"]) {
   for (const syncMs of [ELECTION_MS, 500, 700, 1500]) {
-    t.test(`a leader is elected though the disk of ${slow} takes ${syncMs} ms`, async (t) => {
+    t.test(`a leader is elected when syncs on ${slow} take ${syncMs} ms`, async (t) => {
       const cluster = await new VirtualCluster(3, 7).start();
       cluster.untilReady();
       const { leader, followers } = cluster;

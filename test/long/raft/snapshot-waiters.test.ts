@@ -42,7 +42,7 @@ t.test(
 );
 
 t.test(
-  "if a session closed while its node was offline, doubtful commands end as unknown and never run twice",
+  "if a session closed while its node was offline, in-doubt commands end as unknown and never run twice",
   async (t) => {
     const cluster = await clusterOf(3, SMALL);
     const away = aFollower(cluster);
