@@ -173,7 +173,9 @@ t.test("the command line says when a number is reused", async (t) => {
     stderr: "not a new number: it was already issued for document invoice-1\n",
   });
   await folio(`batch PO 2 --idempotency-key k ${server}`);
-  t.match(await folio(`batch PO 2 --idempotency-key k --plain ${server}`), { stderr: /^not a new number: this key/ });
+  t.match(await folio(`batch PO 2 --idempotency-key k --plain ${server}`), {
+    stderr: /^not a new number: it was already issued for this idempotency key/,
+  });
 });
 
 t.test("a number's history lists every time it was drawn", async (t) => {

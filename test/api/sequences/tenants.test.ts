@@ -246,7 +246,7 @@ t.test("config set previews a pattern, continues after a failure, and skips what
   await next("acme:INV");
   const set = "config set *:INV --maximum 1";
   t.same(outcomes(await script(`${set} --dry-run`)), ["acme:INV failed", "globex:INV planned"]);
-  t.match(await script(set), { code: 2, stderr: /add --yes/ });
+  t.match(await script(set), { code: 2, stderr: /pass --yes/ });
   t.match(await types(set, "n\n"), { code: 2, stdout: /globex:INV.*maximum/ });
   t.match(await script("config set globex:INV --maximum 1 --dry-run"), { code: 2, stderr: /requires a pattern/ });
   t.match((await asked("GET", "/sequences/globex:INV")).body, { version: 1 });

@@ -135,7 +135,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await page.getByRole("group", { name: "Which column contains the dates?" }).waitFor();
     await requireAccessible(t, page, "a question");
     await press(page, "Sent (2019-02-03)");
-    await page.getByText("With another date: 2019-02-03 in the list, 2019-12-31 in Folio").waitFor();
+    await page.getByText("With a different date: 2019-02-03 in the list, 2019-12-31 in Folio").waitFor();
     await close(page, "Close");
     await open(page, "Compare a list");
     await choose("Invoice\nINV2019-0001\nINV2019-0002\nINV2019-0003\n");

@@ -39,7 +39,7 @@ t.test("the old system's file is read, and written again as it was", async (t) =
 t.test("a stock command sent to a node's REST port is told which port to use", async (t) => {
   const { app } = await startTestServer(t);
   const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
-  const refused = { code: 2, stderr: /is a node's REST port.*INVENTORY_PORT=8090 npm start/s };
+  const refused = { code: 2, stderr: /REST port doesn't serve stock.*INVENTORY_PORT=8090 npm start/s };
   t.match(await folio(`stock export --server ${server}`), refused);
   t.match(await folio(`stock import --samples --server ${server} --api-key admin-demo`), refused);
 });
