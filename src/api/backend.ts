@@ -50,7 +50,7 @@ export interface ClusterView {
   readonly nodeId: number;
   readonly leaderId: number | undefined;
   readonly term: number;
-  /** The feature level in force. It rises once every member supports the next one. */
+  /** The current feature level. It rises once every member supports the next one. */
   readonly level: number;
   readonly commitIndex: number;
   readonly appliedIndex: number;
@@ -92,7 +92,7 @@ export interface ArchiveView {
 
 /**
  * The API's only view of the node. `propose` and `query` reject only with OperatingFailure (src/lib/errors.ts). A
- * refusal by the domain is a result.
+ * command that the domain rejects is a normal result.
  */
 export interface Backend {
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult>;
@@ -140,9 +140,9 @@ export type MembershipChange =
   | { readonly kind: "remove"; readonly id: number }
   /** Removes the node if it is a member, and keeps its id from rejoining by itself. */
   | { readonly kind: "retire"; readonly id: number }
-  /** Resumes issuing although this older cluster has called. */
+  /** Resumes issuing numbers even though this older cluster has made contact. */
   | { readonly kind: "dismiss"; readonly clusterId: string }
-  /** Declares a voter's state right, where nodes differ and no majority can decide. */
+  /** Marks a voter's state as correct, when nodes have diverged and there is no majority. */
   | { readonly kind: "trust"; readonly id: number }
   /** Transfers leadership. Without an id, it goes to the voter with the most complete log. */
   | { readonly kind: "transfer"; readonly id: number | undefined };
@@ -162,7 +162,7 @@ export type MembershipOutcome =
       /** The leader, as far as this node knows. */
       readonly leaderId: number | undefined;
     }
-  /** The cluster refused the change, at least for now. Nothing changed. */
+  /** The cluster rejected the change, at least for now. Nothing changed. */
   | { readonly kind: "refused"; readonly detail: string }
   /** There is no such member; nothing changed. */
   | { readonly kind: "absent"; readonly detail: string };

@@ -18,18 +18,18 @@ const ARRIVAL_TIMEOUT_MS = 30_000;
 
 interface PortSettings extends Pick<FastifyServerOptions, "genReqId" | "routerOptions"> {
   /** The idle timeout of a connection, which also applies while it waits for a response. */
-  readonly silenceMs: number;
+  readonly idleTimeoutMs: number;
   /** The body of a 404. */
   readonly notFound: string;
 }
 
 /** Creates an app without routes that isn't listening yet. */
-export function createPluginApp({ silenceMs, notFound, ...own }: PortSettings): RestApp {
+export function createPluginApp({ idleTimeoutMs, notFound, ...own }: PortSettings): RestApp {
   const app: RestApp = fastify({
     logger: false,
     bodyLimit: BODY_LIMIT_BYTES,
     requestTimeout: ARRIVAL_TIMEOUT_MS,
-    connectionTimeout: silenceMs,
+    connectionTimeout: idleTimeoutMs,
     forceCloseConnections: "idle",
     return503OnClosing: false,
     ...own,

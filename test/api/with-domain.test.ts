@@ -24,7 +24,7 @@ t.test("an unknown prefix is created with the defaults and keeps counting", asyn
   t.match((await call(app, { url: "/api/v1/config/SG" })).body, { prefix: "SG", version: 1, explicit: false });
 });
 
-t.test("templates that the domain refuses are errors on format_template, and nothing changes", async (t) => {
+t.test("an invalid template is an error on format_template, and nothing changes", async (t) => {
   const app = await domainServer(t);
   const bad = [
     { format_template: "{PREFIX}-{YYYY}", reset_rule: "never" },
@@ -76,7 +76,7 @@ t.test("a draw from an inactive sequence is a 409, and one past its maximum is E
   t.match((await call(app, { url: "/api/v1/next/TINY" })).body, { status: 409, code: "EXHAUSTED" });
 });
 
-t.test("an idempotency key repeats the response and refuses another request", async (t) => {
+t.test("an idempotency key replays the response and rejects a different request", async (t) => {
   const app = await domainServer(t);
   const headers = { "idempotency-key": "order-1" };
   const request = { method: "POST", url: "/api/v1/next", headers } as const;
@@ -100,7 +100,7 @@ t.test("a reset that would repeat numbers needs force", async (t) => {
   t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000001");
 });
 
-t.test("a refusal uses the caller's field name, also in its message", async (t) => {
+t.test("a rejection uses the caller's field name, in its message too", async (t) => {
   const app = await domainServer(t);
   await configure(app, "SG", { maximum: 10 });
   const reset = (payload: object) => call(app, { method: "POST", url: "/api/v1/reset/SG", headers: ADMIN, payload });

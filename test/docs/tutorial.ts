@@ -89,7 +89,7 @@ async function buy(t: Test, cwd: string, shop: string): Promise<void> {
   t.match(await first.text(), /<p>64.40 EUR, pending<\/p>(?!.*Invoice)/s);
   const tooMany = await order("2", "another cart");
   t.equal(tooMany.status, 409);
-  t.match(await tooMany.text(), /1 available, 2 asked for/);
+  t.match(await tooMany.text(), /1 available, 2 requested/);
   const paid = await step(first.url, "pay");
   t.match(paid, /Invoice INV\d{4}-\d{4}</);
   const invoice = await fetch(/href="([^"]+)"/.exec(paid)?.[1] ?? "", { headers: { accept: "text/html" } });

@@ -238,7 +238,7 @@ function commandsOf(machine: string, label: string): readonly string[] {
   return names.map(([, name = ""]) => `${label} ${name.replace(/_(.)/g, (_, letter) => letter.toUpperCase())}`);
 }
 
-t.test("whatever is sent, repeated or lost, pieces and money add up and every number is accounted for", async (t) => {
+t.test("stock and money balance, and every number is accounted for, under retries and lost responses", async (t) => {
   const weighted = (weight: number, arbitrary: fc.Arbitrary<Step>) => ({ weight, arbitrary });
   const anyStep = fc.oneof(weighted(5, sell), sellOne, weighted(5, setStatus), weighted(4, credit), ...others);
   // A node may fail before anything happens, and a caller may retry after a lost response.

@@ -55,19 +55,22 @@ t.test("OpenAPI describes every field, and a value beyond its limits is rejected
   }
 });
 
-t.test("a detail is refused below its level, and from there on kept in the history", async (t) => {
-  const lamp = { productId: "A", name: "Lamp", available: 100, price: 1, version: 0 };
-  for (const { key, needs } of PRODUCT_FIELDS.filter(({ isDetail }) => isDetail)) {
-    const level = levelFor([needs]);
-    const details = { [key]: changeOf(PRODUCT)[key] };
-    const command = {
-      author: undefined,
-      body: { $case: "create" as const, value: { products: [{ ...lamp, ...details }] } },
-    };
-    await t.rejects(stockOf(new LoneReplica(level - 1)).change(command), { code: "NOT_EXECUTED" }, key);
-    const stock = stockOf(new LoneReplica(Math.min(level, NEWEST_LEVEL)));
-    await stock.change(command);
-    const { changes } = await stock.history({ productId: "A", before: 10, from: 0, to: Infinity, limit: 1 });
-    t.hasStrict(changes[0]?.product.details, details, key);
-  }
-});
+t.test(
+  "an optional product field is rejected below its level, and recorded in the history from that level on",
+  async (t) => {
+    const lamp = { productId: "A", name: "Lamp", available: 100, price: 1, version: 0 };
+    for (const { key, needs } of PRODUCT_FIELDS.filter(({ isDetail }) => isDetail)) {
+      const level = levelFor([needs]);
+      const details = { [key]: changeOf(PRODUCT)[key] };
+      const command = {
+        author: undefined,
+        body: { $case: "create" as const, value: { products: [{ ...lamp, ...details }] } },
+      };
+      await t.rejects(stockOf(new LoneReplica(level - 1)).change(command), { code: "NOT_EXECUTED" }, key);
+      const stock = stockOf(new LoneReplica(Math.min(level, NEWEST_LEVEL)));
+      await stock.change(command);
+      const { changes } = await stock.history({ productId: "A", before: 10, from: 0, to: Infinity, limit: 1 });
+      t.hasStrict(changes[0]?.product.details, details, key);
+    }
+  },
+);

@@ -13,10 +13,10 @@ export const checkpointSchema = Type.Object({
   cluster_id: Type.String(),
   prefix: Type.String(),
   record: Type.Integer({ description: "The number of the newest record" }),
-  link: Type.String({ description: "SHA-256 over all records up to that one" }),
+  link: Type.String({ description: "The SHA-256 chain hash of all records up to `record`" }),
   time: instant,
   public_key: Type.String({ description: "Ed25519, SubjectPublicKeyInfo in base64" }),
-  signature: Type.String({ description: "Over the fields up to `time`, in this order, as JSON without blanks" }),
+  signature: Type.String({ description: "Signs the fields up to `time`, in this order, as compact JSON" }),
 });
 
 /** Checkpoints to store elsewhere, for verifying later exports. */
@@ -26,7 +26,7 @@ export const LIST_CHECKPOINTS = defineEndpoint({
   rpc: "listCheckpoints",
   access: "reader",
   tag: "audit",
-  summary: "A signed checkpoint of each sequence's records, to store elsewhere",
+  summary: "Get a signed checkpoint of each sequence's records, to store outside the cluster",
   request: {
     prefix: Type.Optional(prefixField),
     after: Type.Optional(prefixField),
@@ -36,12 +36,12 @@ export const LIST_CHECKPOINTS = defineEndpoint({
     checkpoints: Type.Array(checkpointSchema),
     journal: Type.Union([checkpointSchema, Type.Null()], {
       description:
-        "Covers everything in a backup; `record` is an entry's number. Null on later pages and for one prefix",
+        "A checkpoint of the whole journal, for verifying backups; `record` is a log index. Null after the first page, or if `prefix` is set",
     }),
     earlier: Type.Optional(
       Type.Array(checkpointSchema, {
         description:
-          "For each of the checkpoints, the records from before the chain: `record` is their count, and `link` their hash. Absent if there are no checkpoints",
+          "For each checkpoint, the records written before the hash chain started: `record` is their count, and `link` their hash. Absent if there are no checkpoints",
       }),
     ),
     next: nextPage,
@@ -59,7 +59,7 @@ export async function signedCheckpoints(
   const { heads, earlier, next, journal } = expectAnswer(answer, "checkpoints", prefix ?? "");
   const { clusterId } = backend.cluster();
   const time = new Date().toISOString();
-  const sign = (head: ChainHead) => signed({ clusterId, time, ...head }, signer);
+  const sign = (head: ChainHead) => signCheckpoint({ clusterId, time, ...head }, signer);
   return {
     checkpoints: await Promise.all(heads.map(sign)),
     journal: journal === undefined ? null : await sign(journal),
@@ -68,7 +68,10 @@ export async function signedCheckpoints(
   };
 }
 
-async function signed(checkpoint: Checkpoint, signer: CheckpointSigner): Promise<Static<typeof checkpointSchema>> {
+async function signCheckpoint(
+  checkpoint: Checkpoint,
+  signer: CheckpointSigner,
+): Promise<Static<typeof checkpointSchema>> {
   const { clusterId, prefix, record, link, time } = checkpoint;
   const { publicKey, signature } = await signer.sign(checkpointText(checkpoint));
   return { cluster_id: clusterId, prefix, record, link, time, public_key: publicKey, signature };

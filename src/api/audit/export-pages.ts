@@ -14,21 +14,21 @@ import { Problem } from "../schema/problem.js";
 import { type ResolvedPeriod, resolvePeriod } from "./resolve-period.js";
 
 /** A time range in ms since the epoch. `from` is inclusive, `to` exclusive. */
-export interface ExportedTimes {
+export interface TimeRange {
   readonly from?: number;
   readonly to?: number;
 }
 
 /** An export's cursor: the entry to continue after, and the last one to include. */
-export type ExportPlace = Pick<ExportQuery, "after" | "until">;
+export type ExportCursor = Pick<ExportQuery, "after" | "until">;
 
-const FROM_THE_FIRST: ExportPlace = { after: 0, until: 0 };
+const START: ExportCursor = { after: 0, until: 0 };
 
 export interface RecordPage {
   /** One record per line, as JSON. */
   readonly lines: readonly string[];
   /** undefined on the last page. */
-  readonly next: ExportPlace | undefined;
+  readonly next: ExportCursor | undefined;
 }
 
 /** Each open export holds a page in memory, and a connection for as long as its client reads. */
@@ -48,21 +48,21 @@ export class RecordExports {
    * @param write converts a page for the caller
    */
   pages<Written>(
-    asked: RecordsAsked,
+    request: ExportRequest,
     options: ProposeOptions,
     write: (page: RecordPage) => Written | Promise<Written>,
   ): AsyncIterableIterator<Written> {
-    return new WrittenPages(this.#backend, asked, { ...options, write, open: this.#open });
+    return new PageIterator(this.#backend, request, { ...options, write, open: this.#open });
   }
 }
 
-export interface RecordsAsked extends ExportedTimes {
+export interface ExportRequest extends TimeRange {
   readonly prefix: string;
   /** Absent: start with the first record. */
-  readonly place?: ExportPlace;
+  readonly cursor?: ExportCursor;
 }
 
-interface Writing<Written> extends ProposeOptions {
+interface PageOptions<Written> extends ProposeOptions {
   readonly write: (page: RecordPage) => Written | Promise<Written>;
   /** The server's open exports. */
   readonly open: Set<object>;
@@ -72,20 +72,20 @@ interface Writing<Written> extends ProposeOptions {
  * Iterates over a sequence's records up to the newest one at the start. This isn't a generator, which would keep each
  * page in memory until the next is requested, even if the client has stopped reading.
  */
-class WrittenPages<Written> implements AsyncIterableIterator<Written, undefined> {
+class PageIterator<Written> implements AsyncIterableIterator<Written, undefined> {
   readonly #backend: Backend;
-  readonly #query: Omit<ExportQuery, keyof ExportPlace>;
-  readonly #writing: Writing<Written>;
+  readonly #query: Omit<ExportQuery, keyof ExportCursor>;
+  readonly #options: PageOptions<Written>;
   /** undefined after the last page. */
-  #next: ExportPlace | undefined;
+  #next: ExportCursor | undefined;
   #consistency: Consistency = "linearizable";
 
-  constructor(backend: Backend, { prefix, from, to, place = FROM_THE_FIRST }: RecordsAsked, writing: Writing<Written>) {
+  constructor(backend: Backend, { prefix, from, to, cursor = START }: ExportRequest, options: PageOptions<Written>) {
     this.#backend = backend;
     const times = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) };
     this.#query = { kind: "export", prefix, ...times };
-    this.#writing = writing;
-    this.#next = place;
+    this.#options = options;
+    this.#next = cursor;
   }
 
   [Symbol.asyncIterator](): this {
@@ -94,10 +94,10 @@ class WrittenPages<Written> implements AsyncIterableIterator<Written, undefined>
 
   /** @throws Problem */
   async next(): Promise<IteratorResult<Written, undefined>> {
-    const { open, write } = this.#writing;
+    const { open, write } = this.#options;
     if (this.#next === undefined) return this.return();
     if (!open.has(this) && open.size >= EXPORTS_MAX) {
-      throw new Problem("NOT_EXECUTED", `${EXPORTS_MAX} exports are under way at this node already`);
+      throw new Problem("NOT_EXECUTED", `too many concurrent exports on this node (the limit is ${EXPORTS_MAX})`);
     }
     open.add(this);
     try {
@@ -110,13 +110,13 @@ class WrittenPages<Written> implements AsyncIterableIterator<Written, undefined>
 
   async return(): Promise<IteratorReturnResult<undefined>> {
     this.#next = undefined;
-    this.#writing.open.delete(this);
+    this.#options.open.delete(this);
     return { value: undefined, done: true };
   }
 
-  async #page(place: ExportPlace): Promise<RecordPage> {
-    const query = { ...this.#query, ...place };
-    const { answer } = await this.#backend.query(query, this.#consistency, this.#writing);
+  async #page(cursor: ExportCursor): Promise<RecordPage> {
+    const query = { ...this.#query, ...cursor };
+    const { answer } = await this.#backend.query(query, this.#consistency, this.#options);
     const { lines, next, until } = expectAnswer(answer, "export", query.prefix);
     this.#consistency = "local";
     this.#next = next === undefined ? undefined : { after: next, until };
@@ -125,7 +125,7 @@ class WrittenPages<Written> implements AsyncIterableIterator<Written, undefined>
 }
 
 /** Converts a period to times, in the sequence's time zone. @throws Problem */
-export async function timesOfPeriod(backend: Backend, prefix: string, period: string): Promise<ExportedTimes> {
+export async function periodTimeRange(backend: Backend, prefix: string, period: string): Promise<TimeRange> {
   const { definition, days } = await resolvePeriod(backend, prefix, period);
   const { zoneTransitions } = definition;
   return { from: dayStart(days.first, zoneTransitions), to: dayStart(days.last + 1, zoneTransitions) };
@@ -143,12 +143,12 @@ export async function documentFilter(
   return (line) => {
     const record = JSON.parse(line);
     const later = moved.get(seriesId(record)) ?? [];
-    const leadsThere = readRanges(record).some((range) =>
+    const isMovedLater = readRanges(record).some((range) =>
       later
         .slice(indexFrom(later, range.first), indexFrom(later, range.last + 1))
         .some(({ first, messageId }) => hasSlot(range, first) && compareMessageIds(record.message_id, messageId) < 0),
     );
-    return numbers.read(record).length > 0 || leadsThere;
+    return numbers.read(record).length > 0 || isMovedLater;
   };
 }
 

@@ -16,18 +16,18 @@ import { invalidField } from "../schema/problem.js";
 import { noExtraProperties, prefixParams } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { AUDIT_COLUMNS } from "./export-columns.js";
-import { documentFilter, type ExportPlace, RecordExports, type RecordPage, timesOfPeriod } from "./export-pages.js";
+import { documentFilter, type ExportCursor, periodTimeRange, RecordExports, type RecordPage } from "./export-pages.js";
 import { auditFilter } from "./filter.js";
-import { timesOf } from "./record-messages.js";
+import { parseTimeRange } from "./record-messages.js";
 import { resolvePeriod } from "./resolve-period.js";
 
-const PLACE = /^([1-9][0-9]{0,14})-([1-9][0-9]{0,14})$/;
+const CURSOR = /^([1-9][0-9]{0,14})-([1-9][0-9]{0,14})$/;
 const exportRequest = requestReader({
   prefix: prefixField,
   from_time: Type.Optional(instantField),
   to_time: Type.Optional(instantField),
   period: Type.Optional(closedPeriodField),
-  after: Type.Optional(Type.String({ pattern: PLACE.source, description: "the `next` of an earlier answer" })),
+  after: Type.Optional(Type.String({ pattern: CURSOR.source, description: "the `next` value of a previous response" })),
 });
 
 export function exportRpc(backend: Backend): StreamingRpcNamed<"exportRecords"> {
@@ -37,12 +37,12 @@ export function exportRpc(backend: Backend): StreamingRpcNamed<"exportRecords"> 
     stream: async function* (request, signal): AsyncGenerator<ExportRecordsResponse, void, undefined> {
       const { prefix, from_time: from = "", to_time: to = "", period, after } = exportRequest(request);
       if (period !== undefined && from + to !== "") {
-        throw invalidField("period", "a period, or from_time and to_time, but not both");
+        throw invalidField("period", "omitted when from_time or to_time is set");
       }
-      const times = period === undefined ? timesOf(from, to) : await timesOfPeriod(backend, prefix, period);
-      const asked = { prefix, ...times, ...placeOf(after) };
+      const times = period === undefined ? parseTimeRange(from, to) : await periodTimeRange(backend, prefix, period);
+      const range = { prefix, ...times, ...parseCursor(after) };
       const whileReading = { isAborted: () => signal.aborted };
-      yield* exports.pages(asked, whileReading, ({ lines, next }) => ({
+      yield* exports.pages(range, whileReading, ({ lines, next }) => ({
         records: [...lines],
         next: next === undefined ? "" : `${next.after}-${next.until}`,
       }));
@@ -50,9 +50,9 @@ export function exportRpc(backend: Backend): StreamingRpcNamed<"exportRecords"> 
   };
 }
 
-function placeOf(text: string | undefined): { readonly place?: ExportPlace } {
-  const [, after, until] = PLACE.exec(text ?? "") ?? [];
-  return after === undefined ? {} : { place: { after: Number(after), until: Number(until) } };
+function parseCursor(text: string | undefined): { readonly cursor?: ExportCursor } {
+  const [, after, until] = CURSOR.exec(text ?? "") ?? [];
+  return after === undefined ? {} : { cursor: { after: Number(after), until: Number(until) } };
 }
 
 /** Only NDJSON can be verified: its lines are what is signed. The others are tables for spreadsheets. */
@@ -78,7 +78,7 @@ async function exportWriter(format: keyof typeof EXPORT_TYPES): Promise<PageWrit
 function csvWriter(): PageWriter {
   let head = BYTE_ORDER_MARK + csvLine(COLUMNS);
   return async ({ lines }) => {
-    const text = head + lines.map((line) => csvLine(rowOf(line))).join("");
+    const text = head + lines.map((line) => csvLine(toRow(line))).join("");
     head = "";
     return text;
   };
@@ -89,16 +89,16 @@ async function workbookWriter(): Promise<PageWriter> {
   const { WorkbookWriter } = await import("../../lib/xlsx-writer.js");
   const workbook = new WorkbookWriter(COLUMNS);
   return async ({ lines, next }) => {
-    for (const [place, line] of lines.entries()) {
-      if (place % ROWS_PER_SLICE === 0) await turn();
-      workbook.add(rowOf(line));
+    for (const [index, line] of lines.entries()) {
+      if (index % ROWS_PER_SLICE === 0) await turn();
+      workbook.add(toRow(line));
     }
     if (next === undefined) workbook.end();
     return workbook.take();
   };
 }
 
-function rowOf(line: string): readonly unknown[] {
+function toRow(line: string): readonly unknown[] {
   const record: Readonly<Record<string, unknown>> = JSON.parse(line);
   return COLUMNS.map((name) => record[name]);
 }
@@ -119,7 +119,7 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
   const exports = new RecordExports(backend);
   const schema = { type: "string" };
   const file = {
-    description: "A record a line, oldest first",
+    description: "One record per line, oldest first",
     content: Object.fromEntries(Object.values(EXPORT_TYPES).map((type) => [type, { schema }])),
   };
   app.get(
@@ -130,7 +130,7 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
       schema: {
         operationId: "exportRecords",
         tags: ["audit"],
-        summary: "Every record of a sequence, as `folio verify` checks them or as a table",
+        summary: "Export all records of a sequence, for `folio verify` or as a spreadsheet",
         params: prefixParams,
         querystring,
         response: { 200: file, ...problemResponses },
@@ -140,14 +140,14 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
       const { prefix } = request.params;
       const { format = "ndjson", period, document_period: documentPeriod, ...times } = request.query;
       if (period !== undefined && Object.keys(times).length > 0) {
-        throw invalidField("period", "a period, or from and to, but not both");
+        throw invalidField("period", "omitted when from or to is set");
       }
       if (documentPeriod !== undefined && (period !== undefined || Object.keys(times).length > 0)) {
-        throw invalidField("document_period", "left out where period, from or to is given");
+        throw invalidField("document_period", "omitted when period, from or to is set");
       }
-      const filter = period === undefined ? auditFilter(times) : await timesOfPeriod(backend, prefix, period);
+      const filter = period === undefined ? auditFilter(times) : await periodTimeRange(backend, prefix, period);
       const reading = abortOnDisconnect(reply);
-      const isAsked =
+      const isIncluded =
         documentPeriod === undefined
           ? () => true
           : await documentFilter(
@@ -157,10 +157,10 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
             );
       const write = await exportWriter(format);
       const pages = exports.pages({ prefix, ...filter }, reading, ({ lines, next }) =>
-        write({ lines: lines.filter(isAsked), next }),
+        write({ lines: lines.filter(isIncluded), next }),
       );
       const chunks = await primeStream(pages, (error) => {
-        logger.error({ request_id: request.id, err: error }, "an export broke off");
+        logger.error({ request_id: request.id, err: error }, "an export failed while it was being sent");
       });
       reply
         .header("cache-control", "no-store")

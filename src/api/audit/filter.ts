@@ -22,8 +22,8 @@ const filterSchema = Type.Object(filterProperties);
 export function auditFilter(query: Static<typeof filterSchema>): AuditFilter {
   return {
     ...(query.kind === undefined ? {} : { kinds: kindsChosen(query.kind) }),
-    ...(query.from === undefined ? {} : { from: timeOf("from", query.from) }),
-    ...(query.to === undefined ? {} : { to: timeOf("to", query.to) }),
+    ...(query.from === undefined ? {} : { from: parseTime("from", query.from) }),
+    ...(query.to === undefined ? {} : { to: parseTime("to", query.to) }),
     ...(query.client_id === undefined ? {} : { clientId: query.client_id }),
     ...(query.generated_by === undefined ? {} : { generatedBy: query.generated_by }),
     ...(query.correlation_id === undefined ? {} : { correlationId: query.correlation_id }),
@@ -35,7 +35,7 @@ export function auditFilter(query: Static<typeof filterSchema>): AuditFilter {
 const DAY_LENGTH = "YYYY-MM-DD".length;
 
 /** @throws Problem VALIDATION_ERROR for a day that does not exist */
-export function timeOf(field: string, text: string): number {
+export function parseTime(field: string, text: string): number {
   const time = Date.parse(text);
   // Date.parse reads 30 February as 2 March.
   if (Number.isNaN(time) || !isDay(text.slice(0, DAY_LENGTH))) throw invalidField(field, INSTANT_EXPECTED);

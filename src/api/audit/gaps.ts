@@ -8,23 +8,23 @@ import { instantText } from "../endpoint/number-formatter.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";
 import {
+  CURSOR_EXPECTED,
+  cursorField,
   gapStateField,
   instantField,
-  LATER_PAGE_EXPECTED,
-  laterPageField,
   PAGE_LIMIT_DEFAULT,
   pageLimitField,
   prefixField,
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 import { nextPage, nullableText } from "../schema/responses.js";
-import { timeOf } from "./filter.js";
+import { parseTime } from "./filter.js";
 
 const gapSchema = Type.Object({
   state: Type.String(),
   period: Type.String(),
   scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
-  epoch: Type.Integer({ description: "How often the counter had started again" }),
+  epoch: Type.Integer({ description: "How many times the counter had been restarted" }),
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
   count: Type.Integer(),
@@ -48,24 +48,24 @@ export const LIST_GAPS = defineEndpoint({
   rpc: "listGaps",
   access: "reader",
   tag: "audit",
-  summary: "Numbers that no document uses, with who caused each gap, when and why",
+  summary: "List the numbers that no document uses, with who caused each gap, when and why",
   request: {
     prefix: prefixField,
     state: Type.Optional(gapStateField),
-    after: Type.Optional(laterPageField),
+    after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
   },
   response: Type.Object({ prefix: Type.String(), gaps: Type.Array(gapSchema), next: nextPage }),
   example: { response: gapsExample },
-  handler: async ({ prefix, state, after: place = "", limit = PAGE_LIMIT_DEFAULT }, { backend, readOptions }) => {
+  handler: async ({ prefix, state, after: cursor = "", limit = PAGE_LIMIT_DEFAULT }, { backend, readOptions }) => {
     const states = state === undefined ? GAP_STATES : [state];
-    const after = place === "" ? undefined : gapPlaceOf(place);
+    const after = cursor === "" ? undefined : parseCursor(cursor);
     const { answer } = await backend.query({ kind: "gaps", prefix, after, limit, states }, "linearizable", readOptions);
     const { gaps, next } = expectAnswer(answer, "gaps", prefix);
     const known = gaps.length === 0 ? undefined : await backend.query({ kind: "definition", prefix }, "local");
     const definition = known?.answer.kind === "definition" ? known.answer.definition : undefined;
-    const listed = gaps.map((gap) => gapOf(gap, definition));
-    return { prefix, gaps: listed, next: next === undefined ? null : textOfPlace(next) };
+    const listed = gaps.map((gap) => gapJson(gap, definition));
+    return { prefix, gaps: listed, next: next === undefined ? null : formatCursor(next) };
   },
 });
 
@@ -79,7 +79,8 @@ const unconfirmedSchema = Type.Object({
   last_full_number: Type.String(),
   generated_at: Type.String({ description: "RFC 3339, UTC" }),
   message_id: Type.String({
-    description: "Of the draw. Send it with a confirm or release, to make that safe to retry",
+    description:
+      "The id of the draw. Send it when you confirm or release the number, so that the request is safe to retry",
   }),
   document_ref: Type.String(),
   principal: Type.String(),
@@ -93,25 +94,25 @@ export const LIST_UNCONFIRMED = defineEndpoint({
   rpc: "listUnconfirmed",
   access: "reader",
   tag: "audit",
-  summary: "Numbers that were drawn before a given time and never confirmed, released or voided",
-  description: "Imported numbers are left out. A page can be empty and still have a `next`.",
+  summary: "List the numbers that were drawn before a given time and never confirmed, released or voided",
+  description: "Imported numbers are excluded. A page can be empty and still have a `next`.",
   request: {
     prefix: prefixField,
     drawn_before: Type.String({ ...instantField, examples: ["2026-11-20T08:00:00Z"] }),
     drawn_since: Type.Optional(instantField),
-    after: Type.Optional(laterPageField),
+    after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
   },
   response: Type.Object({ prefix: Type.String(), numbers: Type.Array(unconfirmedSchema), next: nextPage }),
   example: { response: { prefix: "SG", numbers: [], next: null } },
   handler: async (request, { backend, readOptions }) => {
-    const { prefix, drawn_since: from, after: place = "", limit = PAGE_LIMIT_DEFAULT } = request;
+    const { prefix, drawn_since: from, after: cursor = "", limit = PAGE_LIMIT_DEFAULT } = request;
     const [since, before] = [
-      from === undefined ? 0 : timeOf("drawn_since", from),
-      timeOf("drawn_before", request.drawn_before),
+      from === undefined ? 0 : parseTime("drawn_since", from),
+      parseTime("drawn_before", request.drawn_before),
     ];
     if (since >= before) throw invalidField("drawn_before", "later than drawn_since");
-    const after = place === "" ? undefined : gapPlaceOf(place);
+    const after = cursor === "" ? undefined : parseCursor(cursor);
     const query = { kind: "gaps", prefix, after, limit, states: ["issued"], unconfirmed: { since, before } } as const;
     const { gaps, next } = expectAnswer(
       (await backend.query(query, "linearizable", readOptions)).answer,
@@ -119,37 +120,40 @@ export const LIST_UNCONFIRMED = defineEndpoint({
       prefix,
     );
     const numbers = gaps.map((gap) => {
-      const { state, since: time, reason, declare_by, epoch, ...entry } = gapOf({ ...gap, changes: [] }, undefined);
+      const { state, since: time, reason, declare_by, epoch, ...entry } = gapJson({ ...gap, changes: [] }, undefined);
       const { first = "", last = "" } = gap.numbers ?? {};
       return { ...entry, first_full_number: first, last_full_number: last, generated_at: time ?? "" };
     });
-    return { prefix, numbers, next: next === undefined ? null : textOfPlace(next) };
+    return { prefix, numbers, next: next === undefined ? null : formatCursor(next) };
   },
 });
 
 /** The states of a number that no document uses. */
 const GAP_STATES = ["reserved", "released", "void", "skipped"] as const satisfies readonly SlotState[];
 
-const GAP_PLACE = /^([0-9A-Z-]{0,11})~([0-9]{1,15})~(-?[0-9]{1,16})~(.*)$/;
+const GAP_CURSOR = /^([0-9A-Z-]{0,11})~([0-9]{1,15})~(-?[0-9]{1,16})~(.*)$/;
 
-function textOfPlace({ period, epoch, counter, scopeKey }: GapPlace): string {
+function formatCursor({ period, epoch, counter, scopeKey }: GapPlace): string {
   return [period, epoch, counter, scopeKey].join("~");
 }
 
-function gapPlaceOf(text: string): GapPlace {
-  const [, period = "", epoch, counter, scopeKey = ""] = GAP_PLACE.exec(text) ?? [];
+function parseCursor(text: string): GapPlace {
+  const [, period = "", epoch, counter, scopeKey = ""] = GAP_CURSOR.exec(text) ?? [];
   if (epoch === undefined || !Number.isSafeInteger(Number(counter))) {
-    throw invalidField("after", LATER_PAGE_EXPECTED);
+    throw invalidField("after", CURSOR_EXPECTED);
   }
   return { period, epoch: Number(epoch), counter: Number(counter), scopeKey };
 }
 
-function gapOf({ numbers, draw, changes, ...gap }: Gap, definition: Definition | undefined): Static<typeof gapSchema> {
+function gapJson(
+  { numbers, draw, changes, ...gap }: Gap,
+  definition: Definition | undefined,
+): Static<typeof gapSchema> {
   const { period, scopeKey, epoch, first, last, count, state } = gap;
   const record = changes.at(-1) ?? draw;
   // The reservation expired, so there is no release record.
-  const hasRunOut = state === "released" && record?.kind === "reserved";
-  const time = record && record.time + (hasRunOut ? (record.limitMs ?? 0) : 0);
+  const hasExpired = state === "released" && record?.kind === "reserved";
+  const time = record && record.time + (hasExpired ? (record.limitMs ?? 0) : 0);
   const since = time === undefined ? undefined : instantText(time);
   // The command that skipped a slot may name a document that belongs to another number.
   const documents = (draw === undefined ? [] : [draw, ...changes])
@@ -166,18 +170,18 @@ function gapOf({ numbers, draw, changes, ...gap }: Gap, definition: Definition |
     first_full_number: numbers?.first ?? null,
     last_full_number: numbers?.last ?? null,
     since: since ?? null,
-    reason: hasRunOut ? "the reservation ran out" : (record?.reason ?? ""),
+    reason: hasExpired ? "the reservation ran out" : (record?.reason ?? ""),
     message_id: record?.messageId ?? "",
     principal: record?.principal ?? "",
     client_id: record?.clientId ?? "",
     generated_by: record?.generatedBy ?? "",
     document_ref: documents.at(-1) ?? "",
-    declare_by: declaredBy(gap, time, definition),
+    declare_by: declarationDeadline(gap, time, definition),
   };
 }
 
 /** Void numbers were used, and skipped ones may have been, unless they are missing inside an imported list. */
-function declaredBy(
+function declarationDeadline(
   { state, listedOn }: Pick<Gap, "state" | "listedOn">,
   time: number | undefined,
   definition: Definition | undefined,

@@ -10,7 +10,7 @@ import {
   patternField,
 } from "../schema/fields.js";
 import { auditFilter } from "./filter.js";
-import { eventOf, messageFilterProperties, timesOf } from "./record-messages.js";
+import { messageFilterProperties, parseTimeRange, toEventMessage } from "./record-messages.js";
 
 export const LIST_RECORDS_RPC = defineEndpoint({
   rpc: "audit",
@@ -27,7 +27,7 @@ export const LIST_RECORDS_RPC = defineEndpoint({
   },
   handler: async (request, { backend, readOptions }) => {
     const { prefix, after = "", limit, newest_first: newestFirst, from_time = "", to_time = "" } = request;
-    const filter = { ...auditFilter(request), ...timesOf(from_time, to_time) };
+    const filter = { ...auditFilter(request), ...parseTimeRange(from_time, to_time) };
     const query = { kind: "audit", after, limit: limit || PAGE_LIMIT_DEFAULT, newestFirst, filter } as const;
     const { answer } = await backend.query(
       prefix === undefined ? query : { ...query, prefix },
@@ -35,6 +35,6 @@ export const LIST_RECORDS_RPC = defineEndpoint({
       readOptions,
     );
     const { records, next = "" } = expectAnswer(answer, "audit", prefix ?? "");
-    return { records: records.map(eventOf), next };
+    return { records: records.map(toEventMessage), next };
   },
 });

@@ -14,7 +14,7 @@ import {
 } from "../schema/fields.js";
 import { nextPage } from "../schema/responses.js";
 import { auditFilter, filterProperties } from "./filter.js";
-import { recordOf, recordSchema } from "./record-schema.js";
+import { recordJson, recordSchema } from "./record-schema.js";
 
 const pageFields = {
   after: Type.Optional(messageIdField),
@@ -35,21 +35,21 @@ export const LIST_RECORDS = defineEndpoint({
   ...page,
   name: "listRecords",
   route: "GET /audit/:prefix",
-  summary: "Every draw, reset and change of definition, in pages",
+  summary: "List the audit records of a sequence: draws, resets and definition changes",
   request: { prefix: prefixField, ...pageFields },
-  handler: recordsOf,
+  handler: listRecords,
 });
 
 export const LIST_ALL_RECORDS = defineEndpoint({
   ...page,
   name: "listAllRecords",
   route: "GET /audit",
-  summary: "The audit trail of all sequences, in pages",
+  summary: "List the audit records of all sequences",
   request: anyFields.properties,
-  handler: recordsOf,
+  handler: listRecords,
 });
 
-async function recordsOf(
+async function listRecords(
   { prefix, after = "", limit = PAGE_LIMIT_DEFAULT, order, ...filter }: Static<typeof anyFields>,
   { backend, readOptions }: EndpointContext,
 ) {
@@ -58,5 +58,5 @@ async function recordsOf(
   const query: AuditQuery = { kind: "audit", ...newestFirst, ...about, after, limit, filter: auditFilter(filter) };
   const { answer } = await backend.query(query, "linearizable", readOptions);
   const { records, next } = expectAnswer(answer, "audit", prefix ?? "");
-  return { records: records.map(recordOf), next: next ?? null };
+  return { records: records.map(recordJson), next: next ?? null };
 }

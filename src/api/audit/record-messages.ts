@@ -1,8 +1,8 @@
 import { Event } from "../../generated/sequentialid/sequential_id.js";
 import type { AuditFilter, EventRecord } from "../../sequence/query.js";
 import { snakeCase } from "../schema/problem.js";
-import { filterProperties, timeOf } from "./filter.js";
-import { type AuditedEvent, recordOf } from "./record-schema.js";
+import { filterProperties, parseTime } from "./filter.js";
+import { type AuditedEvent, recordJson } from "./record-schema.js";
 
 /** The filters and messages that the Audit and Watch RPCs share. */
 
@@ -11,16 +11,16 @@ const { kind, site, document_ref, client_id, generated_by, correlation_id } = fi
 export const messageFilterProperties = { kind, site, document_ref, client_id, generated_by, correlation_id };
 
 /** @throws Problem VALIDATION_ERROR for a day that does not exist */
-export function timesOf(fromTime: string, toTime: string): Pick<AuditFilter, "from" | "to"> {
+export function parseTimeRange(fromTime: string, toTime: string): Pick<AuditFilter, "from" | "to"> {
   return {
-    ...(fromTime === "" ? {} : { from: timeOf("from_time", fromTime) }),
-    ...(toTime === "" ? {} : { to: timeOf("to_time", toTime) }),
+    ...(fromTime === "" ? {} : { from: parseTime("from_time", fromTime) }),
+    ...(toTime === "" ? {} : { to: parseTime("to_time", toTime) }),
   };
 }
 
-export function eventOf({ numbers = [], cursor = "", ...record }: EventRecord): Event {
+export function toEventMessage({ numbers = [], cursor = "", ...record }: EventRecord): Event {
   const { messageId, kind, prefix, principal, clientId, generatedBy, correlationId, requestId } = record;
-  const { time, ...audited } = recordOf(record);
+  const { time, ...audited } = recordJson(record);
   return {
     messageId,
     kind,

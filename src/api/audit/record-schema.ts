@@ -15,16 +15,16 @@ interface AuditValue {
   write(value: unknown): unknown;
 }
 
-const asItIs = (value: unknown) => value;
+const identity = (value: unknown) => value;
 const rangeSchema = Type.Object({ first_counter: Type.Integer(), last_counter: Type.Integer() });
-const rangeOf = ({ first, last }: NumberRange) => ({ first_counter: first, last_counter: last });
+const rangeJson = ({ first, last }: NumberRange) => ({ first_counter: first, last_counter: last });
 
 const AUDIT_VALUES: { readonly [Kind in keyof AuditValues]: AuditValue } = {
-  text: { schema: Type.String(), write: asItIs },
-  integer: { schema: Type.Integer(), write: asItIs },
-  flag: { schema: Type.Boolean(), write: asItIs },
-  range: { schema: rangeSchema, write: rangeOf },
-  ranges: { schema: Type.Array(rangeSchema), write: (ranges: readonly NumberRange[]) => ranges.map(rangeOf) },
+  text: { schema: Type.String(), write: identity },
+  integer: { schema: Type.Integer(), write: identity },
+  flag: { schema: Type.Boolean(), write: identity },
+  range: { schema: rangeSchema, write: rangeJson },
+  ranges: { schema: Type.Array(rangeSchema), write: (ranges: readonly NumberRange[]) => ranges.map(rangeJson) },
   settings: { schema: Type.Object({}, { additionalProperties: true }), write: changeJson },
 };
 
@@ -61,7 +61,7 @@ export const numberedRecordSchema = Type.Unsafe<AuditedEvent>(
 );
 
 /** Converts a record to JSON. Like the schema, it is driven by AUDIT_FIELDS, so no command's field can be left out. */
-export function recordOf(record: AuditRecord): AuditedEvent {
+export function recordJson(record: AuditRecord): AuditedEvent {
   const { messageId, kind, prefix, time, principal, clientId, generatedBy, correlationId, requestId } = record;
   const details = AUDITED.flatMap(([name, value]) => {
     const field = record[name];
@@ -81,10 +81,10 @@ export function recordOf(record: AuditRecord): AuditedEvent {
   };
 }
 
-export function numberedRecordOf({ numbers, cursor, ...record }: EventRecord): AuditedEvent {
+export function eventJson({ numbers, cursor, ...record }: EventRecord): AuditedEvent {
   const named = numbers?.map(({ counter, fullNumber }) => ({ counter, full_number: fullNumber }));
   return {
-    ...recordOf(record),
+    ...recordJson(record),
     ...(named === undefined ? {} : { numbers: named }),
     ...(cursor === undefined ? {} : { cursor }),
   };

@@ -22,6 +22,6 @@ export async function resolvePeriod(
   const { answer } = await backend.query({ kind: "period", prefix, period: period ?? "" }, "linearizable");
   const resolved = expectAnswer(answer, "period", prefix);
   const days = period === undefined ? ALL_DAYS : resolved.days;
-  if (days === undefined) throw invalidField(field, "a period that exists, as 2026, 2026-Q4, 2026-11 or 2026-11-20");
+  if (days === undefined) throw invalidField(field, "a valid period, such as 2026, 2026-Q4, 2026-11 or 2026-11-20");
   return { ...resolved, days };
 }

@@ -13,7 +13,7 @@ import { RecordExports } from "./export-pages.js";
 import { resolvePeriod } from "./resolve-period.js";
 
 const countSchema = Type.Object({
-  month: Type.String({ description: "The month of the documents' dates" }),
+  month: Type.String({ description: "The month in which the documents are dated" }),
   period: Type.String(),
   scope_key: Type.String(),
   first_full_number: Type.String(),
@@ -21,8 +21,8 @@ const countSchema = Type.Object({
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
   total: Type.Integer({ description: "Numbers issued for documents of the month" }),
-  cancelled: Type.Integer({ description: "Of these, void or released" }),
-  reserved: Type.Integer({ description: "Of these, reserved and not yet settled" }),
+  cancelled: Type.Integer({ description: "How many of the total are void or released" }),
+  reserved: Type.Integer({ description: "How many of the total are still reserved" }),
 });
 
 type MonthCount = Static<typeof countSchema>;
@@ -33,7 +33,7 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
   route: "GET /summary/:prefix",
   access: "reader",
   tag: "audit",
-  summary: "First and last number, how many, and how many cancelled, by series and month of the documents",
+  summary: "Summarize each series by document month: first and last number, total, and cancelled count",
   request: { prefix: prefixField, period: Type.Optional(closedPeriodField) },
   // Every record is read before the first byte of the response.
   extraTimeoutMs: 600_000,
@@ -71,7 +71,7 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
         });
       }
     }
-    return { prefix, months: months.sort((one, other) => (sortKey(one) < sortKey(other) ? -1 : 1)) };
+    return { prefix, months: months.sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1)) };
   },
 });
 

@@ -5,9 +5,9 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { validationExample } from "../schema/examples.js";
 import {
+  CURSOR_EXPECTED,
+  cursorField,
   flagField,
-  LATER_PAGE_EXPECTED,
-  laterPageField,
   PAGE_LIMIT_DEFAULT,
   pageLimitField,
   patternField,
@@ -36,11 +36,11 @@ export const VALIDATE_NUMBERS = defineEndpoint({
   rpc: "validate",
   access: "reader",
   tag: "audit",
-  summary: "Whether every number from first to last is accounted for, series by series",
+  summary: "Check that every number of each series is accounted for",
   request: {
     prefix: Type.Optional(patternField),
     issued_twice: Type.Optional(flagField),
-    after: Type.Optional(laterPageField),
+    after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
   },
   response: Type.Object({
@@ -53,31 +53,39 @@ export const VALIDATE_NUMBERS = defineEndpoint({
   }),
   example: { response: validationExample },
   handler: async (
-    { prefix, after: place = "", limit = PAGE_LIMIT_DEFAULT, issued_twice = false },
+    { prefix, after: cursor = "", limit = PAGE_LIMIT_DEFAULT, issued_twice = false },
     { backend, readOptions },
   ) => {
-    const after = place === "" ? undefined : seriesPlaceOf(place);
+    const after = cursor === "" ? undefined : parseCursor(cursor);
     const query = { kind: "validation", prefix, after, limit, onlyRepeated: issued_twice } as const;
     const { answer } = await backend.query(query, "linearizable", readOptions);
     const { series, isMore } = expectAnswer(answer, "validation", prefix ?? "");
     const last = isMore ? series.at(-1) : undefined;
     return {
       valid: series.every(({ problems }) => problems.length === 0),
-      series: series.map(countOf),
+      series: series.map(countJson),
       next: last === undefined ? null : [last.prefix, last.period, last.scopeKey].join("~"),
     };
   },
 });
 
-const SERIES_PLACE = new RegExp(`^(${PREFIX_SYNTAX})~([0-9A-Z-]{0,11})~(.*)$`);
+const SERIES_CURSOR = new RegExp(`^(${PREFIX_SYNTAX})~([0-9A-Z-]{0,11})~(.*)$`);
 
-function seriesPlaceOf(text: string): SeriesPlace {
-  const [, prefix, period = "", scopeKey = ""] = SERIES_PLACE.exec(text) ?? [];
-  if (prefix === undefined) throw invalidField("after", LATER_PAGE_EXPECTED);
+function parseCursor(text: string): SeriesPlace {
+  const [, prefix, period = "", scopeKey = ""] = SERIES_CURSOR.exec(text) ?? [];
+  if (prefix === undefined) throw invalidField("after", CURSOR_EXPECTED);
   return { prefix, period, scopeKey };
 }
 
-function countOf({ prefix, period, scopeKey, first, last, states, problems }: SeriesCount): Static<typeof countSchema> {
+function countJson({
+  prefix,
+  period,
+  scopeKey,
+  first,
+  last,
+  states,
+  problems,
+}: SeriesCount): Static<typeof countSchema> {
   return {
     prefix,
     period,

@@ -109,7 +109,7 @@ export class ApiKeys {
   /**
    * @param cluster default: no cluster keys
    * @param tokens default: no token is accepted
-   * @param now milliseconds that never go back
+   * @param now a monotonic clock, in ms
    */
   constructor(keys: KeySettings, cluster: ClusterKeys = NO_KEYS, tokens?: KnownTokens, now = () => performance.now()) {
     this.tokens = tokens;
@@ -123,16 +123,16 @@ export class ApiKeys {
     const all = [...keys.clients, ...keys.admins];
     // A client may have called anonymously before keys became mandatory. While they aren't, anonymous calls belong to others.
     const before = keys.clients.length === 0 ? [] : [ANONYMOUS];
-    this.#clients = keys.clients.map((key) => held(key, all, before));
+    this.#clients = keys.clients.map((key) => configuredKey(key, all, before));
     this.#admins = keys.admins.map((key) => {
-      const { digest, authorisation } = held(key, all, before);
+      const { digest, authorisation } = configuredKey(key, all, before);
       return { digest, authorisation: { ...authorisation, isAdministrator: true } };
     });
   }
 
   /**
    * Without keys for readers and drawers, their calls are open to all callers. Without keys for operators and
-   * administrators, theirs are refused. Each role includes the lower ones.
+   * administrators, theirs are rejected. Each role includes the lower ones.
    * @param key as presented; undefined or empty if there is none
    * @param bearer a verified token, which takes precedence over the key
    */
@@ -141,7 +141,7 @@ export class ApiKeys {
     const { roles } = this.#cluster;
     const isForClients = mayActAs("drawer", needed);
     if (!isForClients && this.#admins.length === 0 && !roles.has("operator") && !roles.has("administrator")) {
-      return refused("FORBIDDEN", "administrator calls are refused: this node has no ADMIN_API_KEYS");
+      return refused("FORBIDDEN", "administrator requests are disabled: ADMIN_API_KEYS is not set on this node");
     }
     const hasClients = this.tokens?.areNeeded === true || this.#clients.length > 0 || this.#cluster.isClosed;
     const open = isForClients && !hasClients;
@@ -158,7 +158,7 @@ export class ApiKeys {
   }
 
   /** Whether the key is one of the cluster's, rather than from this node's settings. */
-  isHeldByCluster(key: string | undefined): boolean {
+  isClusterKey(key: string | undefined): boolean {
     if (key === undefined || key.length > KEY_LENGTH_MAX) return false;
     return this.#cluster.find(sha256(key).toString("hex")) !== undefined;
   }
@@ -185,10 +185,10 @@ export class ApiKeys {
   }
 
   #authoriseBearer(bearer: Bearer, needed: Role): Authorisation {
-    if ("fault" in bearer) return refused("UNAUTHENTICATED", `the token in Authorization is invalid: ${bearer.fault}`);
+    if ("fault" in bearer) return refused("UNAUTHENTICATED", `the bearer token is invalid: ${bearer.fault}`);
     if ("keyId" in bearer) {
       const held = this.#cluster.findById(bearer.keyId);
-      const ended = "the key behind the token in Authorization has expired or was revoked";
+      const ended = "the API key that this token was issued for has expired or was revoked";
       return held === undefined ? refused("UNAUTHENTICATED", ended) : this.#authoriseClusterKey(held, needed, false);
     }
     const { principal, role, tenants } = bearer;
@@ -224,7 +224,7 @@ export class ApiKeys {
       ...(role === "administrator" ? { isAdministrator: true } : {}),
     };
     if (!isDemoted || needed !== "administrator") return requireRole(authorisation, role, needed);
-    const why = `the key of ${name} is restricted to some sequences or sites, so it only has the role operator`;
+    const why = `the API key ${name} is restricted to specific sequences or sites, so it only has the operator role`;
     return refused("FORBIDDEN", why, name);
   }
 }
@@ -232,13 +232,13 @@ export class ApiKeys {
 const BEARER = /^Bearer +(?<token>\S+) *$/i;
 
 /** Extracts a bearer token from the Authorization header. */
-export function tokenIn(authorization: string | undefined): string | undefined {
+export function bearerToken(authorization: string | undefined): string | undefined {
   return authorization === undefined ? undefined : BEARER.exec(authorization)?.groups?.["token"];
 }
 
 function requireRole(authorisation: Authorisation & { readonly ok: true }, role: Role, needed: Role): Authorisation {
   if (mayActAs(role, needed)) return authorisation;
-  const detail = `this call needs the role ${needed}, and ${authorisation.principal} has the role ${role}`;
+  const detail = `this request requires the ${needed} role, but ${authorisation.principal} has the ${role} role`;
   return refused("FORBIDDEN", detail, authorisation.principal);
 }
 
@@ -250,7 +250,7 @@ function match(held: readonly ConfiguredKey[], digest: Buffer): ConfiguredKey | 
   return found;
 }
 
-function held(
+function configuredKey(
   setting: string | NamedKey,
   all: readonly (string | NamedKey)[],
   before: readonly string[],
@@ -280,7 +280,7 @@ function sha256(key: string): Buffer {
 }
 
 function unknownKey(): Authorisation {
-  return refused("UNAUTHENTICATED", "the key in X-API-Key is not known here");
+  return refused("UNAUTHENTICATED", "the API key in X-API-Key is not valid");
 }
 
 function refused(code: "UNAUTHENTICATED" | "FORBIDDEN", detail: string, principal?: string): Authorisation {

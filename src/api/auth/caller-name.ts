@@ -11,7 +11,7 @@ const TAKEN: ReadonlySet<string> = new Set(["anonymous", "node"]);
 
 /** Completes the sentence "name must be …". */
 export const CALLER_NAME_EXPECTED =
-  "1 to 63 of A-Z a-z 0-9 . _ -, beginning with a letter or digit, and neither anonymous nor node";
+  "1 to 63 characters (A-Z a-z 0-9 . _ -) starting with a letter or digit; anonymous and node are reserved";
 
 export function isCallerName(text: string): boolean {
   return NAME.test(text) && !TAKEN.has(text);

@@ -94,7 +94,7 @@ export class Tokens implements KnownTokens {
     } catch (error) {
       if (error instanceof errors.JOSEError) return { fault: error.message };
       // The provider is unreachable, or its response is invalid.
-      return { fault: "the identity provider's keys cannot be read now" };
+      return { fault: "the identity provider's signing keys could not be fetched" };
     }
   }
 
@@ -105,7 +105,7 @@ export class Tokens implements KnownTokens {
     const claimed = readClaim(payload, rolesClaim);
     const roles = (typeof claimed === "string" ? claimed.split(" ") : [claimed].flat()).map(String).filter(isRole);
     const role = ROLES.findLast((one) => roles.includes(one));
-    if (role === undefined) return { fault: `its claim ${rolesClaim} has none of ${ROLES.join(", ")}` };
+    if (role === undefined) return { fault: `its ${rolesClaim} claim contains none of the roles ${ROLES.join(", ")}` };
     // The prefix keeps a token's subject from colliding with the name of a key's owner.
     const caller = { principal: `token:${sub}`, role };
     if (tenantClaim === undefined) return caller;
@@ -114,7 +114,7 @@ export class Tokens implements KnownTokens {
     if (tenants === undefined && role === "administrator") return caller;
     const ids = [tenants].flat().map((id) => (Number.isSafeInteger(id) ? String(id) : id));
     if (ids.length > 0 && ids.every(isTenant)) return { ...caller, tenants: ids };
-    return { fault: `its claim ${tenantClaim} must name a tenant: 1 to 64 of A-Z a-z 0-9 . _ -` };
+    return { fault: `its ${tenantClaim} claim must be a tenant id of 1 to 64 characters (A-Z a-z 0-9 . _ -)` };
   }
 }
 
@@ -136,7 +136,7 @@ async function fetchLimited(url: string, options: RequestInit): Promise<Response
   let length = 0;
   for await (const part of response.body ?? []) {
     length += part.length;
-    if (length > KEYS_LENGTH_MAX) throw new Error("the provider's response is too long");
+    if (length > KEYS_LENGTH_MAX) throw new Error("the identity provider's response is too large");
     parts.push(part);
   }
   return new Response(Buffer.concat(parts), { status: response.status });
@@ -170,7 +170,7 @@ class ProviderKeys {
   }
 
   async #verified(token: string, rules: JWTVerifyOptions): Promise<JWTVerifyResult> {
-    if (this.#set === undefined) throw new Error("the provider has not responded yet");
+    if (this.#set === undefined) throw new Error("the identity provider has not responded yet");
     try {
       return await jwtVerify(token, this.#set, rules);
     } catch (error) {

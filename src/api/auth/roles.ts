@@ -5,10 +5,10 @@ export type Role = (typeof ROLES)[number];
 
 /** What each role may do, for the documentation. */
 export const ROLE_MEANINGS: Readonly<Record<Role, string>> = {
-  reader: "sees everything, and changes nothing",
-  drawer: "draws numbers, and settles what it drew",
+  reader: "read-only access to everything",
+  drawer: "draws, confirms, releases and voids numbers",
   operator: "defines, resets, closes and deletes sequences",
-  administrator: "changes keys, members and the clock, and takes backups",
+  administrator: "manages API keys, members and the clock, and takes backups",
 };
 
 export function isRole(text: string): text is Role {

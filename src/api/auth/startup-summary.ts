@@ -1,6 +1,6 @@
 import type { ClusterKeys, KeySettings } from "./api-keys.js";
 
-const CLUSTER_KEY = "a key that the cluster holds";
+const CLUSTER_KEY = "a key created with `folio keys`";
 
 /** Says which calls need a key, without revealing any. An accidentally empty variable shows nowhere else. */
 export function describeKeyRequirements(
@@ -17,7 +17,7 @@ export function describeKeyRequirements(
       : `client calls need an API key (${describeKeys(clients)} in API_KEYS)`;
   const forAdministrators =
     admins.length === 0
-      ? `administrator calls ${administratorAlternatives === "" ? "are refused" : `need ${administratorAlternatives}`} (ADMIN_API_KEYS is empty)`
+      ? `administrator calls ${administratorAlternatives === "" ? "are disabled" : `need ${administratorAlternatives}`} (ADMIN_API_KEYS is empty)`
       : `administrator calls need one of ${describeKeys(admins)} in ADMIN_API_KEYS`;
   return `${forClients}; ${forAdministrators}`;
 }

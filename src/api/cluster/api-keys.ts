@@ -34,7 +34,7 @@ const sitesField = Type.Array(textField, {
   maxItems: PREFIXES_MAX,
   description: "a list of sites; empty for all numbers, with or without a site",
 });
-const callsField = integer(0, CALLS_MAX, " (calls a minute at each node; 0: no limit for this key)");
+const callsField = integer(0, CALLS_MAX, " (requests per minute on each node; 0 for no limit)");
 const limitFields = {
   prefixes: Type.Optional(prefixesField),
   sites: Type.Optional(sitesField),
@@ -82,7 +82,7 @@ export const LIST_KEYS = defineEndpoint({
     keyless: Type.Optional(
       Type.Object(
         { draws: Type.Integer({ description: "In the last 24 hours" }), warning: Type.String() },
-        { description: "With with_keyless=true, while calls without a key are accepted" },
+        { description: "Present if with_keyless=true and API keys are not mandatory yet" },
       ),
     ),
   }),
@@ -124,11 +124,11 @@ export const LIST_KEYS = defineEndpoint({
 async function keylessUse(activity: DrawActivity) {
   const { draws, isComplete } = await activity.keylessDraws(Date.now());
   const counted = `${isComplete ? "" : "at least "}${draws} ${draws === 1 ? "draw" : "draws"}`;
-  const warning = `${counted} came without a key in the last 24 hours. The first key that isn't an administrator's makes keys mandatory for all callers, permanently`;
+  const warning = `${counted} had no API key in the last 24 hours. Creating the first non-administrator key permanently makes keys mandatory for all callers`;
   return { draws, warning };
 }
 
-const KEYS_MANDATORY = "from now on, calls without a key are refused (401), even if you revoke this key";
+const KEYS_MANDATORY = "from now on, requests without an API key are rejected (401), even if you revoke this key";
 
 export const CREATE_KEY = defineEndpoint({
   ...forAdministrators,
@@ -150,7 +150,7 @@ export const ROTATE_KEY = defineEndpoint({
   ...forAdministrators,
   name: "rotateKey",
   route: "POST /keys/:name/rotate",
-  summary: "Create another key for a client; older ones stay valid for a while",
+  summary: "Rotate a caller's key; its previous keys stay valid for overlap_seconds",
   request: {
     name: nameField,
     overlap_seconds: Type.Optional(integer(0, OVERLAP_MAX, " (seconds)")),

@@ -15,7 +15,7 @@ const MEDIA_TYPE = "application/octet-stream";
 const consistency = Type.Unsafe<Consistency>({
   ...consistencyField,
   description:
-    "linearizable: fails unless the node catches up with the leader within two seconds; local: the node's state as it is, " +
+    "linearizable: fails unless the node catches up with the leader within two seconds; local: the node's current state, " +
     "which may be stale. By default the node tries the first, then falls back to the second",
 });
 
@@ -31,7 +31,7 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
       schema: {
         operationId: "downloadBackup",
         tags: ["administration"],
-        summary: "A consistent, checksummed copy of this node's state, streamed while draws continue",
+        summary: "Download a consistent, checksummed backup of this node's state without pausing draws",
         querystring: Type.Object({ consistency: Type.Optional(consistency) }, noExtraProperties),
         response: { 200: file, ...problemResponses },
       },
@@ -40,7 +40,7 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
       const chunks = await primeStream(administration.backup(request.query.consistency), (error) => {
         logger.error({ request_id: request.id, err: error }, "a backup failed while it was being sent");
       });
-      if (chunks === undefined) throw new Problem("NOT_EXECUTED", "this node has no state to copy yet");
+      if (chunks === undefined) throw new Problem("NOT_EXECUTED", "this node has no data to back up yet");
       reply
         .header("cache-control", "no-store")
         .header("content-type", MEDIA_TYPE)
@@ -81,13 +81,13 @@ export const END_SKIPPING = defineEndpoint({
   response: Type.Object({ message: Type.String(), was_skipping: Type.Boolean() }),
   example: {
     request: { reason: "every site has drawn since the restore" },
-    response: { message: "new sequences, sites and periods begin at their start again", was_skipping: true },
+    response: { message: "new sequences, sites and periods no longer skip the safety distance", was_skipping: true },
   },
   handler: async ({ reason }, { propose }) => {
     const { wasSkipping } = await propose({ kind: "endSkipping", reason }, "skippingEnded");
     const message = wasSkipping
-      ? "new sequences, sites and periods begin at their start again"
-      : "nothing was being skipped";
+      ? "new sequences, sites and periods no longer skip the safety distance"
+      : "no numbers were being skipped";
     return { message, was_skipping: wasSkipping };
   },
 });

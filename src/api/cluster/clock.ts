@@ -11,7 +11,7 @@ export const SET_CLOCK_BACK = defineEndpoint({
   route: "POST /cluster/clock",
   access: "administrator",
   tag: "administration",
-  summary: "Set the cluster's clock back to the present, after all nodes' clocks were ahead",
+  summary: "Set the cluster's clock back to the current time, after the clocks of all nodes ran fast",
   request: { reason: reasonField, ...authorProperties },
   response: Type.Object({ message: Type.String(), previous_time: instant, time: instant }),
   example: {

@@ -8,7 +8,7 @@ import { nullableInteger, problemResponses } from "../schema/responses.js";
 const LIVE_PATHS = ["/livez", "/health/live"];
 const READY_PATHS = ["/ready", "/readyz", "/health/ready"];
 
-const refusal = { "4xx": problemResponses["4xx"] };
+const clientErrors = { "4xx": problemResponses["4xx"] };
 
 const HEALTH_TAG = { tags: ["health"] };
 
@@ -19,8 +19,8 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   const onRequest = requireMonitoringKey(monitors);
   const live = Type.Object({ status: Type.String() });
   for (const path of LIVE_PATHS) {
-    const summary = "200 while the process runs";
-    const schema = { ...HEALTH_TAG, ...operationFor(path), summary, response: { 200: live, ...refusal } };
+    const summary = "Liveness probe: returns 200 while the process is running";
+    const schema = { ...HEALTH_TAG, ...operationFor(path), summary, response: { 200: live, ...clientErrors } };
     app.get(path, { schema }, async () => ({ status: path === "/livez" ? "live" : "alive" }));
   }
 
@@ -32,8 +32,8 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
     warning,
   });
   for (const path of READY_PATHS) {
-    const summary = "200 while this node serves requests";
-    const response = { 200: readiness, 503: readiness, ...refusal };
+    const summary = "Readiness probe: returns 200 if this node can serve requests";
+    const response = { 200: readiness, 503: readiness, ...clientErrors };
     app.get(path, { schema: { ...HEALTH_TAG, ...operationFor(path), summary, response } }, async (_request, reply) => {
       const { ready, reason, warning } = backend.cluster();
       reply.code(ready ? 200 : 503).header("cache-control", "no-store");
@@ -57,12 +57,17 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
     version: Type.String(),
     uptime_seconds: Type.Number(),
   });
-  const summary = "Health details; 503 while this node doesn't serve requests";
+  const summary = "Get health details; returns 503 if this node can't serve requests";
   app.get(
     "/health",
     {
       onRequest,
-      schema: { ...HEALTH_TAG, operationId: "getHealth", summary, response: { 200: health, 503: health, ...refusal } },
+      schema: {
+        ...HEALTH_TAG,
+        operationId: "getHealth",
+        summary,
+        response: { 200: health, 503: health, ...clientErrors },
+      },
     },
     async (_request, reply) => {
       const view = backend.cluster();
@@ -97,9 +102,9 @@ function metricsRoute(app: RestApp, metrics: RestOptions["metrics"], onRequest: 
       schema: {
         ...HEALTH_TAG,
         operationId: "getMetrics",
-        summary: "Metrics",
+        summary: "Get Prometheus metrics",
         produces: ["text/plain"],
-        response: { 200: exposition, ...refusal },
+        response: { 200: exposition, ...clientErrors },
       },
     },
     async (_request, reply) => {

@@ -10,7 +10,7 @@ const response = Type.Object({
   leader_id: nullableInteger,
   term: Type.Integer(),
   level: Type.Integer({
-    description: "The feature level in force; it rises once every member supports the next one",
+    description: "The current feature level; it increases once every member supports the next one",
   }),
   commit_index: Type.Integer(),
   applied_index: Type.Integer(),
@@ -18,7 +18,7 @@ const response = Type.Object({
   ready: Type.Boolean(),
   reason: Type.String(),
   time_zone: Type.String({
-    description: "The default for sequences; empty: UTC by default",
+    description: "The default time zone for sequences; empty if none is set, which means UTC",
   }),
   serves_orders: Type.Boolean({ description: "Whether this node also serves users and orders" }),
   users_elsewhere: Type.Boolean({ description: "Whether users are stored in a separate service" }),
@@ -33,7 +33,7 @@ const response = Type.Object({
         about: Type.String(),
         problem: Type.String(),
         remedy: Type.String(),
-        is_exposed: Type.Boolean({ description: "Other machines can exploit it" }),
+        is_exposed: Type.Boolean({ description: "Whether it can be exploited from other machines" }),
       }),
       {
         description: "Security problems to fix before production, such as calls that need no key",
@@ -41,7 +41,7 @@ const response = Type.Object({
     ),
   ),
   last_backup: Type.Union([Type.Object({ time: instant, index: Type.Integer(), bytes: Type.Integer() }), Type.Null()], {
-    description: "The last verified backup; null: none was reported",
+    description: "The last verified backup; null if none was reported",
   }),
   archive: Type.Optional(
     Type.Object(
@@ -50,7 +50,7 @@ const response = Type.Object({
         last_index: nullableInteger,
         ends_at: Type.Union([instant, Type.Null()]),
         full_backup_at: Type.Union([instant, Type.Null()]),
-        problem: Type.String({ description: "What keeps the archive from working; empty: nothing" }),
+        problem: Type.String({ description: "Why archiving is failing; empty if it is working" }),
       },
       { description: "The continuous backup as this node last saw it; absent without BACKUP_TO" },
     ),
@@ -91,7 +91,7 @@ export const GET_CLUSTER = defineEndpoint({
   access: "reader",
   allowsRestrictedKeys: true,
   tag: "cluster",
-  summary: "The members, their roles and how far each trails the leader",
+  summary: "Get the cluster's members, their roles and their replication lag",
   request: {},
   response,
   example: {

@@ -75,7 +75,7 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
     scope.addContentTypeParser(FORM, { parseAs: "string", bodyLimit: FORM_LENGTH_MAX }, (_request, text, parsed) => {
       const fields = [...new URLSearchParams(String(text))];
       const names = fields.map(([name]) => name);
-      const repeated = names.find((name, place) => names.indexOf(name) < place);
+      const repeated = names.find((name, index) => names.indexOf(name) < index);
       if (repeated === undefined) parsed(null, Object.fromEntries(fields));
       else parsed(invalidField(repeated, "sent once"));
     });
@@ -104,13 +104,11 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
         const { keyId, bearer, principal, earlierPrincipals = [] } = request;
         // Otherwise a stolen token could be renewed forever.
         if (bearer !== undefined)
-          throw new Problem("UNAUTHENTICATED", "a token is issued for a key, not for another token");
-        if (principal === ANONYMOUS) throw new Problem("UNAUTHENTICATED", "this call needs a key as the client_secret");
+          throw new Problem("UNAUTHENTICATED", "a token can't be exchanged for another token: send an API key");
+        if (principal === ANONYMOUS)
+          throw new Problem("UNAUTHENTICATED", "this request requires an API key in client_secret");
         if (keyId === undefined) {
-          throw new Problem(
-            "FORBIDDEN",
-            "tokens are for keys that the cluster holds (`folio keys`), and this is not one of them",
-          );
+          throw new Problem("FORBIDDEN", "tokens can only be issued for keys created with `folio keys`");
         }
         const { names } = readClientCredentials(request);
         const known = [principal, ...earlierPrincipals].filter((name) => name !== ANONYMOUS);

@@ -8,7 +8,7 @@ import { SITES_SEQUENCE } from "../legacy/site-responses.js";
 
 const RETRY_MS = 50;
 
-export const PLACES = [
+export const SCOPES = [
   { site: "site-1", partition: "partition-a", documentType: "on-cycle" },
   { site: "site-1", partition: "partition-b", documentType: "off-cycle" },
   { site: "site-2", partition: "partition-a", documentType: "simulated" },
@@ -36,16 +36,16 @@ export class DemoNumbers {
     });
   }
 
-  /** @throws OperatingFailure, Error for a refusal */
-  async next(place: ScopeValues): Promise<number> {
-    return firstCounter(await this.#propose(this.#draw(place, "")));
+  /** @throws OperatingFailure, or Error if the draw is rejected */
+  async next(scope: ScopeValues): Promise<number> {
+    return firstCounter(await this.#propose(this.#draw(scope, "")));
   }
 
   /** Retries until there is a result. The document reference guarantees that only one number is drawn. */
-  async nextFor(documentRef: string, place: ScopeValues, signal: AbortSignal): Promise<number> {
+  async nextFor(documentRef: string, scope: ScopeValues, signal: AbortSignal): Promise<number> {
     for (;;) {
       try {
-        return firstCounter(await this.#propose(this.#draw(place, documentRef)));
+        return firstCounter(await this.#propose(this.#draw(scope, documentRef)));
       } catch (error) {
         if (!(error instanceof OperatingFailure) || signal.aborted) throw error;
         await pause(RETRY_MS);
@@ -83,6 +83,6 @@ export class DemoNumbers {
 
 function firstCounter(result: CommandResult): number {
   const counter = result.kind === "drawn" ? result.ranges[0]?.first : undefined;
-  if (counter === undefined) throw new Error(`a draw gives a number, not ${result.kind}`);
+  if (counter === undefined) throw new Error(`unexpected result ${result.kind} for a draw`);
   return counter;
 }

@@ -1,7 +1,7 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Administration, Backend, MemberView } from "../backend.js";
-import { type DemoNumbers, PLACES } from "./drawer.js";
+import { type DemoNumbers, SCOPES } from "./drawer.js";
 import { checkNumbers, type DemoReport, pluralize, verdictText } from "./report.js";
 
 const CALLERS = 16;
@@ -32,7 +32,7 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
   const self = backend.cluster().nodeId;
   if (backend.cluster().leaderId === self) {
     await administration.changeMembers({ kind: "transfer", id: undefined });
-    steps.push(`Node ${self} hands leadership over: it draws the numbers here, so another one has to die.`);
+    steps.push(`Node ${self} is running this demo and can't be killed, so it transfers leadership first.`);
   }
   const leader = await leaderOtherThan(backend, [self]);
   if (leader === undefined) return refused("No other node took over leadership in time.");
@@ -40,25 +40,25 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
   const ending = new AbortController();
   const drawing = drawUntil(ending.signal, numbers, run);
   await pause(BEFORE_MS);
-  steps.push(`Node ${leader.id} leads. ${CALLERS} callers draw numbers at node ${self}.`);
+  steps.push(`Node ${leader.id} is the leader. ${CALLERS} callers draw numbers at node ${self}.`);
   const killedMs = performance.now();
   await kill(leader);
-  steps.push(`Node ${leader.id} is killed without a warning.`);
+  steps.push(`Node ${leader.id} is killed without warning.`);
   const next = await leaderOtherThan(backend, [leader.id]);
-  const vacantMs = performance.now() - killedMs;
-  if (next !== undefined) steps.push(`After ${Math.round(vacantMs)} ms node ${next.id} leads.`);
+  const electionMs = performance.now() - killedMs;
+  if (next !== undefined) steps.push(`After ${Math.round(electionMs)} ms, node ${next.id} is the new leader.`);
   await pause(AFTER_MS);
   ending.abort();
   const { drawn, longestMs, failures } = await drawing;
 
   const verdict = checkNumbers(drawn);
   const success = next !== undefined && failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
-  steps.push(`${pluralize(drawn.length, "number")} were drawn meanwhile, ${verdictText(verdict)}.`);
+  steps.push(`${pluralize(drawn.length, "number")} were drawn during the failover, ${verdictText(verdict)}.`);
   steps.push(`No caller waited longer than ${Math.round(longestMs)} ms.`);
   if (failures.length > 0) steps.push(`ERROR: ${pluralize(failures.length, "call")} failed: ${failures[0]}`);
   const summary = success
-    ? `The leader died, and numbers went on after ${Math.round(longestMs)} ms: ${drawn.length} drawn, none twice, none missing.`
-    : "The leader died, and something went wrong: see the steps.";
+    ? `The leader was killed, and draws resumed after ${Math.round(longestMs)} ms: ${drawn.length} drawn, no duplicates, no gaps.`
+    : "The leader was killed, and the failover did not succeed. See the steps for details.";
   return { name, steps, sequences: drawn, success, summary };
 }
 
@@ -81,7 +81,7 @@ async function drawUntil(signal: AbortSignal, numbers: DemoNumbers, run: string)
       const startedMs = performance.now();
       try {
         drawn.push(
-          await numbers.nextFor(`${run}-${caller}-${count}`, PLACES[caller % PLACES.length] ?? PLACES[0], signal),
+          await numbers.nextFor(`${run}-${caller}-${count}`, SCOPES[caller % SCOPES.length] ?? SCOPES[0], signal),
         );
       } catch (error) {
         failures.push(error instanceof Error ? error.message : String(error));

@@ -30,8 +30,8 @@ export function checkNumbers(numbers: readonly number[]): Verdict {
 }
 
 export function verdictText({ first, last, twice, missing }: Verdict): string {
-  const gaps = missing === 0 ? "none missing" : `${missing} between them not drawn here`;
-  return `${first} to ${last}: ${twice === 0 ? "none twice" : `ERROR: ${twice} twice`}, ${gaps}`;
+  const gaps = missing === 0 ? "no gaps" : `${missing} in that range not drawn by this demo`;
+  return `${first} to ${last}: ${twice === 0 ? "no duplicates" : `ERROR: ${pluralize(twice, "duplicate")}`}, ${gaps}`;
 }
 
 /** Pluralizes: 1 number, 2 numbers. */

@@ -1,6 +1,6 @@
 import { once } from "node:events";
-import { type IncomingMessage, request as requestPlainly } from "node:http";
-import { request as requestOverTls } from "node:https";
+import { request as httpRequest, type IncomingMessage } from "node:http";
+import { request as httpsRequest } from "node:https";
 import { type TProperties, Type } from "typebox";
 import type { MemberView } from "../backend.js";
 import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
@@ -18,7 +18,7 @@ const CALLS_MAX = 20_000;
 
 const report = Type.Object({
   name: Type.String(),
-  steps: Type.Array(Type.String(), { description: "What happened, in sentences; one with ERROR went wrong" }),
+  steps: Type.Array(Type.String(), { description: "A description of each step; failed steps contain ERROR" }),
   sequences: Type.Array(Type.Integer(), { description: "The numbers that were drawn" }),
   success: Type.Boolean(),
   summary: Type.String(),
@@ -42,11 +42,11 @@ const count = (maximum: number, initial: number) =>
 export function demoEndpoints({ kill }: DemoOptions, authority: () => string | undefined) {
   return [
     defineEndpoint({
-      ...route("demoBasic", "basic", "Six numbers for two sites", {}),
+      ...route("demoBasic", "basic", "Draw six numbers for two sites", {}),
       handler: (_request, context) => run(context, basicDemo),
     }),
     defineEndpoint({
-      ...route("demoConcurrent", "concurrent", "Many callers at once", {
+      ...route("demoConcurrent", "concurrent", "Draw numbers from many callers concurrently", {
         threads: count(CALLERS_MAX, 4),
         requestsPerThread: count(1000, 25),
       }),
@@ -56,7 +56,7 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
         ),
     }),
     defineEndpoint({
-      ...route("demoGaps", "gaps", "A released number is drawn again", {}),
+      ...route("demoGaps", "gaps", "Release a number and reuse it", {}),
       handler: (_request, context) => run(context, gapsDemo),
     }),
     defineEndpoint({
@@ -79,11 +79,11 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
       },
     }),
     defineEndpoint({
-      ...route("demoKill", "kill", "End this node's process at once, as a power cut would", {}),
+      ...route("demoKill", "kill", "Kill this node's process, to simulate a power failure", {}),
       ...FOR_ADMINISTRATORS,
       handler: async () => {
         kill();
-        throw new Problem("INTERNAL_ERROR", "the process should have ended");
+        throw new Problem("INTERNAL_ERROR", "the process is still running after being killed");
       },
     }),
   ];
@@ -122,15 +122,13 @@ async function killNode(
   const options = { method: "POST", headers: typeof key === "string" ? { "x-api-key": key } : {} };
   const path = `${restAddress}/api/v1/demo/kill`;
   const call =
-    ca === undefined
-      ? requestPlainly(`http://${path}`, options)
-      : requestOverTls(`https://${path}`, { ...options, ca });
+    ca === undefined ? httpRequest(`http://${path}`, options) : httpsRequest(`https://${path}`, { ...options, ca });
   call.end();
   const [response] = (await once(call, "response").catch(() => [])) as [IncomingMessage?];
   if (response === undefined) return;
   response.resume();
   throw new Problem(
     "CONFLICT",
-    `node ${id} didn't stop: it responded with ${response.statusCode}; does it have DEMO_ENABLED, too?`,
+    `node ${id} didn't stop: it responded with ${response.statusCode}; check that DEMO_ENABLED is set on that node`,
   );
 }

@@ -29,7 +29,7 @@ export interface EndpointContext extends EndpointDependencies, Call {
   /**
    * Proposes a command on behalf of the caller, within the caller's deadline.
    * @param fieldName translates a field of the command to the request's name for it; default: snake case
-   * @throws Problem if the command is refused
+   * @throws Problem if the command is rejected
    */
   propose<Kind extends ResultKind>(
     command: WithoutProvenance<Command>,

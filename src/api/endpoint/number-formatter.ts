@@ -76,9 +76,9 @@ export class NumberFormatter {
 
   /** Every single number of a batch of at most FULL_NUMBERS_MAX, in the order drawn. */
   numbers(drawn: Drawn): FormattedNumber[] {
-    invariant(drawn.count <= FULL_NUMBERS_MAX, "a response holds at most FULL_NUMBERS_MAX numbers");
+    invariant(drawn.count <= FULL_NUMBERS_MAX, "a response must not list more than FULL_NUMBERS_MAX numbers");
     const numbers = this.written(drawn);
-    invariant(numbers.length === drawn.count, "the ranges of a draw hold exactly its count of numbers");
+    invariant(numbers.length === drawn.count, "the ranges of a draw must add up to its count");
     return numbers;
   }
 
@@ -116,7 +116,7 @@ export class NumberFormatter {
 /** The first and the last counter of a draw, in the order drawn. */
 export function counterBounds(drawn: Drawn): NumberRange {
   const lastRange = drawn.ranges.at(-1);
-  invariant(lastRange !== undefined, "a draw has at least one range");
+  invariant(lastRange !== undefined, "a draw must have at least one range");
   return { first: firstRange(drawn).first, last: lastRange.last };
 }
 
@@ -127,6 +127,6 @@ export function instantText(time: number): string {
 
 function firstRange(drawn: Drawn): NumberRange {
   const range = drawn.ranges[0];
-  invariant(range !== undefined, "a draw has at least one range");
+  invariant(range !== undefined, "a draw must have at least one range");
   return range;
 }

@@ -50,13 +50,13 @@ export function checkRestrictions(
 ): Problem | undefined {
   const { readablePrefixes, principal } = caller;
   if (readablePrefixes !== undefined) {
-    const own = `the key of ${principal} is restricted to ${readablePrefixes.join(", ")}`;
+    const own = `the API key ${principal} is restricted to ${readablePrefixes.join(", ")}`;
     const prefixes = named().filter((prefix) => prefix !== undefined && prefix !== "");
     if (prefixes.length === 0 && preset !== undefined) prefixes.push(preset);
-    if (prefixes.length === 0) return new Problem("FORBIDDEN", `${own}: name one as prefix`, { principal });
+    if (prefixes.length === 0) return new Problem("FORBIDDEN", `${own}: set prefix to one of these`, { principal });
     const other = prefixes.find((prefix) => !mayRead(caller, prefix));
     if (other !== undefined) {
-      const message = `${own}, and may not ${isChange ? "change" : "read"} ${String(other)}`;
+      const message = `${own}, and can't ${isChange ? "change" : "read"} ${String(other)}`;
       const errors = [{ field: "prefix", expected: `one of ${readablePrefixes.join(", ")}`, message }];
       return new Problem("FORBIDDEN", message, { principal, errors });
     }
@@ -68,7 +68,7 @@ export function checkRestrictions(
 function clusterProblem({ principal, isAdministrator = false }: RestrictedCaller): Problem | undefined {
   if (isAdministrator) return undefined;
   const code = principal === ANONYMOUS ? "UNAUTHENTICATED" : "FORBIDDEN";
-  return new Problem(code, "records of the cluster itself need an administrator's key", { principal });
+  return new Problem(code, "reading cluster-level audit records requires an administrator key", { principal });
 }
 
 /** A page of the sequences that the caller may see. */

@@ -6,7 +6,7 @@ import { noSequence, refusalProblem } from "../schema/problem.js";
 export type ResultKind = Exclude<CommandResult, Refused>["kind"];
 
 /**
- * Narrows a command's result to the expected kind, and throws a refusal as a problem.
+ * Narrows a command's result to the expected kind, and throws a rejection as a problem.
  * @param fieldName translates a field of the command to the request's name for it
  */
 export function expectResult<Kind extends ResultKind>(
@@ -26,6 +26,6 @@ export function expectAnswer<Kind extends Exclude<QueryAnswer, Absent>["kind"]>(
   prefix: string,
 ): Extract<QueryAnswer, { readonly kind: Kind }> {
   if (answer.kind === "absent") throw noSequence(prefix, answer);
-  invariant(answer.kind === kind, () => `expected an answer of kind ${kind}, not ${answer.kind}`);
+  invariant(answer.kind === kind, () => `expected a query result of kind ${kind}, not ${answer.kind}`);
   return answer as Extract<QueryAnswer, { readonly kind: Kind }>;
 }

@@ -7,10 +7,10 @@ import { invalidField, Problem } from "../schema/problem.js";
 
 /** How often the journal is checked while a client waits. Events of one interval are read together. */
 const POLL_INTERVAL_MS = 25;
-/** Each follower holds a connection, and on a busy cluster reads every draw. */
-const FOLLOWERS_MAX = 250;
+/** Each reader holds a connection, and on a busy cluster reads every draw. */
+const READERS_MAX = 250;
 
-export interface Following {
+export interface FollowOptions {
   /** After this long without events, an empty page is sent. */
   readonly quietMs: number;
   /** Aborted when the reader disconnects. */
@@ -24,7 +24,7 @@ export interface Following {
  */
 export class EventFeed {
   readonly #backend: Backend;
-  #followers = 0;
+  #readers = 0;
   #isStopped = false;
   /** The next poll of the applied index, shared by all waiting readers. */
   #nextPoll: Promise<number> | undefined;
@@ -36,23 +36,23 @@ export class EventFeed {
   /**
    * Yields the first page at once, even if it is empty. Ends when the node stops or the reader disconnects.
    * @param write converts a page for the reader
-   * @throws Problem VALIDATION_ERROR, or NOT_EXECUTED if this node has too many followers
+   * @throws Problem VALIDATION_ERROR, or NOT_EXECUTED if this node has too many readers
    * @throws OperatingFailure if this node is cut off from the cluster, so that no more events would come
    */
   async *follow<Written extends string | object>(
     query: EventsQuery,
-    following: Following,
+    following: FollowOptions,
     write: (page: EventsAnswer) => Written,
   ): AsyncGenerator<Written, void, undefined> {
-    if (this.#followers >= FOLLOWERS_MAX) {
-      throw new Problem("NOT_EXECUTED", `${FOLLOWERS_MAX} clients are already following events at this node`);
+    if (this.#readers >= READERS_MAX) {
+      throw new Problem("NOT_EXECUTED", `too many event streams on this node (the limit is ${READERS_MAX})`);
     }
-    this.#followers++;
+    this.#readers++;
     try {
       const next = this.#reader(query, following, write);
       for (let page = await next(); page !== undefined; page = await next()) yield page;
     } finally {
-      this.#followers--;
+      this.#readers--;
     }
   }
 
@@ -67,7 +67,7 @@ export class EventFeed {
    */
   #reader<Written>(
     query: EventsQuery,
-    { quietMs, signal }: Following,
+    { quietMs, signal }: FollowOptions,
     write: (page: EventsAnswer) => Written,
   ): () => Promise<Written | undefined> {
     let { after } = query;
@@ -123,4 +123,4 @@ export class EventFeed {
 }
 
 const CURSOR_EXPECTED =
-  "an event of this cluster: this one is from another cluster, or was lost in a restore. Continue after the event that folio restore named, or omit after to start from the first event";
+  "a cursor from this cluster: the given one is from another cluster, or its event was lost in a restore. Resume from the cursor that folio restore printed, or omit after to start from the first event";

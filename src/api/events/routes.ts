@@ -4,7 +4,7 @@ import type { Logger } from "pino";
 import { type Static, Type } from "typebox";
 import type { EventsAnswer, EventsQuery } from "../../sequence/query.js";
 import { auditFilter, filterProperties } from "../audit/filter.js";
-import { numberedRecordOf, numberedRecordSchema } from "../audit/record-schema.js";
+import { eventJson, numberedRecordSchema } from "../audit/record-schema.js";
 import { type EventTickets, TICKET_SECONDS } from "../auth/event-tickets.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -72,7 +72,7 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
       schema: {
         operationId: "listEvents",
         tags: ["audit"],
-        summary: "The events after a cursor, by long polling or as a stream",
+        summary: "Read the events after a cursor, by long polling or as a stream",
         querystring,
         headers,
         response: { 200: { description: "Events, oldest first", content }, ...problemResponses },
@@ -92,7 +92,7 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
           waitSeconds > 0,
           query,
         );
-        return { events: records.map(numberedRecordOf), next };
+        return { events: records.map(eventJson), next };
       }
       const pages = await primeStream(
         feed.follow(query, { quietMs: STREAM_QUIET_MS, signal }, streamedPage),

@@ -2,7 +2,7 @@ import { Type } from "typebox";
 import type { WatchRequest, WatchResponse } from "../../generated/sequentialid/sequential_id.js";
 import type { EventsQuery } from "../../sequence/query.js";
 import { auditFilter } from "../audit/filter.js";
-import { eventOf, messageFilterProperties } from "../audit/record-messages.js";
+import { messageFilterProperties, toEventMessage } from "../audit/record-messages.js";
 import { requestReader } from "../endpoint/messages.js";
 import type { StreamingRpcNamed } from "../endpoint/rpc.js";
 import { eventsAfterField, flagField, PAGE_LIMIT_DEFAULT, patternField } from "../schema/fields.js";
@@ -25,11 +25,11 @@ export function watchRpc(feed: EventFeed): StreamingRpcNamed<"watch"> {
     stream: async function* (request, signal): AsyncGenerator<WatchResponse, void, undefined> {
       const following = { quietMs: QUIET_MS, signal };
       yield* feed.follow(eventsQuery(request), following, ({ records, next }) => ({
-        events: records.map(eventOf),
+        events: records.map(toEventMessage),
         next,
       }));
       // A watch never ends with OK: the client must know that it has to reconnect.
-      throw new Problem("NOT_EXECUTED", "The node is shutting down: use another one.");
+      throw new Problem("NOT_EXECUTED", "The node is shutting down. Retry on another node.");
     },
   };
 }

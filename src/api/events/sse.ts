@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { EventRecord, EventsAnswer } from "../../sequence/query.js";
-import { numberedRecordOf } from "../audit/record-schema.js";
+import { eventJson } from "../audit/record-schema.js";
 import { BROWSER_HEADERS } from "../rest/hooks/cors.js";
 
 /** Server-sent events (HTML standard, 9.2). */
@@ -30,7 +30,7 @@ export function streamedPage({ records, next }: EventsAnswer): string {
 }
 
 function formatEvent(record: EventRecord): string {
-  return `id: ${record.cursor ?? record.messageId}\ndata: ${JSON.stringify(numberedRecordOf(record))}\n\n`;
+  return `id: ${record.cursor ?? record.messageId}\ndata: ${JSON.stringify(eventJson(record))}\n\n`;
 }
 
 /** Whether the client asks for a stream. Quality values are ignored. */

@@ -1,5 +1,5 @@
 import type { Metadata, ServerUnaryCall } from "@grpc/grpc-js";
-import { type Authorisation, type CallerAccess, tokenIn } from "../auth/api-keys.js";
+import { type Authorisation, bearerToken, type CallerAccess } from "../auth/api-keys.js";
 import type { Bearer } from "../auth/jwt.js";
 import type { RateLimiter } from "../auth/rate-limit.js";
 import { budgetKey } from "../auth/rate-limit-key.js";
@@ -40,13 +40,13 @@ export function admitAs(authorisation: Authorisation, call: Call, gate: Gate): O
   if (gate.limiter !== undefined) {
     const spent = gate.limiter.spend(budgetKey(authorisation, clientAddress(call, gate.proxies)));
     if (!spent.allowed) {
-      const message = `more than ${spent.limit} calls in the current window; wait for the next one`;
+      const message = `rate limit of ${spent.limit} requests exceeded; retry when the current window ends`;
       throw new Problem("RATE_LIMIT_EXCEEDED", message, { retryAfterMs: spent.resetMs });
     }
   }
   const admitted = requireAdmitted(authorisation);
   if (call.metadata.get("idempotency-key").length > 0) {
-    throw invalidField("idempotency-key", "absent from metadata: draws have the field idempotency_key");
+    throw invalidField("idempotency-key", "sent in the idempotency_key field of a draw, not as metadata");
   }
   const waitsMs = gate.access.rateLimitDelay(admitted);
   if (waitsMs !== undefined) throw keyLimitProblem(admitted, waitsMs);
@@ -72,8 +72,8 @@ export function requireInScope<Request>(
 ): void {
   if (rpc.allowsRestrictedKeys === true) {
     // Only plugins have such RPCs.
-    const ofTenant = tenantProblem(caller);
-    if (ofTenant !== undefined) throw ofTenant;
+    const tenantError = tenantProblem(caller);
+    if (tenantError !== undefined) throw tenantError;
     return;
   }
   const { prefix, reservationId, kind } = Object(request) as Partial<Readonly<Record<string, unknown>>>;
@@ -84,7 +84,7 @@ export function requireInScope<Request>(
 
 /** Verifies the bearer token; undefined if there is none, or this node accepts no tokens. */
 export function verifyBearer(call: Call, { access: { tokens } }: Gate): Promise<Bearer> | undefined {
-  const token = tokens === undefined ? undefined : tokenIn(metadataText(call.metadata, "authorization"));
+  const token = tokens === undefined ? undefined : bearerToken(metadataText(call.metadata, "authorization"));
   return token === undefined ? undefined : tokens?.bearer(token);
 }
 
@@ -111,7 +111,8 @@ export function timeLeftMs(call: Pick<Call, "getDeadline">): number {
 /** @throws Problem NOT_EXECUTED when no time is left */
 export function proposeOptionsWithin(remainingMs: number): ProposeOptions | undefined {
   if (remainingMs === Number.POSITIVE_INFINITY) return undefined;
-  if (remainingMs <= 0) throw new Problem("NOT_EXECUTED", "the client's deadline had passed when the call arrived");
+  if (remainingMs <= 0)
+    throw new Problem("NOT_EXECUTED", "the client's deadline had already passed when the request arrived");
   const wantedMs = Math.max(RESERVE_MIN_MS, DEADLINE_CHECK_MS + remainingMs * RETURN_TRIP_SHARE);
   const reserveMs = Math.min(wantedMs, remainingMs / 2, RESERVE_MAX_MS);
   return { deadlineMs: Math.max(1, Math.floor(remainingMs - reserveMs)) };

@@ -1,7 +1,7 @@
 import { type HealthResponse, HealthResponse_Status } from "../../generated/sequentialid/sequential_id.js";
 import type { ClusterView } from "../backend.js";
 
-// Apart from health.ts, whose library can't be bundled into `folio-numbers/testing`.
+// Separate from health.ts, whose library can't be bundled into `folio-numbers/testing`.
 
 /** The response of the Health and HealthCheck RPCs. */
 export function healthMessage(view: ClusterView, version: string): HealthResponse {

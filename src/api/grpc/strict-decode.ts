@@ -39,7 +39,7 @@ export function decodeRequest<Message>(
     reader.pos = 0;
     return decoder.decode(reader);
   } catch (error) {
-    if (error instanceof TypeError) return new Malformed("a text in it is not UTF-8");
+    if (error instanceof TypeError) return new Malformed("a string field is not valid UTF-8");
     if (error instanceof Error) return new Malformed(error.message);
     throw error;
   }
@@ -53,5 +53,5 @@ function requireFields(reader: BinaryReader, end: number, nested: NestedMessages
     if (inner === undefined) reader.skip(wireType, field);
     else requireFields(reader, reader.uint32() + reader.pos, inner);
   }
-  if (reader.pos !== end) throw new Error("a field is longer than the message that it is in");
+  if (reader.pos !== end) throw new Error("a field extends past the end of its message");
 }

@@ -138,7 +138,7 @@ export function requestCaller(admitted: Omit<Caller, "requestId">, { requestId, 
 
 export function wellFormed<Request>(request: Request | Malformed): Request {
   if (!(request instanceof Malformed)) return request;
-  throw new Problem("VALIDATION_ERROR", `the request is not a message of the expected type: ${request.reason}`);
+  throw new Problem("VALIDATION_ERROR", `the request message could not be decoded: ${request.reason}`);
 }
 
 export interface CallRecord {
@@ -185,7 +185,7 @@ export function problemFor(error: unknown, { server, rpc, requestId, call }: Cal
   if (problem.code === "INTERNAL_ERROR" && !call.cancelled) {
     server.logger.error({ ...context, err: error }, "request failed");
   } else {
-    server.logger.debug({ ...context, detail: problem.message }, "request refused");
+    server.logger.debug({ ...context, detail: problem.message }, "request rejected");
   }
   return problem;
 }

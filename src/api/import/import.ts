@@ -23,11 +23,11 @@ import { invalidField, Problem, toProblem } from "../schema/problem.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { toImportCommands } from "./parse-numbers.js";
 
-export type Taken = Extract<CommandResult, { readonly kind: "takenOver" }>;
+export type Imported = Extract<CommandResult, { readonly kind: "takenOver" }>;
 
 const importedSeriesSchema = Type.Object({
   period: Type.String(),
-  scope_key: Type.String({ description: "Whose counter it is, such as site=SIN" }),
+  scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
   first_full_number: Type.String(),
   last_full_number: Type.String(),
   count: Type.Integer(),
@@ -35,9 +35,9 @@ const importedSeriesSchema = Type.Object({
 });
 
 /** Summarises an import by series, in the order of their first numbers. */
-function summarizeSeries(taken: readonly Taken[]): Static<typeof importedSeriesSchema>[] {
-  const series = new Map<string, [Taken, ...Taken[]]>();
-  for (const one of taken) {
+function summarizeSeries(imported: readonly Imported[]): Static<typeof importedSeriesSchema>[] {
+  const series = new Map<string, [Imported, ...Imported[]]>();
+  for (const one of imported) {
     const key = `${one.period}/${scopeKeyOf(one.definition.scope, one.scope)}`;
     const others = series.get(key);
     if (others === undefined) series.set(key, [one]);
@@ -49,8 +49,8 @@ function summarizeSeries(taken: readonly Taken[]): Static<typeof importedSeriesS
     return {
       period: first.period,
       scope_key: scopeKeyOf(first.definition.scope, first.scope),
-      first_full_number: written(first, rangeOf(first).first),
-      last_full_number: written(last, rangeOf(last).last),
+      first_full_number: formatNumber(first, rangeOf(first).first),
+      last_full_number: formatNumber(last, rangeOf(last).last),
       count: all.reduce((sum, one) => sum + listedCount(one), 0),
       missing: countMissing(all, rangeOf(last).last),
     };
@@ -58,22 +58,22 @@ function summarizeSeries(taken: readonly Taken[]): Static<typeof importedSeriesS
 }
 
 /** Counts a command's numbers, both new and known. */
-function listedCount(taken: Taken): number {
-  return sizeOf({ ...rangeOf(taken), step: taken.definition.step });
+function listedCount(imported: Imported): number {
+  return sizeOf({ ...rangeOf(imported), step: imported.definition.step });
 }
 
-function rangeOf({ ranges, listed }: Taken): NumberRange {
+function rangeOf({ ranges, listed }: Imported): NumberRange {
   const range = listed ?? ranges[0];
-  invariant(range !== undefined, "numbers that were taken over follow each other");
+  invariant(range !== undefined, "an import result must have a range of numbers");
   return range;
 }
 
-function written({ definition, date, scope }: Taken, counter: number): string {
+function formatNumber({ definition, date, scope }: Imported, counter: number): string {
   return numberRenderer(definition, date, scope)(counter);
 }
 
 /** The skipped slots up to the list's last number, except those that the list went on to fill. */
-function countMissing(list: readonly Taken[], last: number): number {
+function countMissing(list: readonly Imported[], last: number): number {
   let missing = 0;
   let hole: SlotRange | undefined;
   for (const { skipped, ranges, repeated, definition } of list) {
@@ -89,7 +89,7 @@ function countMissing(list: readonly Taken[], last: number): number {
   return missing;
 }
 
-const TAKE_OVER_MAX = 1000;
+const IMPORT_MAX = 1000;
 /** The most imports in flight per call, which bounds how long concurrent draws wait. */
 const IN_FLIGHT_MAX = 100;
 
@@ -102,10 +102,10 @@ const listed = Type.Object(
   },
   noExtraProperties,
 );
-const answer = Type.Object({
+const response = Type.Object({
   prefix: Type.String(),
   taken_over: Type.Integer({ description: "How many numbers were imported" }),
-  repeated: Type.Integer({ description: "How many the sequence already had" }),
+  repeated: Type.Integer({ description: "How many numbers the sequence already had" }),
   series: Type.Array(importedSeriesSchema),
 });
 
@@ -121,28 +121,28 @@ export const TAKE_OVER = defineEndpoint({
     prefix: prefixField,
     numbers: Type.Array(listed, {
       minItems: 1,
-      maxItems: TAKE_OVER_MAX,
-      description: `1 to ${TAKE_OVER_MAX} numbers, ascending`,
+      maxItems: IMPORT_MAX,
+      description: `1 to ${IMPORT_MAX} numbers, ascending`,
     }),
     reason: reasonField,
     dry_run: Type.Optional(flagField),
     behind: Type.Optional(
       Type.Array(fullNumberField, {
-        maxItems: TAKE_OVER_MAX,
-        description: "for a dry run in several calls: the last number of each series in the earlier calls",
+        maxItems: IMPORT_MAX,
+        description: "the last number of each series from earlier requests, when a dry run is split across several",
       }),
     ),
     ...authorProperties,
   },
   bodyBytesMax: 1_048_576,
-  response: answer,
+  response,
   example: {
     request: {
       numbers: [
         { full_number: "INV2025-0001", document_ref: "invoice-17" },
         { full_number: "INV2025-0002", count: 346 },
       ],
-      reason: "taken over from the old system",
+      reason: "imported from the old system",
     },
     response: {
       prefix: "INV",
@@ -162,7 +162,7 @@ export const TAKE_OVER = defineEndpoint({
   },
   handler: async (given, { backend, caller, readOptions, writeOptions }) => {
     const { prefix, numbers, reason, behind = [], dry_run: isDryRun = false } = given;
-    if (behind.length > 0 && !isDryRun) throw invalidField("behind", "left out unless dry_run is true");
+    if (behind.length > 0 && !isDryRun) throw invalidField("behind", "omitted unless dry_run is true");
     const known = await backend.query({ kind: "definition", prefix }, "linearizable");
     const { definition } = expectAnswer(known.answer, "definition", prefix);
     const about = { kind: "takeOver", prefix, reason, provenance: requestProvenance(given, caller) } as const;
@@ -176,8 +176,8 @@ export const TAKE_OVER = defineEndpoint({
     ).map((one): TakeOver => ({ ...about, ...one }));
     const checkTexts = () => requireSameTexts(backend, prefix, before, commands, readOptions);
     await checkTexts();
-    if (isDryRun) return answerTo(prefix, await dryRunImport(backend, prefix, before, commands));
-    const answer = answerTo(prefix, await runImport(backend, commands, writeOptions));
+    if (isDryRun) return toResponse(prefix, await dryRunImport(backend, prefix, before, commands));
+    const answer = toResponse(prefix, await runImport(backend, commands, writeOptions));
     // Another import may have taken one of the slots since the first check.
     if (answer.repeated > 0) await checkTexts();
     return answer;
@@ -186,11 +186,11 @@ export const TAKE_OVER = defineEndpoint({
 
 const REMEDIES = {
   date: "set a reset_rule that restarts the counter as the old system did, and import again",
-  scope: "set a scope that gives each its own counter, and import again",
+  scope: "set a scope that gives each site, partition or type its own counter, and import again",
   format: "to start again in this format, reset the counter to 0 first",
 } as const;
 
-/** @throws Problem CONFLICT if a listed number would be taken for another one with the same counter, and dropped */
+/** @throws Problem CONFLICT if a listed number would be mistaken for another one with the same counter, and dropped */
 async function requireSameTexts(
   backend: Backend,
   prefix: string,
@@ -202,7 +202,7 @@ async function requireSameTexts(
   const { found } = expectAnswer((await backend.query(query, "local", options)).answer, "otherText", prefix);
   if (found === undefined) return;
   const { command, listed, other, differsIn } = found;
-  const message = `${listed} and ${other} have the same counter, and ${prefix} can't hold both: ${REMEDIES[differsIn]}`;
+  const message = `${listed} and ${other} have the same counter, and ${prefix} can't contain both: ${REMEDIES[differsIn]}`;
   const field = command < before.length ? nameInBehind(command) : nameInNumbers(command - before.length, "first");
   throw new Problem("CONFLICT", message, { errors: [{ field, expected: "a number with its own counter", message }] });
 }
@@ -211,17 +211,17 @@ async function runImport(
   backend: Backend,
   commands: readonly TakeOver[],
   options: ProposeOptions | undefined,
-): Promise<readonly Taken[]> {
+): Promise<readonly Imported[]> {
   const outcomes = await proposeInOrder(backend, commands, options);
-  const taken: Taken[] = [];
+  const imported: Imported[] = [];
   let done = 0;
-  for (const [place, outcome] of outcomes.entries()) {
+  for (const [index, outcome] of outcomes.entries()) {
     if (outcome.status === "rejected") throw failureAfter(done, outcome.reason);
-    const one = expectResult(outcome.value, "takenOver", (field) => nameInNumbers(place, field));
+    const one = expectResult(outcome.value, "takenOver", (field) => nameInNumbers(index, field));
     done += one.count;
-    taken.push(one);
+    imported.push(one);
   }
-  return taken;
+  return imported;
 }
 
 /** Stops after the first command that fails or has an unknown outcome. */
@@ -250,7 +250,7 @@ function failureAfter(done: number, reason: unknown): Problem {
   if (!isPart) return toProblem(reason);
   return new Problem(
     "OUTCOME_UNKNOWN",
-    `${done} numbers were taken over, then: ${reason.message} Send all of them again.`,
+    `The import failed after ${done} numbers: ${reason.message} Retry with the full list.`,
   );
 }
 
@@ -260,7 +260,7 @@ async function dryRunImport(
   prefix: string,
   before: readonly TakeOver[],
   commands: readonly TakeOver[],
-): Promise<readonly Taken[]> {
+): Promise<readonly Imported[]> {
   const { level } = backend.cluster();
   const query = { kind: "importDryRun", prefix, commands: [...before, ...commands], level } as const;
   const { answer } = await backend.query(query, "linearizable");
@@ -268,17 +268,17 @@ async function dryRunImport(
   // Earlier calls have already checked their numbers. Without their dates and documents, those might be rejected here.
   return results
     .slice(before.length)
-    .map((result, place) => expectResult(result, "takenOver", (field) => nameInNumbers(place, field)));
+    .map((result, index) => expectResult(result, "takenOver", (field) => nameInNumbers(index, field)));
 }
 
-function answerTo(prefix: string, taken: readonly Taken[]): Static<typeof answer> {
+function toResponse(prefix: string, imported: readonly Imported[]): Static<typeof response> {
   const counts = { taken_over: 0, repeated: 0 };
-  for (const one of taken) {
+  for (const one of imported) {
     const added = one.repeated ? 0 : one.count;
     counts.taken_over += added;
     counts.repeated += listedCount(one) - added;
   }
-  return { prefix, ...counts, series: summarizeSeries(taken) };
+  return { prefix, ...counts, series: summarizeSeries(imported) };
 }
 
 const FIELD_NAMES: Readonly<Record<string, string>> = {
@@ -287,10 +287,10 @@ const FIELD_NAMES: Readonly<Record<string, string>> = {
   documentDate: "document_date",
 };
 
-function nameInNumbers(place: number, field: string): string {
-  return `numbers/${place}/${FIELD_NAMES[field] ?? "full_number"}`;
+function nameInNumbers(index: number, field: string): string {
+  return `numbers/${index}/${FIELD_NAMES[field] ?? "full_number"}`;
 }
 
-function nameInBehind(place: number): string {
-  return `behind/${place}`;
+function nameInBehind(index: number): string {
+  return `behind/${index}`;
 }

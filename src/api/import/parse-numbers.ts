@@ -21,27 +21,30 @@ type OldNumbers = Omit<TakeOver, "kind" | "prefix" | "reason" | "provenance">;
 /**
  * Turns listed numbers into import commands. Each names its predecessor, so that none can leave a gap where an earlier
  * one failed.
- * @param nameOf the request's name for a field of the nth number
+ * @param fieldName the request's name for a field of the nth number
  * @throws Problem VALIDATION_ERROR for the first number that doesn't fit the sequence
  */
 export function toImportCommands(
   definition: Definition,
   numbers: readonly ListedNumber[],
-  nameOf: (place: number, field: string) => string,
+  fieldName: (index: number, field: string) => string,
 ): readonly OldNumbers[] {
   const read = placeReader(definition);
   const renderers = new NumberRenderers();
   const last = new Map<string, number>();
   return numbers.map(
-    ({ full_number: text, count = 1, document_ref: documentRef = "", document_date: day = "" }, place) => {
+    ({ full_number: text, count = 1, document_ref: documentRef = "", document_date: day = "" }, index) => {
       const fullNumber = text.normalize("NFC");
       const found = read(fullNumber);
       if (found === undefined) {
-        throw invalidField(nameOf(place, "first"), `a number that ${definition.prefix} writes, not "${text}"`);
+        throw invalidField(fieldName(index, "first"), `a number in the format of ${definition.prefix}, not "${text}"`);
       }
       const documentDate = recordedDate({ definition, renderers }, fullNumber, found, day);
       if (documentDate === undefined) {
-        throw invalidField(nameOf(place, "documentDate"), `${DAY_EXPECTED}, and one that ${text} can be of`);
+        throw invalidField(
+          fieldName(index, "documentDate"),
+          `${DAY_EXPECTED}, and match the date or period in ${text}`,
+        );
       }
       const { counter: first } = found;
       const { period, scopeKey, scope } = found.place;

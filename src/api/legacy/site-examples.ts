@@ -1,16 +1,16 @@
 /** Examples for the OpenAPI document, by path below /sequence. */
 
 const TIME = "2026-12-18T06:05:24";
-const PLACE = { siteId: "site-1", partitionId: "partition-a" };
+const SITE = { siteId: "site-1", partitionId: "partition-a" };
 const NODE = { nodeId: "node-1", instanceId: "Folio node 1" };
 
-export const drawExample = { ...PLACE, invoiceType: "on-cycle", count: 1 };
-export const releaseExample = { sequenceNumber: 2, ...PLACE, reason: "suppressed-bill" };
+export const drawExample = { ...SITE, invoiceType: "on-cycle", count: 1 };
+export const releaseExample = { sequenceNumber: 2, ...SITE, reason: "suppressed-bill" };
 
 const record = {
   auditId: "AUDIT-1797573924749-12-0",
   sequenceNumber: 2,
-  ...PLACE,
+  ...SITE,
   invoiceType: "on-cycle",
   operationType: "GENERATE",
   status: "ACTIVE",
@@ -29,7 +29,7 @@ export const RESPONSE_EXAMPLES: Readonly<Record<string, unknown>> = {
     replayed: false,
     globalCounter: 2,
     timestamp: TIME,
-    ...PLACE,
+    ...SITE,
     invoiceType: "on-cycle",
     requestId: "REQ-1797573924749-1",
     ...NODE,

@@ -48,11 +48,11 @@ export class SiteNumbers {
     const drawn = result.kind === "reserved" ? result : expectResult(result, "drawn", fieldName);
     const { step } = drawn.definition;
     const counters = drawn.ranges.flatMap(({ first, last }) =>
-      Array.from({ length: (last - first) / step + 1 }, (_, place) => first + place * step),
+      Array.from({ length: (last - first) / step + 1 }, (_, index) => first + index * step),
     );
     const { answer } = await this.status(prefix, scope);
     return {
-      counters: counters.sort((one, other) => one - other),
+      counters: counters.sort((a, b) => a - b),
       gapFilled: (drawn.reused?.length ?? 0) > 0,
       replayed: drawn.replayed,
       counter: answer.currentCounter,
@@ -106,7 +106,7 @@ export class SiteNumbers {
   }
 
   /** The status of several series, added up. */
-  async standing(prefix: string, series: readonly ScopeValues[]): Promise<StatusFigures> {
+  async totalStatus(prefix: string, series: readonly ScopeValues[]): Promise<StatusFigures> {
     let figures = UNUSED;
     for (const scope of series) {
       const { currentCounter, released, totalGenerated } = (await this.status(prefix, scope)).answer;
@@ -135,7 +135,7 @@ export class SiteNumbers {
 
   /**
    * Creates the shared sequence with reuse of released numbers, which these callers expect. An existing definition is
-   * kept, a deleted sequence comes back like any other, and if sequences must be defined first, the draw is refused.
+   * kept, a deleted sequence comes back like any other, and if sequences must be defined first, the draw is rejected.
    */
   async #open(provenance: Provenance): Promise<void> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix: SITES_SEQUENCE }, "linearizable");

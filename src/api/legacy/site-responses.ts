@@ -37,11 +37,11 @@ export const SITE_AUDIT_KINDS = ["drawn", "reserved", "released"] as const satis
 /** Expands an audit record to one record for each number, highest first. */
 export function toSiteRecords(record: AuditRecord, node: ServingNode, step: number): object[] {
   const counters = (record.ranges ?? []).flatMap(({ first, last }) =>
-    Array.from({ length: Math.min(RECORDS_MAX, (last - first) / step + 1) }, (_, place) => last - place * step),
+    Array.from({ length: Math.min(RECORDS_MAX, (last - first) / step + 1) }, (_, index) => last - index * step),
   );
   return counters
     .slice(0, RECORDS_MAX)
-    .sort((one, other) => other - one)
+    .sort((a, b) => b - a)
     .map((counter) => siteRecord(record, node, counter));
 }
 
@@ -94,17 +94,17 @@ export async function withSites(
   { prefix, scope }: Pick<Definition, "prefix" | "scope">,
   records: readonly AuditRecord[],
 ): Promise<readonly AuditRecord[]> {
-  const placed: AuditRecord[] = [];
+  const scoped: AuditRecord[] = [];
   for (const record of records) {
     const counter = record.kind === "released" ? record.ranges?.[0]?.first : undefined;
     const draw = counter === undefined ? undefined : await drawBefore(record, counter);
-    placed.push(draw === undefined ? record : withScopeOfDraw(draw, record));
+    scoped.push(draw === undefined ? record : withScopeOfDraw(draw, record));
   }
-  return placed;
+  return scoped;
 
   async function drawBefore({ messageId, period = "", scopeKey = "" }: AuditRecord, counter: number) {
-    const place = scopeValuesOf(scope, scopeKey) ?? EMPTY_SCOPE;
-    const { answer } = await backend.query({ kind: "counter", prefix, counter, period, scope: place }, "local");
+    const scopeValues = scopeValuesOf(scope, scopeKey) ?? EMPTY_SCOPE;
+    const { answer } = await backend.query({ kind: "counter", prefix, counter, period, scope: scopeValues }, "local");
     const draws = answer.kind === "number" ? answer.numbers : [];
     return draws.find(({ changes }) => changes.some((change) => change.messageId === messageId))?.draw;
   }

@@ -14,13 +14,13 @@ import { expectAnswer, expectResult } from "../endpoint/results.js";
 import { isEqual } from "../numbers/resolve-number.js";
 import { abortOnDisconnect, readDeadline, readIdempotencyKey, requestCaller } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
-import { strayValidator, withoutBody } from "../rest/validator.js";
+import { tolerantValidator, withoutBody } from "../rest/validator.js";
 import { provenance } from "../schema/caller.js";
 import { FULL_NUMBERS_MAX, nameField, pageLimitField, prefixField, reasonField } from "../schema/fields.js";
 import { invalidField, Problem, toProblem } from "../schema/problem.js";
 import { idempotencyHeaders } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
-import { strayLog, withUnknownFields } from "../schema/unknown-fields.js";
+import { ignoredFieldLog, withUnknownFields } from "../schema/unknown-fields.js";
 import { drawExample, RESPONSE_EXAMPLES, releaseExample } from "./site-examples.js";
 import { fieldName, SiteNumbers } from "./site-numbers.js";
 import {
@@ -34,7 +34,7 @@ import {
   withScopeOfDraw,
   withSites,
 } from "./site-responses.js";
-import { SiteCalls, SiteStatistics, siteFigures } from "./site-statistics.js";
+import { SiteCalls, SiteStatistics, statsResponse } from "./site-statistics.js";
 
 export interface SiteRelease {
   readonly prefix: string;
@@ -71,8 +71,8 @@ async function releaseForSite(
     if (!belongsTo(holder, scope)) {
       if ((await readDraws()).some((draw) => belongsTo(draw, scope))) return false;
       const { site = "", partition = "" } = holder.draw;
-      const whose = site === "" ? "to no site" : `to ${site}, ${partition}`;
-      const message = `number ${counter} of ${prefix} belongs ${whose}, and not to ${scope.site}, ${scope.partition}`;
+      const owner = site === "" ? "to no site" : `to ${site}, ${partition}`;
+      const message = `number ${counter} of ${prefix} belongs ${owner}, not to ${scope.site}, ${scope.partition}`;
       throw new Problem("CONFLICT", message);
     }
 
@@ -90,7 +90,7 @@ function belongsTo({ draw }: FoundNumber, { site, partition }: ScopeValues): boo
   return isEqual(draw.site ?? "", site) && isEqual(draw.partition ?? "", partition);
 }
 
-/** Reads cover at most this many series of a sequence. A reset of more is refused. */
+/** Reads cover at most this many series of a sequence. A reset of more is rejected. */
 const SERIES_MAX = 1000;
 
 /** The series that a request names. */
@@ -139,7 +139,10 @@ async function findEverySeries(
     const { series } = await findSeries(backend, selector, statistics);
     if (series[0] === selector.scopeValues) return series;
     if (statistics.scopeKeys.size > SERIES_MAX) {
-      throw invalidField("siteId, partitionId or invoiceType", `given for a sequence with over ${SERIES_MAX} counters`);
+      throw invalidField(
+        "siteId, partitionId or invoiceType",
+        `set for a sequence with more than ${SERIES_MAX} counters`,
+      );
     }
     if (!statistics.isBehind) return series;
   }
@@ -181,11 +184,11 @@ function sendOlderError(problem: Problem, request: FastifyRequest, reply: Fastif
 }
 
 const DOCUMENT =
-  "use POST /api/v1/next to get one number for each document; here, an Idempotency-Key makes a call safe to retry";
+  "use POST /api/v1/next to get one number for each document; on this endpoint, send an Idempotency-Key to make a request safe to retry";
 const KEY = "send the header Idempotency-Key";
 
 /** Field names from other routes and systems, each with what to send here instead. */
-const INSTEAD: Readonly<Record<string, string>> = {
+const SUGGESTIONS: Readonly<Record<string, string>> = {
   site: "siteId",
   partition: "partitionId",
   type: "invoiceType",
@@ -201,19 +204,19 @@ const INSTEAD: Readonly<Record<string, string>> = {
 };
 
 /** Fields that the older service accepted and ignored. */
-const WITHOUT_EFFECT = ["requestTime", "metadata"];
+const IGNORED_FIELDS = ["requestTime", "metadata"];
 
 /** A schema that accepts unknown fields, because callers of the older service send some. */
 function open<Fields extends TProperties>(fields: Fields, examples: readonly object[] = []) {
   const names = Object.keys(fields);
-  const instead = Object.entries(INSTEAD).map(([name, suggestion]) => {
+  const instead = Object.entries(SUGGESTIONS).map(([name, suggestion]) => {
     const isTaken = suggestion.includes(" ") || names.includes(suggestion);
-    return [name, isTaken ? suggestion : "this call does not take it"] as const;
+    return [name, isTaken ? suggestion : "this endpoint doesn't support it"] as const;
   });
   const options = { additionalProperties: true, ...(examples.length === 0 ? {} : { examples: [...examples] }) };
   return withUnknownFields(Type.Object(fields, options), {
     older: { instead: Object.fromEntries(instead) },
-    sentBack: WITHOUT_EFFECT,
+    sentBack: IGNORED_FIELDS,
   });
 }
 
@@ -231,18 +234,18 @@ const countField = (maximum: number) =>
 const counterField = Type.Integer({
   minimum: 1,
   maximum: Number.MAX_SAFE_INTEGER,
-  description: "an integer from 1 on",
+  description: "a positive integer",
 });
-const place = { siteId: nameField, partitionId: nameField };
-const ofSequence = { prefix: Type.Optional(prefixField) };
+const siteFields = { siteId: nameField, partitionId: nameField };
+const sequenceFields = { prefix: Type.Optional(prefixField) };
 /** Selects a series, if the sequence has a counter for each site, partition or type. */
-const ofSeries = {
-  ...ofSequence,
+const seriesSelectorFields = {
+  ...sequenceFields,
   siteId: Type.Optional(nameField),
   partitionId: Type.Optional(nameField),
   invoiceType: Type.Optional(nameField),
 };
-const drawFields = { ...ofSequence, ...place, invoiceType: nameField, requestId: Type.Optional(nameField) };
+const drawFields = { ...sequenceFields, ...siteFields, invoiceType: nameField, requestId: Type.Optional(nameField) };
 const postFields = { ...drawFields, count: countField(FULL_NUMBERS_MAX) };
 type DrawFields = Static<ReturnType<typeof open<typeof postFields>>>;
 
@@ -261,7 +264,7 @@ export async function siteRoutes(app: RestApp, options: SiteOptions): Promise<vo
   await app.register(
     (scope, _options, done) => {
       const typed = scope as unknown as RestApp;
-      typed.setValidatorCompiler(strayValidator(strayLog(options.logger)));
+      typed.setValidatorCompiler(tolerantValidator(ignoredFieldLog(options.logger)));
       // Other errors get the usual problem document.
       typed.setErrorHandler((error, request, reply) => {
         const problem = toProblem(error);
@@ -295,37 +298,39 @@ class SiteRoutes {
       url: string,
       summary: string,
       fields: TProperties,
-      answer: (request: FastifyRequest, readOptions: ProposeOptions) => Promise<object>,
+      handler: (request: FastifyRequest, readOptions: ProposeOptions) => Promise<object>,
     ) =>
       app.get(
         url,
         { config, schema: { ...described(url, "get", summary), querystring: open(fields) } },
-        async (request, reply) => send(reply, await answer(request, abortOnDisconnect(reply))),
+        async (request, reply) => send(reply, await handler(request, abortOnDisconnect(reply))),
       );
-    read("/stats", "How much was drawn, by site and partition", ofSeries, (request, readOptions) =>
+    read("/stats", "Get draw statistics by site and partition", seriesSelectorFields, (request, readOptions) =>
       this.#stats(seriesSelector(request), readOptions),
     );
-    read("/health", "Whether numbers can be drawn", ofSeries, (request) => this.#health(seriesSelector(request)));
-    read("/gaps", "Released numbers that are waiting to be drawn again", ofSeries, async (request, readOptions) => {
-      const gaps = await this.#gaps(seriesSelector(request), readOptions);
-      return { gaps, count: gaps.length, nextGap: gaps[0] ?? -1, timestamp: utcMillis(Date.now()) };
-    });
+    read("/health", "Check whether numbers can be drawn", seriesSelectorFields, (request) =>
+      this.#health(seriesSelector(request)),
+    );
     read(
-      "/validate",
-      "Whether there are gaps, or numbers that were issued twice",
-      ofSeries,
+      "/gaps",
+      "List released numbers that are waiting to be reused",
+      seriesSelectorFields,
       async (request, readOptions) => {
-        const selector = seriesSelector(request);
-        const [gaps, duplicates] = [
-          await this.#gaps(selector, readOptions),
-          await this.#duplicates(selector, readOptions),
-        ];
-        const summary = `${gaps.length || "no"} gaps, ${duplicates.length || "no"} duplicates`;
-        return { valid: gaps.length + duplicates.length === 0, gaps, duplicates, summary };
+        const gaps = await this.#gaps(seriesSelector(request), readOptions);
+        return { gaps, count: gaps.length, nextGap: gaps[0] ?? -1, timestamp: utcMillis(Date.now()) };
       },
     );
-    const page = { ...ofSeries, limit: Type.Optional(pageLimitField) };
-    read("/audit", "What happened to all numbers, newest first", page, (request, readOptions) =>
+    read("/validate", "Check for gaps and duplicate numbers", seriesSelectorFields, async (request, readOptions) => {
+      const selector = seriesSelector(request);
+      const [gaps, duplicates] = [
+        await this.#gaps(selector, readOptions),
+        await this.#duplicates(selector, readOptions),
+      ];
+      const summary = `${gaps.length || "no"} gaps, ${duplicates.length || "no"} duplicates`;
+      return { valid: gaps.length + duplicates.length === 0, gaps, duplicates, summary };
+    });
+    const page = { ...seriesSelectorFields, limit: Type.Optional(pageLimitField) };
+    read("/audit", "List the audit records of all numbers, newest first", page, (request, readOptions) =>
       this.#audit(request, readOptions),
     );
     app.get(
@@ -333,7 +338,7 @@ class SiteRoutes {
       {
         config,
         schema: {
-          ...described("/audit/number", "get", "What happened to one number, newest first"),
+          ...described("/audit/number", "get", "List the audit records of one number, newest first"),
           params: Type.Object({ sequenceNumber: Type.String({ pattern: "^[0-9]{1,15}$", description: "a number" }) }),
           querystring: open(page),
         },
@@ -362,8 +367,8 @@ class SiteRoutes {
       { config, schema: { ...described("/next", "post", "Draw numbers for a site"), headers, body } },
       (request, reply) => this.#next(request.body, request, reply),
     );
-    const named = { ...place, requestId: Type.Optional(nameField) };
-    const releaseFields = { ...ofSeries, sequenceNumber: counterField, ...named, reason: reasonField };
+    const named = { ...siteFields, requestId: Type.Optional(nameField) };
+    const releaseFields = { ...seriesSelectorFields, sequenceNumber: counterField, ...named, reason: reasonField };
     const released = open(releaseFields, [releaseExample]);
     app.post(
       "/release",
@@ -380,8 +385,8 @@ class SiteRoutes {
         },
         schema: {
           ...described("/reset", "post", "Restart at the first number; the audit trail is kept"),
-          querystring: open(ofSeries),
-          body: emptyBody(ofSeries),
+          querystring: open(seriesSelectorFields),
+          body: emptyBody(seriesSelectorFields),
         },
         preValidation: withoutBody,
       },
@@ -454,7 +459,7 @@ class SiteRoutes {
       if (!changed) reply.header("idempotency-replayed", "true");
       const message = changed
         ? `number ${sequenceNumber} was released: ${reason}`
-        : `number ${sequenceNumber} was released before, and nothing changed`;
+        : `number ${sequenceNumber} was already released; nothing changed`;
       return { success: true, sequenceNumber, message, replayed: !changed, timestamp: utcMillis(Date.now()) };
     });
   }
@@ -479,7 +484,7 @@ class SiteRoutes {
       const step = count === 1 ? 1 : (last - first) / (count - 1);
       for (let counter = first; counter <= last && counters.length < GAPS_MAX; counter += step) counters.push(counter);
     }
-    return counters.sort((one, other) => one - other);
+    return counters.sort((a, b) => a - b);
   }
 
   /** Numbers that were issued twice without a release in between. */
@@ -493,18 +498,18 @@ class SiteRoutes {
       (one) => scopeKey === undefined || scopeKey === one.scopeKey,
     );
     const counters = new Set(series.flatMap(({ repeated }) => repeated.map(({ counter }) => counter)));
-    return [...counters].sort((one, other) => one - other);
+    return [...counters].sort((a, b) => a - b);
   }
 
   async #stats(selector: SeriesSelector, readOptions: ProposeOptions): Promise<object> {
     const { prefix } = selector;
     const statistics = this.#statisticsFor(prefix);
-    const answer = await this.#numbers.standing(prefix, (await this.#findSeries(selector)).series);
+    const answer = await this.#numbers.totalStatus(prefix, (await this.#findSeries(selector)).series);
     // Don't keep statistics for a sequence that has drawn nothing.
     if (answer.totalGenerated > 0) this.#statistics.set(prefix, statistics);
     await statistics.read();
     const gaps = answer.released === 0 ? [] : await this.#gaps(selector, readOptions);
-    return siteFigures({
+    return statsResponse({
       statistics,
       gaps,
       currentCounter: answer.currentCounter,
@@ -514,7 +519,7 @@ class SiteRoutes {
   }
 
   async #health(selector: SeriesSelector): Promise<object> {
-    const answer = await this.#numbers.standing(selector.prefix, (await this.#findSeries(selector)).series);
+    const answer = await this.#numbers.totalStatus(selector.prefix, (await this.#findSeries(selector)).series);
     const { ready, healthy: clusterHealthy } = this.#backend.cluster();
     const healthy = ready && clusterHealthy;
     return {
@@ -543,8 +548,8 @@ class SiteRoutes {
       known.answer.kind === "definition"
         ? known.answer.definition
         : ((known.answer.kind === "absent" ? known.answer.copy : undefined) ?? defaultDefinition(prefix, 0));
-    const placed = await withSites(this.#backend, definition, records);
-    return placed.flatMap((record) => toSiteRecords(record, this.#node, definition.step)).slice(0, limit);
+    const scoped = await withSites(this.#backend, definition, records);
+    return scoped.flatMap((record) => toSiteRecords(record, this.#node, definition.step)).slice(0, limit);
   }
 
   async #auditNumber(request: FastifyRequest, counter: number, readOptions: ProposeOptions): Promise<object> {
@@ -563,7 +568,7 @@ class SiteRoutes {
     // The records of each series are already in order.
     return ofNumber
       .reverse()
-      .sort((one, other) => other.time - one.time)
+      .sort((a, b) => b.time - a.time)
       .flatMap((record) => toSiteRecords(record, this.#node, 1));
   }
 }

@@ -20,7 +20,7 @@ export class SiteStatistics {
   /** The number of draws. */
   calls = 0;
   lastTime: number | undefined;
-  readonly numbersByPlace = new Map<string, number>();
+  readonly numbersBySite = new Map<string, number>();
   /** Numbers that were released and drawn again. */
   recovered = 0;
   /** The longest time that a number stayed released before it was reused. */
@@ -115,14 +115,14 @@ export class SiteStatistics {
 
   #add({ site = "", partition = "", scopeKey = "", count = 1, time }: AuditRecord): void {
     this.scopeKeys.add(scopeKey);
-    const place = `${site}:${partition}`;
+    const key = `${site}:${partition}`;
     this.calls++;
     this.lastTime = time;
     const second = Math.floor(time / 1000);
     this.#recent.set(second, (this.#recent.get(second) ?? 0) + 1);
     const [oldest = second] = this.#recent.keys();
     if (oldest <= second - RECENT_SECONDS) this.#recent.delete(oldest);
-    this.numbersByPlace.set(place, (this.numbersByPlace.get(place) ?? 0) + count);
+    this.numbersBySite.set(key, (this.numbersBySite.get(key) ?? 0) + count);
   }
 
   #restart(): void {
@@ -131,7 +131,7 @@ export class SiteStatistics {
     this.#longestGapMs = 0;
     this.#freedAt.clear();
     this.lastTime = undefined;
-    this.numbersByPlace.clear();
+    this.numbersBySite.clear();
   }
 }
 
@@ -152,7 +152,7 @@ export class SiteCalls {
   }
 }
 
-interface Figures {
+interface StatsInput {
   /** Must have been brought up to date. */
   readonly statistics: SiteStatistics;
   /** Numbers that wait to be drawn again, ascending. */
@@ -163,7 +163,7 @@ interface Figures {
 }
 
 /** The response of GET /sequence/stats. */
-export function siteFigures({ statistics, gaps, currentCounter, calls, view }: Figures): object {
+export function statsResponse({ statistics, gaps, currentCounter, calls, view }: StatsInput): object {
   const { nodes, healthy, leaderId, timeAheadMs } = view;
   // Records have the cluster's time.
   const now = Date.now() + timeAheadMs;
@@ -183,7 +183,7 @@ export function siteFigures({ statistics, gaps, currentCounter, calls, view }: F
     averageLatencyMs: calls.averageMs,
     peakLatencyMs: calls.peakMs,
     requestsPerSecond: statistics.callsPerSecond(now),
-    sequencesBySitePartition: Object.fromEntries(statistics.numbersByPlace),
+    sequencesBySitePartition: Object.fromEntries(statistics.numbersBySite),
     systemHealthy: healthy,
     clusterHealthy: healthy,
     currentStrategy: STRATEGY,

@@ -39,8 +39,10 @@ export const CORRECT_DATE = defineEndpoint({
     full_number: Type.String(),
     old_document_date: Type.String(),
     document_date: Type.String(),
-    changed: Type.Boolean({ description: "False if the document had that date already" }),
-    warnings: Type.Array(Type.String(), { description: "Why the new date looks wrong, although it is allowed" }),
+    changed: Type.Boolean({ description: "False if the document already had that date" }),
+    warnings: Type.Array(Type.String(), {
+      description: "Reasons why the new date may be a mistake, even though it is allowed",
+    }),
   }),
   example: {
     request: { full_number: "INV2026-0001", document_date: "2026-11-30", reason: "the invoice is dated 30 November" },
@@ -58,7 +60,7 @@ export const CORRECT_DATE = defineEndpoint({
   ) => {
     if (!isDay(documentDate)) throw invalidField("document_date", DAY_EXPECTED);
     if ((given === undefined) === (document === ""))
-      throw invalidField("full_number", "given, or document_ref, but not both");
+      throw invalidField("full_number", "set unless document_ref is; send exactly one of the two");
     const wanted = given === undefined ? await numberOfDocument(prefix, document, context) : { full_number: given };
     const {
       reservation: _,
@@ -85,16 +87,17 @@ function describeWarnings(fullNumber: string, day: string, { textOnDate, passed 
   const order = passed.map((other) => {
     const date = formatCivilDate(other.date);
     const side = date < day ? "after the next" : "before the previous";
-    return `${fullNumber} is then dated ${side} number, ${other.fullNumber} of ${date}, in a chronological sequence`;
+    return `${fullNumber} is now dated ${side} number, ${other.fullNumber} (${date}), although the sequence is chronological`;
   });
   if (textOnDate === undefined) return order;
-  return [`${fullNumber} shows a different date: a number of ${day} would read ${textOnDate}`, ...order];
+  return [`${fullNumber} contains a different date: a number dated ${day} would be ${textOnDate}`, ...order];
 }
 
 async function numberOfDocument(prefix: string, documentRef: string, { backend, formatter }: EndpointContext) {
   const { answer } = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
   const { drawn } = expectAnswer(answer, "document", prefix);
   if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
-  if (drawn.count > 1) throw invalidField("document_ref", "a document with one number; correct several by full_number");
+  if (drawn.count > 1)
+    throw invalidField("document_ref", "a document with a single number; use full_number for a document with several");
   return { full_number: formatter.written(drawn)[0]?.fullNumber ?? "", message_id: drawn.messageId };
 }

@@ -22,8 +22,8 @@ export const batchProperties = {
   contiguous: Type.Optional(flagField),
 };
 
-const remainingAnswer = Type.Optional(
-  Type.Integer({ description: "How many numbers are left; absent while they are more than a tenth of the range" }),
+const remainingSchema = Type.Optional(
+  Type.Integer({ description: "How many numbers are left; only present once a tenth of the range or less remains" }),
 );
 
 export const createdSchema = Type.Optional(
@@ -35,16 +35,18 @@ export const drawResponse = Type.Object(
     full_number: Type.String({ examples: ["SG000001"] }),
     counter: Type.Integer(),
     prefix: Type.String(),
-    period: Type.String({ description: 'The series: "" when it never resets, else 2026, 2026-11 or 2026-11-20' }),
+    period: Type.String({
+      description: 'The period of the series: "" if it never resets, otherwise such as 2026, 2026-11 or 2026-11-20',
+    }),
     generated_at: instant,
     message_id: Type.String(),
     created: createdSchema,
-    remaining: remainingAnswer,
+    remaining: remainingSchema,
   },
   { examples: [drawnExample] },
 );
 
-const rangeAnswer = Type.Object({
+const rangeSchema = Type.Object({
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
   first_full_number: Type.String(),
@@ -57,14 +59,14 @@ export const batchResponse = Type.Object(
     count: Type.Integer(),
     first_counter: Type.Integer(),
     last_counter: Type.Integer(),
-    ranges: Type.Array(rangeAnswer),
+    ranges: Type.Array(rangeSchema),
     full_numbers: Type.Optional(Type.Array(Type.String(), { description: "Every number; omitted with expand=false" })),
-    contiguous: Type.Boolean({ description: "The numbers form one range" }),
+    contiguous: Type.Boolean({ description: "Whether the numbers form a single range" }),
     period: Type.String(),
     generated_at: instant,
     batch_id: Type.String(),
     created: createdSchema,
-    remaining: remainingAnswer,
+    remaining: remainingSchema,
   },
   { examples: [batchDrawnExample] },
 );

@@ -87,7 +87,8 @@ class DrawStream {
   /** Responses from the same log entry are sent together. */
   readonly #responses = new Batcher<StreamedAnswer>((responses) => this.#send(responses));
   readonly #lifetime = setTimeout(() => this.#stop(), LIFETIME_MS);
-  readonly #onClosing = () => this.#stop(new Problem("NOT_EXECUTED", "The node is shutting down: use another one."));
+  readonly #onClosing = () =>
+    this.#stop(new Problem("NOT_EXECUTED", "The node is shutting down. Retry on another node."));
   readonly #onLeaving = () => this.#stop();
   /** Draws that have started and whose response hasn't been sent. */
   #inFlight = 0;

@@ -2,7 +2,7 @@ import { type Static, Type } from "typebox";
 import type { FoundNumber, Query } from "../../sequence/query.js";
 import { FOUND_MAX } from "../../sequence/query.js";
 import { isOneSequence, isPattern, tenantOf } from "../../sequence/tenants.js";
-import { recordOf, recordSchema } from "../audit/record-schema.js";
+import { recordJson, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
@@ -27,22 +27,22 @@ const foundNumber = Type.Object({
   prefix: Type.String(),
   tenant: Type.Optional(Type.String({ description: "The tenant in `prefix`, if it has one" })),
   period: Type.String(),
-  epoch: Type.Integer({ description: "How often the counter had been forced back" }),
+  epoch: Type.Integer({ description: "How many times the counter had been restarted" }),
   generated_at: instant,
   message_id: Type.String({ description: "The draw's id in the audit trail" }),
   count: Type.Integer({ description: "How many numbers were drawn at once" }),
   document_ref: Type.String(),
-  document_date: Type.String({ description: "As it was given, or last corrected" }),
+  document_date: Type.String({ description: "The date sent with the draw, or its latest correction" }),
   principal: Type.String(),
   client_id: Type.String(),
   generated_by: Type.String(),
   correlation_id: Type.String(),
   request_id: Type.String(),
   state: Type.String({ description: "issued, reserved, confirmed, released or void" }),
-  changes: Type.Array(recordSchema, { description: "What else happened to it, oldest first" }),
+  changes: Type.Array(recordSchema, { description: "Later audit records of this number, oldest first" }),
 });
 
-const numberAnswer = Type.Object({
+const numberResponse = Type.Object({
   full_number: Type.String(),
   numbers: Type.Array(foundNumber, {
     description: "Usually one; several if sequences produce the same text, or a forced reset repeated it",
@@ -55,32 +55,33 @@ export const FIND_NUMBERS = defineEndpoint({
   route: "GET /numbers",
   access: "reader",
   tag: "sequences",
-  summary: "Who drew a number (full_number or counter), or the numbers that a document has (prefix and document_ref)",
+  summary: "Look up a number (by full_number or counter), or a document's numbers (by prefix and document_ref)",
   request: {
     full_number: Type.Optional(fullNumberField),
     counter: Type.Optional(counterField),
     document_ref: Type.Optional(textField),
     prefix: Type.Optional(patternField),
   },
-  response: Type.Union([numberAnswer, batchResponse]),
+  response: Type.Union([numberResponse, batchResponse]),
   example: { response: foundNumberExample },
   handler: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, context) => {
     if (fullNumber !== undefined && documentRef !== undefined) {
-      throw invalidField("document_ref", "left out where full_number is given");
+      throw invalidField("document_ref", "omitted when full_number is set");
     }
     if (counter !== undefined) {
       if ((fullNumber ?? documentRef) !== undefined)
-        throw invalidField("counter", "left out where full_number or document_ref is given");
-      return drawsOf(context, { kind: "counterSearch", counter, prefix });
+        throw invalidField("counter", "omitted when full_number or document_ref is set");
+      return findByNumber(context, { kind: "counterSearch", counter, prefix });
     }
-    if (fullNumber !== undefined) return drawsOf(context, { kind: "number", fullNumber, prefix });
-    if (documentRef === undefined) throw invalidField("document_ref", "given, or full_number");
-    if (prefix === undefined || isPattern(prefix)) throw invalidField("prefix", "given with document_ref, without *");
-    return numbersOf(context, documentRef, prefix);
+    if (fullNumber !== undefined) return findByNumber(context, { kind: "number", fullNumber, prefix });
+    if (documentRef === undefined) throw invalidField("document_ref", "set unless full_number or counter is");
+    if (prefix === undefined || isPattern(prefix))
+      throw invalidField("prefix", "a single sequence (no wildcard) when document_ref is set");
+    return findByDocument(context, documentRef, prefix);
   },
 });
 
-async function numbersOf(
+async function findByDocument(
   { backend, formatter }: EndpointContext,
   documentRef: string,
   prefix: string,
@@ -91,24 +92,31 @@ async function numbersOf(
   return batchBody(formatter, drawn, drawn.count <= FULL_NUMBERS_MAX);
 }
 
-async function drawsOf(
+async function findByNumber(
   { backend, readOptions }: EndpointContext,
   query: Extract<Query, { readonly kind: "number" | "counterSearch" }>,
-): Promise<Static<typeof numberAnswer>> {
+): Promise<Static<typeof numberResponse>> {
   const { prefix } = query;
   const fullNumber = query.kind === "number" ? query.fullNumber : String(query.counter);
   const reading = await backend.query(query, "linearizable", readOptions);
   const { numbers } = expectAnswer(reading.answer, "number", prefix ?? "");
   const truncated = numbers.length >= FOUND_MAX && !isOneSequence(prefix);
   if (numbers.length > 0)
-    return { full_number: fullNumber, numbers: numbers.map(foundOf), ...(truncated && { truncated }) };
+    return { full_number: fullNumber, numbers: numbers.map(foundNumberJson), ...(truncated && { truncated }) };
   throw new Problem(
     "NOT_FOUND",
     `the number ${fullNumber} was never drawn${prefix === undefined ? "" : ` from ${prefix}`}`,
   );
 }
 
-function foundOf({ fullNumber, counter, period, state, draw, changes }: FoundNumber): Static<typeof foundNumber> {
+function foundNumberJson({
+  fullNumber,
+  counter,
+  period,
+  state,
+  draw,
+  changes,
+}: FoundNumber): Static<typeof foundNumber> {
   return {
     full_number: fullNumber,
     counter,
@@ -127,7 +135,7 @@ function foundOf({ fullNumber, counter, period, state, draw, changes }: FoundNum
     correlation_id: draw.correlationId,
     request_id: draw.requestId,
     state,
-    changes: changes.map(recordOf),
+    changes: changes.map(recordJson),
   };
 }
 

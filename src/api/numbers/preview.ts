@@ -23,8 +23,8 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   example: {
     response: { prefix: "INV", period: "2026", count: 2, full_numbers: ["INV2026-0003", "INV2026-0004"] },
   },
-  handler: async ({ prefix, count = COUNT_DEFAULT, ...place }, { backend }) => {
-    const query = { kind: "preview", prefix, scope: requestScope(place), count } as const;
+  handler: async ({ prefix, count = COUNT_DEFAULT, ...scope }, { backend }) => {
+    const query = { kind: "preview", prefix, scope: requestScope(scope), count } as const;
     const { answer } = await backend.query(query, "linearizable");
     const { fullNumbers, period } = expectAnswer(answer, "preview", prefix);
     return { prefix, period, count: fullNumbers.length, full_numbers: [...fullNumbers] };

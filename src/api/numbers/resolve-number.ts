@@ -41,42 +41,42 @@ export async function resolveNumber(
     const one = { period: "", scopeKey: "", fullNumber, messageId: "" };
     return { prefix, reservation, ...one, ...(counter === undefined ? {} : { counter }) };
   }
-  const lives = await livesOf(given, backend);
-  const found = lives.at(-1);
+  const draws = await findDraws(given, backend);
+  const found = draws.at(-1);
   if (found === undefined) throw neverDrawn(given);
   if (!found.isCurrent) {
-    const why = `can no longer be changed: ${given.prefix} was reset by force or deleted after it was issued`;
-    throw others(found, "full_number", "a number of the current counter", why);
+    const why = `can no longer be changed: ${given.prefix} was force-reset or deleted after it was issued`;
+    throw conflict(found, "full_number", "a number of the current counter", why);
   }
   if (counter !== undefined && counter !== found.counter) throw otherCounter(found.counter, found.fullNumber);
   const { messageId: owner } = found.draw;
   if (messageId !== "" && messageId !== owner) {
-    throw others(found, "message_id", owner, `belongs to the draw ${owner}, and not to ${messageId}`);
+    throw conflict(found, "message_id", owner, `belongs to the draw ${owner}, not to ${messageId}`);
   }
-  requirePlace(found, given);
+  requireSameScope(found, given);
   if (
     messageId === "" &&
     releasing !== undefined &&
-    isAskedAgain(lives, { ...releasing, reason: given.reason ?? "" })
+    isRetriedRelease(draws, { ...releasing, reason: given.reason ?? "" })
   ) {
-    const what = "was released by the same request before, and has been drawn again since";
-    throw others(found, "message_id", owner, `${what}: send message_id ${owner} if you mean that one`);
+    const what = "was already released by an identical request, and has since been drawn again";
+    throw conflict(found, "message_id", owner, `${what}: send message_id ${owner} to release the new draw`);
   }
   return { ...toNumberRef(found), reservation: "" };
 }
 
 /** The number's current draw and the one before. */
-const DRAWS_MOST = 2;
+const DRAWS_MAX = 2;
 
 /** The latest draws of the number, oldest first. A text finds only draws with exactly that text. */
-async function livesOf(given: NumberFields, backend: Backend): Promise<readonly FoundNumber[]> {
+async function findDraws(given: NumberFields, backend: Backend): Promise<readonly FoundNumber[]> {
   const { prefix = "", counter, full_number: fullNumber, period = "", message_id: messageId = "" } = given;
   const read = async (query: NumberQuery | CounterQuery) =>
     expectAnswer((await backend.query(query, "linearizable")).answer, "number", prefix).numbers;
-  if (fullNumber !== undefined) return read({ kind: "number", prefix, fullNumber, drawsMost: DRAWS_MOST });
-  if (counter === undefined) throw invalidField("full_number", "given, or counter");
+  if (fullNumber !== undefined) return read({ kind: "number", prefix, fullNumber, drawsMost: DRAWS_MAX });
+  if (counter === undefined) throw invalidField("full_number", "set unless counter is");
   const query = { kind: "counter", prefix, counter, period, scope: requestScope(given) } as const;
-  const latest = await read({ ...query, drawsMost: DRAWS_MOST });
+  const latest = await read({ ...query, drawsMost: DRAWS_MAX });
   if ((latest.at(-1)?.draw.epoch ?? 0) === 0) return latest.at(-1)?.isCurrent ? latest : [];
   // After a new series, the counter may stand for an old number and a new one.
   const all = await read(query);
@@ -84,17 +84,17 @@ async function livesOf(given: NumberFields, backend: Backend): Promise<readonly 
   // A forced reset has always handed the counters to the new numbers, and callers rely on that.
   const sinceForce = valid.filter(({ precedesForce }) => !precedesForce);
   const candidates = sinceForce.length > 0 ? sinceForce : valid;
-  const meant =
+  const match =
     valid.find(({ draw }) => draw.messageId === messageId) ?? (candidates.length === 1 ? candidates[0] : undefined);
-  if (meant !== undefined || valid.length === 0)
-    return all.filter(({ draw }) => meant && draw.epoch === meant.draw.epoch);
+  if (match !== undefined || valid.length === 0)
+    return all.filter(({ draw }) => match && draw.epoch === match.draw.epoch);
   const message = `number ${counter} of ${prefix} could be ${candidates.map((one) => one.fullNumber).join(" or ")}: send full_number`;
   throw new Problem("CONFLICT", message, { errors: [{ field: "counter", expected: "full_number instead", message }] });
 }
 
 /** The error for a request whose `counter` is not that of its `full_number`. */
 export function otherCounter(counter: number, fullNumber: string): Problem {
-  return invalidField("counter", `${counter}, the counter of ${fullNumber}, or left out`);
+  return invalidField("counter", `omitted or ${counter}, the counter of ${fullNumber}`);
 }
 
 function neverDrawn({ prefix, counter, full_number: fullNumber }: NumberFields): Problem {
@@ -103,32 +103,32 @@ function neverDrawn({ prefix, counter, full_number: fullNumber }: NumberFields):
   return new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number that was drawn", message }] });
 }
 
-function others({ fullNumber }: FoundNumber, field: string, expected: string, why: string): Problem {
+function conflict({ fullNumber }: FoundNumber, field: string, expected: string, why: string): Problem {
   const message = `${fullNumber} ${why}`;
   return new Problem("CONFLICT", message, { errors: [{ field, expected, message }] });
 }
 
 /** A site, partition or type in the request must match the number's. */
-function requirePlace(found: FoundNumber, given: NumberFields): void {
+function requireSameScope(found: FoundNumber, given: NumberFields): void {
   const { site, partition, documentType } = found.draw;
-  const places = { site, partition, document_type: documentType, period: found.period };
+  const actual = { site, partition, document_type: documentType, period: found.period };
   for (const name of ["site", "partition", "document_type", "period"] as const) {
-    const [drawn = "", asked = ""] = [places[name], given[name]];
-    if (asked === "" || drawn === "" || isEqual(drawn, asked)) continue;
-    throw others(found, name, drawn, `belongs to the ${name.replace("_", " ")} ${drawn}, and not to ${asked}`);
+    const [drawn = "", requested = ""] = [actual[name], given[name]];
+    if (requested === "" || drawn === "" || isEqual(drawn, requested)) continue;
+    throw conflict(found, name, drawn, `belongs to the ${name.replace("_", " ")} ${drawn}, not to ${requested}`);
   }
 }
 
-export function isEqual(one: string, other: string): boolean {
-  return withPlainBlanks(one.normalize("NFC")) === withPlainBlanks(other.normalize("NFC"));
+export function isEqual(a: string, b: string): boolean {
+  return withPlainBlanks(a.normalize("NFC")) === withPlainBlanks(b.normalize("NFC"));
 }
 
 /**
  * Whether this looks like a retry of the release that freed the number for its current holder, who must not lose it.
  */
-function isAskedAgain(lives: readonly FoundNumber[], asked: Provenance & { readonly reason: string }): boolean {
-  const [before, now] = [lives.at(-2)?.changes.at(-1), lives.at(-1)];
+function isRetriedRelease(draws: readonly FoundNumber[], requested: Provenance & { readonly reason: string }): boolean {
+  const [before, now] = [draws.at(-2)?.changes.at(-1), draws.at(-1)];
   if (before?.kind !== "released" || now?.state === "released") return false;
   const names = ["principal", "clientId", "generatedBy", "correlationId", "reason"] as const;
-  return names.every((name) => (before as AuditRecord)[name] === asked[name]);
+  return names.every((name) => (before as AuditRecord)[name] === requested[name]);
 }

@@ -33,10 +33,10 @@ import { fieldsValidator } from "../schema/validator.js";
 import { type NumberFields, otherCounter, resolveNumber } from "./resolve-number.js";
 
 /**
- * Where unused numbers have to be declared, a gap of an imported list can be released or voided like a drawn number. That takes
- * importing it first. If the call fails in between, its retry finds the number and completes.
+ * Where unused numbers must be declared, a gap in an imported list can be released or voided like a drawn number, so
+ * this imports it first. If the request fails after the import, a retry finds the number and completes.
  *
- * @returns false if the number is no such gap
+ * @returns false if the number is not such a gap
  */
 async function importUnused(
   request: NumberFields,
@@ -94,8 +94,8 @@ type Action = keyof typeof ACTIONS;
 type Settled = Extract<CommandResult, { readonly kind: (typeof ACTIONS)[Action]["result"] }>;
 
 const number = { counter: Type.Optional(counterField), full_number: Type.Optional(fullNumberField) };
-const ofReservation = { ...number, ...authorProperties };
-const ofSequence = {
+const reservationFields = { ...number, ...authorProperties };
+const numberFields = {
   prefix: prefixField,
   ...number,
   period: Type.Optional(periodField),
@@ -131,8 +131,8 @@ export const SETTLE_ENDPOINTS = [
     ...shared,
     name: "confirm",
     route: "POST /confirm",
-    summary: "Confirm a number: it is permanently in use",
-    request: { ...ofSequence, ...documentRef },
+    summary: "Confirm that a number is permanently in use",
+    request: { ...numberFields, ...documentRef },
     example: { request: invoice, response: { state: "confirmed", ...settled } },
     handler: (request, context) => settle("confirm", request, context),
   }),
@@ -142,7 +142,7 @@ export const SETTLE_ENDPOINTS = [
     route: "POST /reservations/:id/confirm",
     config,
     summary: "Confirm the numbers of a reservation, or one of them",
-    request: { id: reservationIdField, ...ofReservation, ...documentRef },
+    request: { id: reservationIdField, ...reservationFields, ...documentRef },
     example: { response: { state: "confirmed", ...settled } },
     handler: ({ id, ...request }, context) => settle("confirm", { ...request, reservation_id: id }, context),
   }),
@@ -150,8 +150,8 @@ export const SETTLE_ENDPOINTS = [
     ...shared,
     name: "release",
     route: "POST /release",
-    summary: "Release an unused number: it is drawn again, or stays a gap with a reason",
-    request: { ...ofSequence, reason: reasonField },
+    summary: "Release an unused number; depending on gap_policy, it is reused or stays an explained gap",
+    request: { ...numberFields, reason: reasonField },
     example: { request: { ...invoice, ...cancelled }, response: { state: "released", ...settled } },
     handler: (request, context) => settle("release", request, context),
   }),
@@ -161,7 +161,7 @@ export const SETTLE_ENDPOINTS = [
     route: "POST /reservations/:id/release",
     config,
     summary: "Release the numbers of a reservation, or one of them",
-    request: { id: reservationIdField, ...ofReservation, ...optionalReason },
+    request: { id: reservationIdField, ...reservationFields, ...optionalReason },
     example: { request: cancelled, response: { state: "released", ...settled } },
     handler: ({ id, ...request }, context) => settle("release", { ...request, reservation_id: id }, context),
   }),
@@ -170,8 +170,8 @@ export const SETTLE_ENDPOINTS = [
     name: "void",
     route: "POST /void",
     rpc: "void",
-    summary: "Void a number: it stays a gap permanently",
-    request: { ...ofSequence, reason: reasonField },
+    summary: "Void a number, which leaves a permanent gap",
+    request: { ...numberFields, reason: reasonField },
     example: { request: { ...invoice, reason: "the form was misprinted" }, response: { state: "void", ...settled } },
     handler: (request, context) => settle("void", request, context),
   }),
@@ -181,17 +181,17 @@ export const SETTLE_ENDPOINTS = [
 
 /** One RPC stands for both routes. `reservation_id` decides which route's schema applies. */
 function twoRouteRpc<Rpc extends "confirm" | "release">(rpc: Rpc, forNumber: TProperties, forReservation: TProperties) {
-  const validateNumber = fieldsValidator({ ...ofSequence, ...forNumber });
+  const validateNumber = fieldsValidator({ ...numberFields, ...forNumber });
   const validateReservation = fieldsValidator({
     reservation_id: reservationIdField,
-    ...ofReservation,
+    ...reservationFields,
     ...forReservation,
   });
   const either = { prefix: Type.Optional(prefixField), reservation_id: Type.Optional(reservationIdField) };
   return defineEndpoint({
     rpc,
     access: "drawer",
-    request: { ...ofSequence, ...forReservation, ...either },
+    request: { ...numberFields, ...forReservation, ...either },
     handler: async (request, context) => {
       (request.reservation_id === undefined ? validateNumber : validateReservation)(request);
       return toMessage(await settle(rpc, request, context)) as RpcResponse<Rpc>;
@@ -231,7 +231,7 @@ function describe(
     written === undefined
       ? ranges.map(({ first }) => ({ counter: first, fullNumber }))
       : formatter.written({ ...written, ranges });
-  invariant(written !== undefined || ranges.length <= 1, "a result without a format holds at most one number");
+  invariant(written !== undefined || ranges.length <= 1, "a result without a format must have at most one number");
   return {
     prefix,
     period,

@@ -23,7 +23,7 @@ export const GET_STATUS = defineEndpoint({
   route: "GET /status/:prefix",
   access: "reader",
   tag: "sequences",
-  summary: "The status of a sequence",
+  summary: "Get the status of a sequence",
   request,
   response: Type.Object({
     prefix: Type.String(),

@@ -63,7 +63,7 @@ export class DenialLog {
     window.leftOut++;
   }
 
-  /** One timer ends the window and logs its count, so no refusal can fall between the two. */
+  /** One timer ends the window and logs its count, so no denial can fall between the two. */
   #open(role: Role): Window {
     const window = { lines: 0, leftOut: 0 };
     this.#windows.set(role, window);

@@ -10,7 +10,7 @@ export interface DrawOutcome {
   /** The sequence was defined explicitly; undefined when the draw ended before that was known. */
   readonly explicit: boolean | undefined;
   readonly status: DrawStatus;
-  /** Numbers handed out; counted for "success" and "replayed", else one request is counted. */
+  /** The count of numbers for "success" and "replayed"; otherwise 1, for the request. */
   readonly count: number;
   readonly durationSeconds: number;
 }
@@ -36,7 +36,7 @@ export class DrawMetrics {
   constructor(registry: Registry) {
     this.#generated = new BufferedCounter(registry, {
       name: "sequential_ids_generated_total",
-      help: "Numbers handed out (status success, replayed), and draws that gave none (other statuses).",
+      help: "Numbers issued (status success or replayed), and draws that issued no number (other statuses).",
       labelNames: ["prefix", "status"],
     });
     this.#duration = new BufferedDurations(registry, {

@@ -36,7 +36,7 @@ export interface RefusedCall {
   readonly principal?: string;
 }
 
-/** Refusals caused by the caller's identity rather than the request. */
+/** Errors caused by the caller's identity rather than the request. */
 const AUTH_FAILURES: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "FORBIDDEN"]);
 const URL_LENGTH_MAX = 200;
 
@@ -63,13 +63,13 @@ function spanAttributes({ edge, method, route, status, problem }: FinishedReques
 export class RequestLog {
   readonly #tracing: Tracing | undefined;
   readonly #metrics: Pick<RequestMetrics, "answered"> | undefined;
-  readonly #refusals: DenialLog;
+  readonly #denials: DenialLog;
   readonly #write: ((fields: object) => void) | undefined;
 
   constructor({ logger, logRequests = false, requestMetrics, tracing }: RequestLogOptions) {
     this.#tracing = tracing;
     this.#metrics = requestMetrics;
-    this.#refusals = new DenialLog(logger);
+    this.#denials = new DenialLog(logger);
     if (logRequests) {
       const always = logger.child({}, { level: "info" });
       this.#write = (fields) => always.info(fields, "answered");
@@ -95,7 +95,7 @@ export class RequestLog {
     const { url, ...call } = describe();
     // Drop the query, which may contain secrets.
     const path = url === undefined ? {} : { url: url.split("?", 1)[0]?.slice(0, URL_LENGTH_MAX) };
-    this.#refusals.refused({ role, ...call, principal, method, ...path, code, detail });
+    this.#denials.refused({ role, ...call, principal, method, ...path, code, detail });
   }
 
   /** @param describe is called only if a line is written */

@@ -14,10 +14,10 @@ const INTRODUCTION =
 
 const TAGS = [
   { name: "numbers", description: "Draw numbers" },
-  { name: "sequences", description: "Look at sequences without drawing" },
-  { name: "audit", description: "Who drew and changed what" },
-  { name: "cluster", description: "The nodes" },
-  { name: "administration", description: "Calls that need an administrator's key" },
+  { name: "sequences", description: "Inspect sequences without drawing numbers" },
+  { name: "audit", description: "The audit trail of draws and changes" },
+  { name: "cluster", description: "Cluster status" },
+  { name: "administration", description: "Operations that require an operator or administrator key" },
   { name: "health", description: "For monitoring. /health and /metrics need a key if MONITORING_KEYS is set" },
 ];
 
@@ -33,17 +33,20 @@ const PAGE_POLICY = {
 };
 
 /** Both keys use the same header. Two schemes let Swagger UI show which routes need which key. */
-const SENT = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
+const KEY_HEADER = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
 const ADMINISTRATOR_KEY = {
-  administratorKey: { ...SENT, description: "One of ADMIN_API_KEYS, or of an operator or administrator" },
+  administratorKey: {
+    ...KEY_HEADER,
+    description: "A key from ADMIN_API_KEYS, or a key with the operator or administrator role",
+  },
 };
-const KEY = { key: { ...SENT, description: "One of API_KEYS, or an administrator's" } };
+const KEY = { key: { ...KEY_HEADER, description: "A key from API_KEYS, or an administrator key" } };
 
 /** Collects the schemas of all routes that are added afterwards. */
 export async function collectSchemas(app: RestApp, { version, access, plugins = [] }: RestOptions): Promise<void> {
   const isOpen = access.authorise(undefined, "drawer").ok;
-  // OpenAPI 3.1 has a place for the roles that a call needs.
-  const locks = (needed: Role | undefined) => {
+  // OpenAPI 3.1 lets a security requirement list the required roles.
+  const securityFor = (needed: Role | undefined) => {
     if (needed !== undefined && !mayActAs("drawer", needed)) return [{ administratorKey: [needed] }];
     if (needed === undefined) return [];
     // A node without keys declares the key too, as optional: a client generated from it must also work in production.
@@ -54,12 +57,12 @@ export async function collectSchemas(app: RestApp, { version, access, plugins = 
       openapi: "3.1.0",
       info: { title: "Folio", description: INTRODUCTION, version, license: { name: "MIT", identifier: "MIT" } },
       components: { securitySchemes: { ...KEY, ...ADMINISTRATOR_KEY } },
-      servers: [{ url: "/", description: "The node that shows this page" }],
+      servers: [{ url: "/", description: "The node that serves this page" }],
       tags: [...TAGS, ...plugins.flatMap(({ tags }) => tags)],
     },
     transform: ({ schema, url, route: { config } }) => {
       const needed = config?.drawersPrefix === undefined ? config?.access : "drawer";
-      return { schema: { ...schema, security: locks(needed) }, url };
+      return { schema: { ...schema, security: securityFor(needed) }, url };
     },
     transformObject: (document) =>
       "openapiObject" in document ? portable(withFieldPurposes(document.openapiObject)) : document.swaggerObject,
@@ -97,17 +100,20 @@ const JAVASCRIPT_ONLY = /\\u/;
 const PROBLEMS: Readonly<Record<string, readonly [name: string, description: string]>> = {
   400: ["BadRequest", "A field is invalid; `errors` names it. Nothing changed."],
   401: ["Unauthenticated", "The key is missing or unknown."],
-  403: ["Forbidden", "The key may not make this call."],
-  404: ["NotFound", "There is no such thing."],
-  409: ["Conflict", "The current state doesn't allow it. Nothing changed."],
-  412: ["PreconditionFailed", "Another version is in force. Nothing changed."],
+  403: ["Forbidden", "The key doesn't have permission for this request."],
+  404: ["NotFound", "The resource doesn't exist."],
+  409: ["Conflict", "The request conflicts with the current state. Nothing changed."],
+  412: ["PreconditionFailed", "The expected version is not the current one. Nothing changed."],
   422: ["IdempotencyMismatch", "The document or key belongs to a different request. Nothing changed."],
   429: ["RateLimitExceeded", "Nothing changed. Retry after Retry-After seconds."],
   503: ["NotExecuted", "Nothing changed. Retry on any node."],
-  504: ["OutcomeUnknown", "It may have happened. Retry a draw with the same document_ref or Idempotency-Key."],
+  504: [
+    "OutcomeUnknown",
+    "The request may or may not have been executed. Retry a draw with the same document_ref or Idempotency-Key.",
+  ],
   default: ["OtherError", "Any other error."],
 };
-const ONLY_OF_CHANGES: ReadonlySet<string> = new Set(["409", "412", "422"]);
+const WRITE_ONLY_STATUSES: ReadonlySet<string> = new Set(["409", "412", "422"]);
 const PROBLEM_TYPE = "application/problem+json";
 
 function portable<Document extends { readonly components?: object }>(document: Document): Document {
@@ -129,7 +135,7 @@ function portable<Document extends { readonly components?: object }>(document: D
 /** Generators such as orval write code that doesn't compile for the ranges 4XX and 5XX. */
 function withExplicitStatuses(method: string, { "4XX": refused, "5XX": _, ...own }: Json): Json {
   const problems = Object.entries(PROBLEMS)
-    .filter(([status]) => method !== "get" || !ONLY_OF_CHANGES.has(status))
+    .filter(([status]) => method !== "get" || !WRITE_ONLY_STATUSES.has(status))
     .map(([status, [name]]) => [status, { $ref: `#/components/responses/${name}` }]);
   // The token endpoint rejects requests in OAuth's format.
   const other = PROBLEM_TYPE in Object(refused).content ? {} : { 400: refused, 401: refused };

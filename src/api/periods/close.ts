@@ -9,9 +9,9 @@ import { closedPeriodField, periodModeField, prefixField, reasonField } from "..
 import { authorProperties } from "../schema/requests.js";
 
 const EFFECTS: Readonly<Record<string, string>> = {
-  soft: "only administrators draw numbers for documents of these days",
-  hard: "the numbers of these days can no longer change",
-  open: "documents of these days take numbers again",
+  soft: "only administrators can draw numbers for these dates",
+  hard: "the numbers for these dates can no longer change",
+  open: "numbers can be drawn for these dates again",
 };
 
 export const CLOSE_PERIOD = defineEndpoint({
@@ -20,7 +20,7 @@ export const CLOSE_PERIOD = defineEndpoint({
   route: "POST /periods/:prefix/close",
   access: "operator",
   tag: "administration",
-  summary: "Close a period softly or for good, or reopen one that was closed softly",
+  summary: "Soft-close or permanently close a period, or reopen a soft-closed one",
   request: {
     prefix: prefixField,
     period: closedPeriodField,
@@ -38,7 +38,7 @@ export const CLOSE_PERIOD = defineEndpoint({
   example: {
     request: { period: "2026-11", mode: "soft", reason: "month-end closing" },
     response: {
-      message: "2026-11-01 to 2026-11-30: only administrators draw numbers for documents of these days",
+      message: "2026-11-01 to 2026-11-30: only administrators can draw numbers for these dates",
       period: "2026-11",
       mode: "soft",
       first_day: "2026-11-01",
@@ -51,11 +51,11 @@ export const CLOSE_PERIOD = defineEndpoint({
     const closed = await propose({ kind: "closePeriod", prefix, period, mode, reason, days }, "periodClosed");
     const { firstDay, lastDay, hardUntil = lastDay } = closed;
     const isInFuture = hardUntil < firstDay;
-    // A soft close leaves days that are closed for good as they are.
+    // A soft close doesn't affect days that are permanently closed.
     const isStillHard = mode === "soft" && (await isAllHard(backend, closed));
     const effective = isStillHard ? "hard" : isInFuture ? "soft" : mode;
     const message = `${firstDay} to ${isInFuture ? lastDay : hardUntil}: ${EFFECTS[effective]}`;
-    const later = `. A hard close ends today: later days up to ${lastDay} are closed softly, and can be reopened`;
+    const later = `. A hard close only extends to today: the remaining days up to ${lastDay} are soft-closed and can be reopened`;
     return {
       message: hardUntil < lastDay ? message + later : message,
       period,

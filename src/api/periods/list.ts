@@ -16,7 +16,7 @@ export const LIST_CLOSINGS = defineEndpoint({
   rpc: "listClosings",
   access: "reader",
   tag: "sequences",
-  summary: "The days that are closed",
+  summary: "List the closed date ranges of a sequence",
   request: { prefix: prefixField },
   response: Type.Object({
     prefix: Type.String(),

@@ -72,7 +72,7 @@ export const REPORT_PERIOD = defineEndpoint({
   route: "GET /periods/:prefix/report",
   access: "reader",
   tag: "audit",
-  summary: "The closing report of a period: its numbers, every gap, what is still open, later changes, and the proof",
+  summary: "Get the signed closing report of a period: its numbers, gaps, open reservations and later changes",
   request: { prefix: prefixField, period: closedPeriodField },
   // Records from before level 7 are all read once, before the first byte of the response.
   extraTimeoutMs: 600_000,

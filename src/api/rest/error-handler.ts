@@ -33,7 +33,7 @@ function replyToError(
   const { id, method, url } = request;
   const context = { request_id: id, caller: clientAddress(request, proxies), method, url, code: problem.code };
   if (problem.code === "INTERNAL_ERROR") logger.error({ ...context, err: error }, "request failed");
-  else logger.debug({ ...context, detail: problem.message }, "request refused");
+  else logger.debug({ ...context, detail: problem.message }, "request rejected");
   sendProblem(problem, request, reply);
   if (error instanceof InvariantViolation) crash(error);
   return reply;
@@ -89,7 +89,7 @@ function describeFastifyError(error: FastifyError, bodyBytesMax: number): string
     case "FST_ERR_CTP_INVALID_MEDIA_TYPE":
       return "the body must be sent as content-type application/json";
     case "FST_ERR_CTP_BODY_TOO_LARGE":
-      return `the body must have at most ${bodyBytesMax} bytes`;
+      return `the body must be at most ${bodyBytesMax} bytes`;
     // fastify's messages for these would repeat the whole URL.
     case "FST_ERR_BAD_URL":
       return "the URL cannot be decoded";
@@ -121,8 +121,8 @@ export function handleClientError(error: NodeJS.ErrnoException, socket: Socket, 
 
 function parserProblem(code: string | undefined): Problem {
   if (code === "ERR_HTTP_REQUEST_TIMEOUT") {
-    return new Problem("REQUEST_TIMEOUT", "the request did not arrive completely in time");
+    return new Problem("REQUEST_TIMEOUT", "timed out while receiving the request");
   }
   if (code === "HPE_HEADER_OVERFLOW") return new Problem("HEADERS_TOO_LARGE", "the headers are too large");
-  return new Problem("VALIDATION_ERROR", "this is not a well-formed HTTP request");
+  return new Problem("VALIDATION_ERROR", "malformed HTTP request");
 }

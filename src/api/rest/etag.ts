@@ -8,14 +8,18 @@ export const conditionHeaders = Type.Object({
   "if-match": Type.Optional(
     Type.String({ description: "Apply the change only to one of these versions; * for any existing definition" }),
   ),
-  "if-none-match": Type.Optional(Type.String({ description: "*: only if there is no definition yet" })),
+  "if-none-match": Type.Optional(
+    Type.String({ description: "Send * to apply the change only if there is no definition yet" }),
+  ),
 });
 
 /** The conditional headers of a request that reads a definition. */
 export const readingHeaders = Type.Object({
-  "if-match": Type.Optional(Type.String({ description: "ETags of versions, or *: 412 unless one of them is current" })),
+  "if-match": Type.Optional(
+    Type.String({ description: "A list of ETags, or *. Returns 412 unless one of them is current" }),
+  ),
   "if-none-match": Type.Optional(
-    Type.String({ description: "ETags of versions, or *: 304 if one of them is current" }),
+    Type.String({ description: "A list of ETags, or *. Returns 304 if one of them is current" }),
   ),
 });
 
@@ -41,7 +45,7 @@ export function parseCondition(headers: IncomingHttpHeaders): Condition {
   const { "if-match": ifMatch, "if-none-match": ifNoneMatch } = headers;
   if (ifNoneMatch === undefined) return { wanted: parseIfMatch(ifMatch), header: "If-Match" };
   if (ifNoneMatch !== "*") throw invalidField("If-None-Match", "*, to create the definition only if there is none");
-  if (ifMatch !== undefined) throw invalidField("If-None-Match", "absent if If-Match is given");
+  if (ifMatch !== undefined) throw invalidField("If-None-Match", "omitted when If-Match is set");
   return { wanted: [0], header: "If-None-Match" };
 }
 
@@ -73,7 +77,7 @@ function versionsIn(tags: readonly string[]): number[] {
 
 /**
  * Chooses the version that the command expects. Apply compares only one version, so a list is resolved here first. If
- * another change comes in between, apply still refuses the command.
+ * another change comes in between, apply still rejects the command.
  * @param current reads the current version; undefined: there is no definition
  * @returns undefined: any version
  * @throws Problem PRECONDITION_FAILED

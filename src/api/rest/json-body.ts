@@ -60,7 +60,7 @@ function describeBadJson(text: string): Problem {
   }
   // The JSON is well-formed, so the parser rejected one of these names, possibly escaped.
   const field = POISON.find((name) => text.includes(name)) ?? "__proto__";
-  return invalidField(field, "absent: no request has a field of this name");
+  return invalidField(field, "omitted: this field name is not allowed");
 }
 
 const QUOTE = 0x22;

@@ -51,7 +51,7 @@ export function listenEverywhere(app: RestApp, cap: ConnectionLimit | undefined,
 
 function boundPort(server: Server): number {
   const bound = server.address();
-  if (bound === null || typeof bound === "string") throw new Error("a server that listens has an address with a port");
+  if (bound === null || typeof bound === "string") throw new Error("the server is not listening on a TCP port");
   return bound.port;
 }
 

@@ -75,7 +75,7 @@ export function readIdempotencyKey(request: FastifyRequest): string | undefined 
 
 function timesSent(header: string, request: FastifyRequest): number {
   const { rawHeaders } = request.raw;
-  return rawHeaders.filter((name, place) => place % 2 === 0 && name.toLowerCase() === header).length;
+  return rawHeaders.filter((name, index) => index % 2 === 0 && name.toLowerCase() === header).length;
 }
 
 /** Query options that stop a slow read when the connection closes. */

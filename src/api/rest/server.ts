@@ -1,5 +1,5 @@
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
-import writerOf from "fast-json-stringify";
+import buildSerializer from "fast-json-stringify";
 import { type FastifyRequest, fastify } from "fastify";
 import { ConnectionLimit } from "../../lib/net/connection-limit.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
@@ -50,7 +50,7 @@ export function createRestServer(options: ServerOptions): RestApp {
     },
     connectionTimeout: options.requestDeadlineMs + IDLE_MARGIN_MS,
     keepAliveTimeout: keepAliveTimeoutMs,
-    // Only for `request.host`. The client's address comes from `addressOf`, as over gRPC.
+    // Only for `request.host`. The client's address comes from `clientAddress`, as over gRPC.
     ...(proxies === undefined ? {} : { trustProxy: (address?: string) => proxies.has(address ?? "") }),
     forceCloseConnections: "idle",
     // During shutdown, the backend decides whether it can still serve a request.
@@ -100,7 +100,7 @@ function checkQueryEncoding({ url }: FastifyRequest): Problem | undefined {
     if (start >= 0) decodeURIComponent(url.slice(start));
     return undefined;
   } catch {
-    return invalidField("", "sent to a URL whose query can be decoded");
+    return invalidField("", "sent with a correctly percent-encoded query string");
   }
 }
 
@@ -147,7 +147,7 @@ type Serializer = (response: unknown) => string;
 export const responseSerializer = ({ schema }: { readonly schema: unknown }): Serializer => {
   let serialize: Serializer | undefined;
   return (response) => {
-    serialize ??= writerOf(schema as Parameters<typeof writerOf>[0]);
+    serialize ??= buildSerializer(schema as Parameters<typeof buildSerializer>[0]);
     return serialize(response);
   };
 };

@@ -63,7 +63,8 @@ export function endConnectionsOnClose(app: RestApp, drainMs: number): void {
   const isLate = (request: IncomingMessage): boolean => isEnding && late.has(request);
   app.decorate("isLate", isLate);
   app.addHook("onRequest", (request, _reply, done) => {
-    if (isLate(request.raw)) done(new Problem("NOT_EXECUTED", "The connection closes after an earlier response."));
+    if (isLate(request.raw))
+      done(new Problem("NOT_EXECUTED", "The node is closing this connection. Retry on a new one."));
     else done();
   });
   app.decorate("endKeepAlive", async () => {

@@ -2,7 +2,7 @@ import type { FastifyReply, FastifyRequest, FastifySchemaCompiler, RouteOptions 
 import { type TSchema, Type } from "typebox";
 import { type FieldError, invalidField, invalidFields, type Problem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
-import { type OlderService, queryBeside, strayCheck, type strayLog } from "../schema/unknown-fields.js";
+import { type ignoredFieldLog, type OlderService, queryBeside, unknownFieldCheck } from "../schema/unknown-fields.js";
 import { type FieldCheck, fieldCheck } from "../schema/validator.js";
 import type { RestApp } from "./types.js";
 
@@ -13,8 +13,8 @@ export function rejectUnknownQueries(app: RestApp): void {
   });
 }
 
-/** For routes that use `strayValidator`: rejects body fields that are sent in the query. */
-export function rejectStrayQueries(app: RestApp): void {
+/** For routes that use `tolerantValidator`: rejects body fields that are sent in the query. */
+export function rejectBodyFieldsInQuery(app: RestApp): void {
   app.addHook("onRoute", (route) => {
     const body = route.schema?.body as TSchema | undefined;
     if (body !== undefined) route.schema = { querystring: queryBeside(body), ...route.schema };
@@ -36,9 +36,9 @@ function takesHeader({ schema }: RouteOptions, name: string): boolean {
 /** Headers that callers rely on, and the error text for a change that doesn't support them. */
 const SAFETY_HEADERS = {
   "idempotency-key":
-    "absent: only draws and orders take a key; if the outcome of another call is unknown, check the current state first",
-  "if-match": "absent: this call doesn't check versions",
-  "if-unmodified-since": "absent: send the ETag that was read as If-Match, if the call supports it",
+    "omitted: only draws and orders support it. For other requests, check the current state before retrying",
+  "if-match": "omitted: this endpoint doesn't check versions",
+  "if-unmodified-since": "omitted: use If-Match with an ETag instead, on endpoints that support it",
 } as const;
 
 /** Rejects Idempotency-Key and If-Match where they aren't supported, rather than silently dropping their protection. */
@@ -47,11 +47,11 @@ export function rejectUnsupportedHeaders(app: RestApp): void {
     if (!isChanging(route)) return;
     const unsupported = Object.entries(SAFETY_HEADERS).filter(([name]) => !takesHeader(route, name));
     if (unsupported.length === 0) return;
-    const refuse = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
+    const check = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
       const first = unsupported.find(([name]) => name in request.headers);
       done(first === undefined ? undefined : invalidField(...first));
     };
-    route.preValidation = [...[route.preValidation ?? []].flat(), refuse];
+    route.preValidation = [...[route.preValidation ?? []].flat(), check];
   });
 }
 
@@ -73,29 +73,29 @@ export const requestValidator: FastifySchemaCompiler<TSchema> = ({ schema, httpP
 };
 
 /** Builds the error for a request with invalid values, misnamed fields, or both. */
-type Rejection = (invalid: readonly FieldError[], strays: readonly FieldError[]) => Problem;
+type Rejection = (invalid: readonly FieldError[], unknown: readonly FieldError[]) => Problem;
 
-const straysFirst: Rejection = (invalid, strays) => invalidFields(strays.length > 0 ? strays : invalid);
+const unknownFirst: Rejection = (invalid, unknown) => invalidFields(unknown.length > 0 ? unknown : invalid);
 
 /**
  * Compiles the schemas of routes that ignore unknown fields, except probable mistakes (api/schema/unknown-fields.ts).
  */
-export function strayValidator(
-  passedOver: ReturnType<typeof strayLog>,
-  reject = straysFirst,
+export function tolerantValidator(
+  onIgnoredField: ReturnType<typeof ignoredFieldLog>,
+  reject = unknownFirst,
   fallback: OlderService = {},
 ): FastifySchemaCompiler<TSchema> {
   return (part) => {
     const { schema, method, url, httpPart } = part;
     const validate = requestValidator(part) as (value: unknown) => ValidationResult;
-    const hasStrays = httpPart === "body" || httpPart === "querystring";
-    const straysIn = hasStrays ? strayCheck(schema, passedOver(`${method} ${url}`), fallback) : () => [];
+    const hasFields = httpPart === "body" || httpPart === "querystring";
+    const findUnknown = hasFields ? unknownFieldCheck(schema, onIgnoredField(`${method} ${url}`), fallback) : () => [];
     return (value: unknown) => {
       const result = validate(value);
-      const strays = straysIn(value);
+      const unknown = findUnknown(value);
       const errors = result !== true && "error" in result ? result.error.errors : [];
-      const invalid = errors.filter(({ field }) => !strays.some((stray) => stray.field === field));
-      return invalid.length + strays.length === 0 ? result : { error: reject(invalid, strays) };
+      const invalid = errors.filter(({ field }) => !unknown.some((other) => other.field === field));
+      return invalid.length + unknown.length === 0 ? result : { error: reject(invalid, unknown) };
     };
   };
 }

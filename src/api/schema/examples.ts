@@ -159,7 +159,7 @@ export const membershipExample = {
 
 export const problemExample = {
   type: "urn:folio:problem:not-found",
-  title: "There is nothing here",
+  title: "Not found",
   status: 404,
   detail: "the prefix INV was never used",
   code: "NOT_FOUND",

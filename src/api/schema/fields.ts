@@ -54,7 +54,8 @@ export function word(values: readonly string[]) {
 }
 
 const MESSAGE_ID_SYNTAX = "[0-9]{1,16}-[0-9]{1,9}";
-const PREFIX_EXPECTED = "1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot, optionally after a tenant and a colon";
+const PREFIX_EXPECTED =
+  "1 to 50 characters (A-Z a-z 0-9 . _ -), not starting with a dot, optionally preceded by a tenant and a colon";
 
 export const prefixField = Type.String({
   pattern: `^${NAME_SYNTAX}$|^${TENANT_SYNTAX}:${NAME_SYNTAX}$`,
@@ -85,7 +86,7 @@ function nonBlank(maximum: number) {
     minLength: 1,
     maxLength: maximum,
     pattern: PRINTABLE.replace("^", "^(?=.*\\S)"),
-    description: `1 to ${maximum} printable characters, not only blanks`,
+    description: `1 to ${maximum} printable characters, and not blank`,
   });
 }
 export const reasonField = nonBlank(REASON_LENGTH_MAX);
@@ -106,7 +107,7 @@ export const flagField = Type.Boolean({ description: "true or false" });
 export const counterField = counter(0);
 export const versionField = counter(1);
 
-export const DAY_EXPECTED = "a date that exists, from 1000-01-01 to 9998-12-31, as YYYY-MM-DD";
+export const DAY_EXPECTED = "a valid date (YYYY-MM-DD) from 1000-01-01 to 9998-12-31";
 
 /** The pattern accepts 30 February, so handlers also check `isDay`. */
 export const documentDateField = Type.String({
@@ -118,13 +119,13 @@ export const documentDateField = Type.String({
 /** A period as the responses of draws name it. */
 export const periodField = Type.String({
   pattern: "^([0-9]{4}(-[0-9]{2}(-[0-9]{2})?|-W[0-9]{2}|-Q[1-4]|-FY[0-9]{2,4})?)?$",
-  description: "a period as YYYY, YYYY-MM, YYYY-MM-DD, YYYY-W01 or YYYY-Q1, or nothing for the current one",
+  description: "a period as YYYY, YYYY-MM, YYYY-MM-DD, YYYY-W01 or YYYY-Q1, or empty for the current one",
 });
 
 /** A calendar period, independent of the sequence's reset rule. */
 export const closedPeriodField = Type.String({
   pattern: "^[0-9]{4}(-[0-9]{2}(-[0-9]{2})?|-W[0-9]{2}|-Q[1-4])?$",
-  description: "a year, quarter, month, week or day, as 2026, 2026-Q4, 2026-11, 2026-W47 or 2026-11-20",
+  description: "a year, quarter, month, week or day, such as 2026, 2026-Q4, 2026-11, 2026-W47 or 2026-11-20",
   examples: ["2026-11"],
 });
 export const periodModeField = word([...CLOSING_MODES, "open"]);
@@ -132,7 +133,7 @@ export const periodModeField = word([...CLOSING_MODES, "open"]);
 export const idempotencyKeyField = Type.String({
   // `""` would be an empty key, and unrelated draws would share it.
   pattern: `^(?!""$)[\\x20-\\x7e]{1,${KEY_LENGTH_MAX}}$`,
-  description: `1 to ${KEY_LENGTH_MAX} printable ASCII characters, with or without quotes around them`,
+  description: `1 to ${KEY_LENGTH_MAX} printable ASCII characters, optionally in quotes`,
 });
 
 /** X-Request-ID and x-request-id: visible ASCII. */
@@ -149,8 +150,8 @@ export const gapStateField = Type.Unsafe<"reserved" | "released" | "void" | "ski
   ...word(["reserved", "released", "void", "skipped"]),
 });
 
-export const LATER_PAGE_EXPECTED = "the `next` of an earlier page";
-export const laterPageField = Type.String({ maxLength: 500, description: LATER_PAGE_EXPECTED });
+export const CURSOR_EXPECTED = "the `next` value of a previous page";
+export const cursorField = Type.String({ maxLength: 500, description: CURSOR_EXPECTED });
 
 export const auditKindField = Type.Unsafe<AuditChoice>({ ...word(AUDIT_CHOICES) });
 
@@ -185,7 +186,7 @@ export const NODE_ID_EXPECTED = `the id of a node, from 1 to ${NODE_ID_MAX}`;
 export const nodeIdField = Type.Integer({ minimum: 1, maximum: NODE_ID_MAX, description: NODE_ID_EXPECTED });
 /** A node id in a path, where it is text. */
 export const nodeIdText = Type.String({ pattern: "^[1-9][0-9]{0,4}$", description: NODE_ID_EXPECTED, examples: ["4"] });
-export const PEER_ADDRESS_EXPECTED = "host:port of the node's peer listener, an IPv6 host in brackets";
+export const PEER_ADDRESS_EXPECTED = "the host:port of the node's peer listener (put an IPv6 host in brackets)";
 /** The handler checks the port's range. */
 export const peerAddressField = Type.String({
   maxLength: 262,

@@ -9,25 +9,29 @@ import type { Authorisation } from "../auth/api-keys.js";
  */
 const PROBLEMS = {
   VALIDATION_ERROR: { status: 400, grpc: "INVALID_ARGUMENT", title: "The request is not valid" },
-  UNAUTHENTICATED: { status: 401, grpc: "UNAUTHENTICATED", title: "A valid key is needed" },
-  FORBIDDEN: { status: 403, grpc: "PERMISSION_DENIED", title: "This caller may not do that" },
-  NOT_FOUND: { status: 404, grpc: "NOT_FOUND", title: "There is nothing here" },
-  METHOD_NOT_ALLOWED: { status: 405, grpc: "UNIMPLEMENTED", title: "The method is not allowed here" },
-  REQUEST_TIMEOUT: { status: 408, grpc: "CANCELLED", title: "The request did not arrive in time" },
-  CONFLICT: { status: 409, grpc: "FAILED_PRECONDITION", title: "The present state forbids it" },
+  UNAUTHENTICATED: { status: 401, grpc: "UNAUTHENTICATED", title: "A valid API key is required" },
+  FORBIDDEN: { status: 403, grpc: "PERMISSION_DENIED", title: "Permission denied" },
+  NOT_FOUND: { status: 404, grpc: "NOT_FOUND", title: "Not found" },
+  METHOD_NOT_ALLOWED: { status: 405, grpc: "UNIMPLEMENTED", title: "Method not allowed" },
+  REQUEST_TIMEOUT: { status: 408, grpc: "CANCELLED", title: "Timed out while receiving the request" },
+  CONFLICT: { status: 409, grpc: "FAILED_PRECONDITION", title: "The request conflicts with the current state" },
   EXHAUSTED: { status: 409, grpc: "FAILED_PRECONDITION", title: "The sequence has reached its maximum" },
-  PRECONDITION_FAILED: { status: 412, grpc: "ABORTED", title: "Another version is in force" },
+  PRECONDITION_FAILED: { status: 412, grpc: "ABORTED", title: "The expected version is not the current one" },
   PAYLOAD_TOO_LARGE: { status: 413, grpc: "RESOURCE_EXHAUSTED", title: "The request is too large" },
   UNSUPPORTED_MEDIA_TYPE: { status: 415, grpc: "INVALID_ARGUMENT", title: "The body must be application/json" },
-  IDEMPOTENCY_MISMATCH: { status: 422, grpc: "FAILED_PRECONDITION", title: "The key belongs to another request" },
+  IDEMPOTENCY_MISMATCH: {
+    status: 422,
+    grpc: "FAILED_PRECONDITION",
+    title: "The idempotency key or document belongs to a different request",
+  },
   RATE_LIMIT_EXCEEDED: { status: 429, grpc: "RESOURCE_EXHAUSTED", title: "Too many requests" },
   HEADERS_TOO_LARGE: { status: 431, grpc: "RESOURCE_EXHAUSTED", title: "The headers are too large" },
-  INTERNAL_ERROR: { status: 500, grpc: "INTERNAL", title: "Something went wrong inside" },
-  NOT_EXECUTED: { status: 503, grpc: "UNAVAILABLE", title: "Certainly not executed: retry freely" },
+  INTERNAL_ERROR: { status: 500, grpc: "INTERNAL", title: "Internal server error" },
+  NOT_EXECUTED: { status: 503, grpc: "UNAVAILABLE", title: "The request was not executed and is safe to retry" },
   OUTCOME_UNKNOWN: {
     status: 504,
     grpc: "DEADLINE_EXCEEDED",
-    title: "The outcome is not known: retry a draw with the same idempotency key",
+    title: "The outcome is unknown: retry a draw with the same idempotency key",
   },
 } as const;
 
@@ -64,7 +68,7 @@ export interface ProblemDetails {
   readonly retryAfterMs?: number | undefined;
   /** The underlying error, for the log only. */
   readonly cause?: unknown;
-  /** Who was refused, for the log only. */
+  /** The rejected caller, for the log only. */
   readonly principal?: string | undefined;
 }
 
@@ -73,7 +77,7 @@ export function keyLimitProblem(
   { principal, callsPerMinute }: { readonly principal: string; readonly callsPerMinute?: number },
   retryAfterMs: number,
 ): Problem {
-  const message = `the key of ${principal} may make ${callsPerMinute} calls a minute; wait for the next one`;
+  const message = `the API key ${principal} is limited to ${callsPerMinute} requests per minute; retry in the next minute`;
   return new Problem("RATE_LIMIT_EXCEEDED", message, { retryAfterMs });
 }
 
@@ -128,7 +132,7 @@ export function invalidFields(errors: readonly FieldError[]): Problem {
 }
 
 /**
- * Converts a refusal by the domain to a problem.
+ * Converts a rejection by the domain to a problem.
  * @param fieldName translates a field of the command to the request's name for it
  */
 export function refusalProblem(refused: Refused, fieldName: (field: string) => string): Problem {
@@ -149,7 +153,10 @@ export function authProblem({ refusal }: Authorisation & { readonly ok: false })
 /** The error for reading a sequence that doesn't exist. */
 export function noSequence(prefix: string, { wasDeleted = false, copy }: Absent): Problem {
   const fact = wasDeleted ? `the sequence ${prefix} was deleted` : `the prefix ${prefix} was never used`;
-  const message = copy === undefined ? fact : `${fact}: a draw or a change of its definition creates it as a copy`;
+  const message =
+    copy === undefined
+      ? fact
+      : `${fact}: its first draw or definition change will create it from the per-tenant definition`;
   const errors = [
     { field: "prefix", expected: wasDeleted ? "an existing sequence" : "a prefix that was used before", message },
   ];

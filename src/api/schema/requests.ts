@@ -40,7 +40,7 @@ export function readAliased<Name extends string, Value>(
   const value = body[name];
   const olderValue = body[olderName];
   if (value !== undefined && olderValue !== undefined && value !== olderValue) {
-    throw invalidField(olderName, `absent if ${name} is given: they are two names for the same value`);
+    throw invalidField(olderName, `omitted when ${name} is set: they are two names for the same value`);
   }
   return value ?? olderValue;
 }
@@ -57,7 +57,7 @@ export const optionalPrefix = { prefix: Type.Optional(prefixField) };
 export function requireSamePrefix(params: Static<typeof prefixParams>, fields: { readonly prefix?: string }): string {
   const { prefix } = params;
   if (fields.prefix !== undefined && fields.prefix !== prefix) {
-    throw invalidField("prefix", `${prefix} as in the path, or absent`);
+    throw invalidField("prefix", `omitted or match the prefix in the path (${prefix})`);
   }
   return prefix;
 }

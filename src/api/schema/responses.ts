@@ -5,7 +5,9 @@ import { PROBLEM_CODES } from "./problem.js";
 export const nullable = <Schema extends TSchema>(schema: Schema) => Type.Union([schema, Type.Null()]);
 export const nullableInteger = nullable(Type.Integer());
 export const nullableText = nullable(Type.String());
-export const nextPage = Type.Union([Type.String(), Type.Null()], { description: "Pass as `after`; null at the end" });
+export const nextPage = Type.Union([Type.String(), Type.Null()], {
+  description: "Pass as `after`; null on the last page",
+});
 export const instant = Type.String({ description: "RFC 3339, UTC" });
 
 const problemSchema = Type.Object(
@@ -27,9 +29,9 @@ const problemContent = { "application/problem+json": { schema: problemSchema } }
 
 /** The error responses of every route. */
 export const problemResponses = {
-  "4xx": { description: "The request was refused; nothing changed.", content: problemContent },
+  "4xx": { description: "The request was rejected; nothing changed.", content: problemContent },
   "5xx": {
-    description: "503 NOT_EXECUTED: retry freely. 504 OUTCOME_UNKNOWN: retry a draw with the same Idempotency-Key.",
+    description: "503 NOT_EXECUTED: safe to retry. 504 OUTCOME_UNKNOWN: retry a draw with the same Idempotency-Key.",
     content: problemContent,
   },
 };

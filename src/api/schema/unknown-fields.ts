@@ -4,11 +4,11 @@ import type { FieldError } from "./problem.js";
 import { displayName, type FieldCheck, nearName, plainName, unknownAmong } from "./validator.js";
 
 /**
- * For the shop's and the older services' calls, whose callers send more than is read. An unknown field is ignored and logged once,
- * unless it is nearly a field of the call or its record, or is in the service's table.
+ * Unknown fields on the shop's and the older services' routes, whose clients send extra ones. Such a field is ignored
+ * and logged once, unless it resembles a known field or is listed in the service's table.
  */
 
-const RULES = Symbol("stray fields");
+const RULES = Symbol("unknown field rules");
 const ERRORS_MAX = 10;
 /** Each name is compared with all known ones, on the node's thread. */
 const IGNORED_MAX = 1000;
@@ -63,55 +63,59 @@ function namesIn({ properties = {}, items }: SchemaNode): readonly string[] {
 }
 
 /**
- * @param pass called with each field that is ignored
+ * @param onIgnored called with each field that is ignored
  * @param fallback the table for objects that have none
  */
-export function strayCheck(schema: TSchema, pass: (field: string) => void, fallback: OlderService = {}): FieldCheck {
+export function unknownFieldCheck(
+  schema: TSchema,
+  onIgnored: (field: string) => void,
+  fallback: OlderService = {},
+): FieldCheck {
   const callFields = namesIn(schema);
   return (request) => {
     const errors: FieldError[] = [];
     // Every item of a long list may have the same unknown fields.
-    const passed = new Set<string>();
-    for (const stray of straysIn(request, schema, "")) {
-      const place = stray.path.replace(/\[\d+\]/g, "[]");
-      const error = passed.has(place) ? undefined : rejection(stray, callFields, fallback);
-      if (error === undefined) passed.add(place);
+    const ignored = new Set<string>();
+    for (const field of findUnknown(request, schema, "")) {
+      const path = field.path.replace(/\[\d+\]/g, "[]");
+      const error = ignored.has(path) ? undefined : rejection(field, callFields, fallback);
+      if (error === undefined) ignored.add(path);
       else if (errors.push(error) === ERRORS_MAX) break;
-      if (passed.size > IGNORED_MAX) return [TOO_MANY];
+      if (ignored.size > IGNORED_MAX) return [TOO_MANY];
     }
-    for (const place of passed) pass(place);
+    for (const path of ignored) onIgnored(path);
     return errors;
   };
 }
 
-interface Stray {
+interface UnknownField {
   readonly name: string;
   readonly path: string;
   /** The schema of the object that contains the field. */
   readonly node: SchemaNode;
 }
 
-function* straysIn(value: unknown, node: SchemaNode, path: string): Generator<Stray> {
+function* findUnknown(value: unknown, node: SchemaNode, path: string): Generator<UnknownField> {
   if (typeof value !== "object" || value === null) return;
-  if (!Array.isArray(value)) return yield* strayMembers(value, node, path && `${path}.`);
+  if (!Array.isArray(value)) return yield* findUnknownMembers(value, node, path && `${path}.`);
   if (node.items === undefined) return;
-  for (const [place, item] of value.entries()) yield* straysIn(item, node.items, `${path}[${place}]`);
+  for (const [index, item] of value.entries()) yield* findUnknown(item, node.items, `${path}[${index}]`);
 }
 
-function* strayMembers(value: object, node: SchemaNode, start: string): Generator<Stray> {
+function* findUnknownMembers(value: object, node: SchemaNode, start: string): Generator<UnknownField> {
   const { properties, [RULES]: { sentBack = [], readIf = [] } = {} } = node;
   if (properties === undefined) return;
   const isRecord = readIf.every((name) => name in value);
   for (const [name, member] of Object.entries(value)) {
     const known = Object.hasOwn(properties, name) ? properties[name] : undefined;
-    if (known !== undefined && typeof member === "object") yield* straysIn(member, known, start + name);
+    if (known !== undefined && typeof member === "object") yield* findUnknown(member, known, start + name);
     if (known === undefined && !(isRecord && sentBack.includes(name))) yield { name, path: start + name, node };
   }
 }
 
 /** @returns undefined if the field is ignored */
 function rejection(
-  { name, path, node }: Stray,
+  { name, path, node }: UnknownField,
   callFields: readonly string[],
   fallback: OlderService,
 ): FieldError | undefined {
@@ -141,8 +145,8 @@ export function lostChanges(
   return sentBack.flatMap((field) => {
     const value = normalized[field];
     if (value === undefined || value === null || JSON.stringify(value) === JSON.stringify(stored[field])) return [];
-    const expected = "as it was read, or absent";
-    return [{ field, expected, message: `${field} cannot be changed by this call: send it ${expected}` }];
+    const expected = "unchanged or omitted";
+    return [{ field, expected, message: `${field} is read-only here: send it unchanged, or omit it` }];
   });
 }
 
@@ -150,12 +154,12 @@ export function lostChanges(
 const NAMES_MAX = 1000;
 
 /** Logs each ignored field of each route once. */
-export function strayLog(logger: Pick<Logger, "info"> | undefined): (call: string) => (field: string) => void {
+export function ignoredFieldLog(logger: Pick<Logger, "info"> | undefined): (call: string) => (field: string) => void {
   const reported = new Set<string>();
   return (call) => (field) => {
     const name = `${call} ${field}`;
     if (reported.has(name) || reported.size >= NAMES_MAX) return;
     reported.add(name);
-    logger?.info({ call, field: displayName(field) }, "callers send a field that this call does not read");
+    logger?.info({ call, field: displayName(field) }, "ignoring an unknown request field");
   };
 }

@@ -77,7 +77,7 @@ function describeIssue(issue: SchemaIssue, schema: TSchema, value: unknown): Fie
 
 /** Headers that callers send as fields by mistake, by normalized name. */
 const HEADERS: ReadonlyMap<string, string> = new Map([
-  ["idempotencykey", "Idempotency-Key, which draws take"],
+  ["idempotencykey", "Idempotency-Key (on draws only)"],
   ["xapikey", "X-API-Key"],
   ["apikey", "X-API-Key"],
   ["xrequestid", "X-Request-ID"],
@@ -93,14 +93,14 @@ function unknownField(path: readonly string[], schema: TSchema): FieldError {
 
 /** @param likely the field that the caller probably meant, or a sentence that says what to do */
 export function unknownAmong(path: string, known: readonly string[], likely: string | undefined): FieldError {
-  const expected = known.length === 0 ? "no field at all" : `one of ${known.join(", ")}`;
+  const expected = known.length === 0 ? "no fields" : `one of ${known.join(", ")}`;
   const field = displayName(path);
   const header = HEADERS.get(plainName(path));
   const suggestion = likely ?? (header && `send the header ${header}`);
   if (suggestion?.includes(" ")) {
     return { field, expected: "absent", message: `${field} is not a field of this request: ${suggestion}` };
   }
-  const advice = suggestion === undefined ? `; it takes ${expected}` : `: did you mean ${suggestion}?`;
+  const advice = suggestion === undefined ? `; expected ${expected}` : `: did you mean ${suggestion}?`;
   return { field, expected: suggestion ?? expected, message: `${field} is not a field of this request${advice}` };
 }
 
@@ -143,7 +143,7 @@ const QUOTED_LITERAL = /^(-?[0-9]{1,16}|true|false)$/;
 
 /** "At most 200 characters" doesn't help a caller that sent the number 4711. */
 function withType(described: string, type: string | undefined, sent: unknown): string {
-  if (type === "string") return typeof sent === "string" ? described : `text: ${described}`;
+  if (type === "string") return typeof sent === "string" ? described : `a string: ${described}`;
   return typeof sent === "string" && QUOTED_LITERAL.test(sent) ? `${described}, without quotes` : described;
 }
 

@@ -21,7 +21,7 @@ export class DrawTally {
   }
 
   /** Advances the window to `now`, and drops the slots that fall out of it. */
-  moveOn(now: number): void {
+  advance(now: number): void {
     const latest = slotAt(now);
     if (latest <= this.#latest) return;
     this.#latest = latest;
@@ -32,7 +32,7 @@ export class DrawTally {
   }
 
   add(prefix: string, time: number, count: number): void {
-    this.moveOn(time);
+    this.advance(time);
     if (time < this.beginsAt()) return;
     const counts = this.#counts.get(prefix) ?? new Map<number, number>();
     this.#counts.set(prefix, counts);

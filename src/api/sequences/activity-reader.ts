@@ -43,13 +43,13 @@ export class DrawActivity {
   /** Draws that came without a key in the last 24 hours, at any node. A long journal is not counted to its end. */
   async keylessDraws(now: number): Promise<{ readonly draws: number; readonly isComplete: boolean }> {
     const { tally, since } = await this.read(now);
-    this.#keyless.moveOn(now);
+    this.#keyless.advance(now);
     const draws = this.#keyless.byHour(ANONYMOUS).reduce((sum, count) => sum + count, 0);
     return { draws, isComplete: since <= tally.beginsAt() };
   }
 
   async #catchUp(now: number): Promise<void> {
-    this.#tally.moveOn(now);
+    this.#tally.advance(now);
     let pages = 0;
     if (this.#newest === undefined) {
       const end = await this.#events("latest");

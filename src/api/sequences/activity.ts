@@ -12,7 +12,7 @@ const activitySchema = Type.Object({
   prefix: Type.String(),
   drawn_today: Type.Integer({ description: "Numbers since midnight in the sequence's time zone" }),
   drawn_by_hour: Type.Array(Type.Integer(), {
-    description: `Numbers of the last ${TALLIED_HOURS} hours, each from minute 0 on; the running hour is the last`,
+    description: `Numbers issued in each of the last ${TALLIED_HOURS} clock hours; the current hour comes last`,
   }),
 });
 
@@ -23,8 +23,8 @@ export const LIST_ACTIVITY = defineEndpoint({
   access: "reader",
   allowsRestrictedKeys: true,
   tag: "sequences",
-  summary: "How many numbers each sequence issued today, and in each hour",
-  description: "Draws before `since` aren't counted yet. After a few calls at most, it reaches back a whole day.",
+  summary: "Get how many numbers each sequence issued today, and in each hour",
+  description: "Draws before `since` aren't counted yet. After a few requests, `since` reaches back a full day.",
   request: {
     after: Type.Optional(prefixField),
     prefix: Type.Optional(patternField),

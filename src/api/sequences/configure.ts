@@ -40,11 +40,11 @@ const readRequest = {
 const read = {
   access: "reader",
   tag: "sequences",
-  summary: "The definition of a sequence, or an earlier version of it",
+  summary: "Get the definition of a sequence, or an earlier version of it",
   request: readRequest,
   headers: readingHeaders,
   response: definitionResponse,
-  otherResponses: { 304: Type.Null({ description: "The version is the one in If-None-Match" }) },
+  otherResponses: { 304: Type.Null({ description: "The version matches If-None-Match" }) },
   example: { response: definitionExample },
   handler: async ({ prefix, consistency, version }: Fields<typeof readRequest>, { backend, reply }: RestContext) => {
     const { answer } = await backend.query({ kind: "definition", prefix, version }, consistency ?? "linearizable");
@@ -128,7 +128,7 @@ export const DEFINITION_ENDPOINTS = [
       correlation_id: authorProperties.correlation_id,
     },
     handler: async ({ config, allow_overlap: allowsOverlap }, context) => {
-      const command = commandOfConfig(config, context.shared(ZoneCache));
+      const command = configToCommand(config, context.shared(ZoneCache));
       const { definition, message } = await configure(command, context, { allowsOverlap, fieldName: configFieldName });
       return { success: true, message, config: toConfigInfo(definition) };
     },
@@ -178,7 +178,7 @@ async function configure(
 export function describeConfigured({ definition, created }: Configured): string {
   const done = created
     ? `${definition.prefix} was created`
-    : `${definition.prefix} is configured as of version ${definition.version}`;
+    : `${definition.prefix} is now at version ${definition.version}`;
   const warning = definitionWarning(definition, definition.updatedAt);
   return warning === "" ? done : `${done}; ${warning}`;
 }
@@ -206,7 +206,7 @@ function configFieldName(field: string): string {
 }
 
 /** @throws Problem VALIDATION_ERROR on config.time_zone */
-function commandOfConfig(
+function configToCommand(
   config: { readonly prefix: string; readonly version?: number },
   zones: ZoneCache,
 ): ConfigureCommand {
@@ -247,10 +247,10 @@ async function startHint(
   const hint = `; start applies from the next series, and ${continuation}`;
   if (isOne && start < nextCounter) return hint;
   const which = isOne ? "" : ` --${scope.replace("_", "-")} NAME`;
-  return `${hint}. To begin at ${start} now: folio reset ${prefix} ${start - step}${which} --reason WHY`;
+  return `${hint}. To continue from ${start} now, run: folio reset ${prefix} ${start - step}${which} --reason WHY`;
 }
 
-/** A first number is usually meant to continue this year's old numbers, not to come back every year. */
+/** A `start` is usually meant to continue this year's existing numbers, not to apply again every year. */
 function restartHint({ prefix, start, step, resetRule, scope }: Definition): string {
   if (resetRule === "never" || start <= step) return "";
   const which = scope === "global" ? "" : ` --${scope.replace("_", "-")} NAME`;

@@ -10,7 +10,7 @@ export const DELETE = defineEndpoint({
   route: "DELETE /sequences/:prefix",
   access: "operator",
   tag: "administration",
-  summary: "Delete a sequence created by mistake; with force, also one that issued numbers",
+  summary: "Delete a sequence created by mistake; force is required if it has issued numbers",
   request: {
     prefix: prefixField,
     reason: reasonField,

@@ -15,10 +15,10 @@ import { patternField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
 
 export const overlapField = Type.Boolean({
-  description: "Accept it even if another sequence could produce the same numbers",
+  description: "Accept the definition even if another sequence could produce the same numbers",
 });
 
-/** A definition is only checked again if a format that raced it may overlap, or hundreds did. */
+/** The check is only repeated if a concurrently defined format may overlap, or if there were hundreds of them. */
 const ATTEMPTS_MAX = 20;
 
 /**
@@ -42,7 +42,9 @@ export async function proposeUnlessOverlap(
     const [message] = messages;
     if (message !== undefined) {
       throw new Problem("CONFLICT", message, {
-        errors: [{ field: fieldName("template"), expected: "a template of its own", message }],
+        errors: [
+          { field: fieldName("template"), expected: "a template that doesn't overlap another sequence", message },
+        ],
       });
     }
     try {
@@ -75,7 +77,7 @@ export async function sharedNumbers(
 }
 
 export function overlapMessage(prefix: string, { prefix: other, fullNumber }: SharedNumber): string {
-  return `${prefix} and ${other} could both write numbers such as ${fullNumber}: choose a template that tells them apart, or send allow_overlap if you mean it`;
+  return `${prefix} and ${other} could both produce numbers such as ${fullNumber}: choose a distinct template, or send allow_overlap if this is intended`;
 }
 
 const OVERLAPS_MAX = 100;
@@ -85,13 +87,13 @@ export const LIST_OVERLAPS = defineEndpoint({
   route: "GET /overlaps",
   access: "reader",
   tag: "sequences",
-  summary: "Pairs of sequences that could produce the same number, unless allow_overlap was sent for them",
+  summary: "List pairs of sequences that could produce the same number, except those defined with allow_overlap",
   request: { prefix: Type.Optional(patternField) },
   response: Type.Object({
     overlaps: Type.Array(
       Type.Object({
         prefixes: Type.Array(Type.String(), { description: "The two sequences, unless the caller may only read one" }),
-        full_number: Type.String({ description: "A text that both could produce" }),
+        full_number: Type.String({ description: "An example of a number that both could produce" }),
       }),
     ),
     complete: Type.Boolean({ description: "False if there may be more" }),

@@ -32,7 +32,7 @@ const planned = Type.Object({
   next_full_numbers: Type.Array(Type.String(), {
     description: "The first numbers that would be drawn after the change",
   }),
-  code: { ...nullableText, description: "The error code, if the change would be refused" },
+  code: { ...nullableText, description: "The error code, if the change would be rejected" },
   detail: nullableText,
 });
 
@@ -47,7 +47,7 @@ export const PLAN_SEQUENCES = defineEndpoint({
   access: "operator",
   config: { hasPreview: true, sequencesIn },
   tag: "administration",
-  summary: "Dry run: what these definitions would change, applied in order",
+  summary: "Preview what these definitions would change if applied in order (dry run)",
   request: {
     sequences: Type.Array(sequence, {
       minItems: 1,
@@ -98,7 +98,7 @@ export const PLAN_SEQUENCES = defineEndpoint({
       const allowsOverlap = request.sequences[index]?.allow_overlap === true;
       return conflict === undefined || allowsOverlap
         ? describeOutcome(outcome)
-        : refusal(outcome, "CONFLICT", conflict);
+        : rejectedOutcome(outcome, "CONFLICT", conflict);
     });
     return { sequences };
   },
@@ -110,7 +110,7 @@ function sequencesIn({ body }: { readonly body: unknown }): readonly unknown[] {
   return Array.isArray(sequences) ? sequences.map((one) => Object(one).prefix) : [];
 }
 
-function refusal({ prefix, before }: ConfigureDryRun, code: string, detail: string): Static<typeof planned> {
+function rejectedOutcome({ prefix, before }: ConfigureDryRun, code: string, detail: string): Static<typeof planned> {
   return {
     prefix,
     outcome: "refused",
@@ -124,7 +124,7 @@ function refusal({ prefix, before }: ConfigureDryRun, code: string, detail: stri
 
 function describeOutcome(dryRun: ConfigureDryRun): Static<typeof planned> {
   const { prefix, before, result, nextNumbers } = dryRun;
-  if (result.kind === "refused") return refusal(dryRun, result.code, refusalProblem(result, restName).message);
+  if (result.kind === "refused") return rejectedOutcome(dryRun, result.code, refusalProblem(result, restName).message);
   const version = before?.version ?? 0;
   const outcome = before === undefined ? "created" : result.changed === false ? "unchanged" : "changed";
   const changes = differences(before ?? defaultDefinition(prefix, 0), result.definition);

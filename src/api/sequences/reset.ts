@@ -51,7 +51,7 @@ const route = {
     request: { new_value: 100, reason: "renumber for 2027" },
     response: {
       success: true,
-      message: "the counter of SG went from 2 to 100; the numbers from 3 to 100 are skipped and journalled as such",
+      message: "the counter of SG was moved from 2 to 100; the numbers from 3 to 100 are recorded as skipped",
       old_value: 2,
       new_value: 100,
       reset_id: "2681296c8f62-w",
@@ -94,7 +94,7 @@ export const RESET_COUNTER_RPC = defineEndpoint({
 });
 
 /**
- * Proposes the reset, and returns its result as gRPC has it.
+ * Proposes the reset, and returns its result in the gRPC message's form.
  * @param seriesPath what precedes the names of the series' fields in errors
  */
 export async function resetCounter(fields: Fields<typeof request>, { propose }: EndpointContext, seriesPath = "") {
@@ -127,8 +127,8 @@ export async function resetCounter(fields: Fields<typeof request>, { propose }: 
 
 function describeReset(done: ResetDone): string {
   const name = done.period === "" ? done.prefix : `${done.prefix} (${done.period})`;
-  const moved = `the counter of ${name} went from ${done.oldValue} to ${done.newValue}`;
+  const moved = `the counter of ${name} was moved from ${done.oldValue} to ${done.newValue}`;
   if (done.isNewSeries) return `${moved}; a new series begins, and earlier documents keep their numbers`;
   if (done.skipped === undefined) return moved;
-  return `${moved}; the numbers from ${done.skipped.first} to ${done.skipped.last} are skipped and journalled as such`;
+  return `${moved}; the numbers from ${done.skipped.first} to ${done.skipped.last} are recorded as skipped`;
 }

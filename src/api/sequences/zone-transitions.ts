@@ -90,13 +90,13 @@ function zoneFormat(timeZone: string): Intl.DateTimeFormat {
     });
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    throw invalidField("time_zone", "the name of a time zone that this node knows, such as Europe/Berlin");
+    throw invalidField("time_zone", "the name of an IANA time zone, such as Europe/Berlin");
   }
 }
 
 function offsetSeconds(format: Intl.DateTimeFormat, time: number): number {
   const parts = FORMATTED.exec(format.format(time));
-  invariant(parts !== null, "Intl shows a time as month/day/year, hour:minute:second");
+  invariant(parts !== null, "Intl must format a time as month/day/year, hour:minute:second");
   const [month, day, year, hour, minute, second] = parts.slice(1).map(Number) as [
     number,
     number,

@@ -27,7 +27,7 @@ export function shopRoutes(parts: ShopDependencies): PluginRoutes {
   return {
     tags: [
       { name: "users", description: "The customers who place orders" },
-      { name: "orders", description: "An order, its invoice's number and its pieces in one step" },
+      { name: "orders", description: "Orders, with their invoice numbers and stock changes" },
     ],
     features: { serves_orders: true, users_elsewhere: parts.directory !== undefined },
     register: (scope, { logger, crash }) => register(scope, { ...parts, logger, crash }),
@@ -43,9 +43,10 @@ function register(app: RestApp, options: ShopDependencies & Reporting): void {
   app.addHook("preHandler", async ({ isRestricted, method, routeOptions, principal, body }) => {
     const { hold_seconds: holdSeconds } = Object(body);
     // Apply checks whether a restricted key may draw the invoice number, but a held order draws none yet.
-    const isJudged = method === "POST" && routeOptions.url?.endsWith("/orders") === true && holdSeconds === undefined;
-    if (!isRestricted || method === "GET" || isJudged) return;
-    const why = `the key of ${principal} is restricted to some sequences or sites: it places orders that are invoiced at once, and changes nothing else here`;
+    const isCheckedByApply =
+      method === "POST" && routeOptions.url?.endsWith("/orders") === true && holdSeconds === undefined;
+    if (!isRestricted || method === "GET" || isCheckedByApply) return;
+    const why = `the API key ${principal} is restricted to specific sequences or sites, so the only shop change it can make is to place an order that is invoiced immediately`;
     throw new Problem("FORBIDDEN", why);
   });
   reportIgnoredFields(app, options);

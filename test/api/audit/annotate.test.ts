@@ -30,7 +30,7 @@ t.test("an explanation appears in the records of its sequence and its document",
   });
 });
 
-t.test("explanations are refused until all members support them", (t) => {
+t.test("explanations are rejected until all members support them", (t) => {
   const world = new World();
   world.drawn(draw("INV"));
   const command = { kind: "explain", provenance: NOBODY, prefix: "INV", reason: "x", documentRef: "" } as const;

@@ -8,7 +8,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { startTestServer } from "../harness/rest.js";
 
-t.test("records are exported as lines and as a table, and only those of the sequence", async (t) => {
+t.test("an export has only the requested sequence's records, as NDJSON or as a table", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const get = (url: string) => app.inject({ method: "GET", url: `/api/v1${url}` });
@@ -92,10 +92,10 @@ t.test("the gRPC client exports the same records and resumes an interrupted stre
     field: "period",
   });
   await t.rejects(lines({ toTime: "2026-02-30T00:00:00Z" }), { code: "VALIDATION_ERROR", field: "to_time" });
-  await t.rejects(streamed("5"), /after must be the `next` of an earlier answer/);
+  await t.rejects(streamed("5"), /after must be the `next` value of a previous response/);
 });
 
-t.test("checkpoints are signed, and come in pages", async (t) => {
+t.test("checkpoints are signed and paginated", async (t) => {
   const world = new World();
   const backend = await domainBackend(t, world);
   const { app } = await startTestServer(t, { backend });

@@ -16,7 +16,7 @@ async function invoices(t: Parameters<typeof startTestServer>[0]) {
   return { app, world };
 }
 
-t.test("a summary counts by the months of the documents, whenever their numbers were drawn", async (t) => {
+t.test("a summary groups numbers by document month, regardless of when they were drawn", async (t) => {
   const { app, world } = await invoices(t);
   world.apply(reserve("INV", 1000, { documentDate: "2026-12-01" }));
   const summary = async (query = "") => (await call(app, { url: `/api/v1/summary/INV${query}` })).body["months"];
@@ -44,7 +44,7 @@ t.test("a summary counts by the months of the documents, whenever their numbers 
 });
 
 t.test(
-  "an export by document period includes later changes to its numbers, and --period works as it did before",
+  "an export by document period includes later changes to its numbers, while `period` selects by record time",
   async (t) => {
     const { app } = await invoices(t);
     const kinds = async (query: string) => {
@@ -58,7 +58,7 @@ t.test(
   },
 );
 
-t.test("numbers that are drawn again after a change of step all count", async (t) => {
+t.test("a summary counts every number that is reused after the step changes", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   world.configured("A", { gapPolicy: "reuse" });

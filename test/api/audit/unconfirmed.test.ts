@@ -3,7 +3,7 @@ import { batch, closePeriod, confirm, DAY_MS, draw, release, reserve, voided, Wo
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
 
-t.test("numbers that were drawn and never confirmed", async (t) => {
+t.test("numbers that were drawn but never confirmed are listed", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const get = (path: string) => call(app, { url: `/api/v1${path}` });

@@ -83,7 +83,7 @@ t.test("every call enforces its access rule", async (t) => {
   }
 });
 
-t.test("a refused call is refused before its body is read", async (t) => {
+t.test("an unauthorized request is rejected before its body is read", async (t) => {
   const { app } = await startTestServer(t, { access: new ApiKeys({ clients: ["c"], admins: [] }) });
   const headers = { "content-type": "application/json" };
   t.equal((await call(app, { method: "POST", url: "/api/v1/next", headers, payload: "{malformed" })).status, 401);
@@ -101,7 +101,7 @@ function limiterOf(limit: number) {
   return { limiter, advance: (ms: number) => (time += ms) };
 }
 
-t.test("calls beyond the limit are 429 with the standard headers, and the next window is fresh", async (t) => {
+t.test("requests over the rate limit get a 429 with the standard headers, until the next window", async (t) => {
   const { limiter, advance } = limiterOf(2);
   const { app, backend } = await startTestServer(t, { limiter });
   const first = await call(app, { url: "/api/v1/next/SG" });
@@ -122,7 +122,7 @@ t.test("calls beyond the limit are 429 with the standard headers, and the next w
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200);
 });
 
-t.test("every key has its own budget, and so does every address without a key", async (t) => {
+t.test("each API key has its own rate limit, as does each address that sends no key", async (t) => {
   const { limiter } = limiterOf(1);
   const { app } = await startTestServer(t, { limiter, access: new ApiKeys({ clients: ["one", "two"], admins: [] }) });
   const status = async (key: string | undefined, remoteAddress = "192.0.2.1") =>
@@ -136,7 +136,7 @@ t.test("every key has its own budget, and so does every address without a key", 
   t.equal(await status(undefined, "192.0.2.3"), 401);
 });
 
-t.test("the limiter is shared with its other users", async (t) => {
+t.test("the REST rate limiter can be shared with other servers", async (t) => {
   const { limiter } = limiterOf(2);
   const { app } = await startTestServer(t, { limiter });
   limiter.spend("address:127.0.0.1");

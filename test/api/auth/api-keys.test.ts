@@ -15,14 +15,14 @@ t.test("a key's name is stable and doesn't contain the key", async (t) => {
   t.equal(alone.ok && alone.principal, names[2]?.ok && names[2].principal);
 });
 
-t.test("an administrator's key names its caller even where client calls are open", async (t) => {
+t.test("an administrator key identifies its caller even when client requests need no key", async (t) => {
   const access = new ApiKeys({ clients: [], admins: ["admin-key"] });
   t.match(access.authorise("admin-key", "drawer"), { ok: true, principal: /^key:/ });
   t.same(access.authorise("whatever", "drawer"), { ok: true, principal: "anonymous" });
   t.same(access.authorise(undefined, "drawer"), { ok: true, principal: "anonymous" });
 });
 
-t.test("without administrator keys, administrator calls are refused with a sentence that says why", async (t) => {
+t.test("without administrator keys, administrator requests are rejected with an explanation", async (t) => {
   const access = new ApiKeys({ clients: ["c"], admins: [] });
   t.match(access.authorise("c", "administrator"), {
     ok: false,
@@ -61,8 +61,8 @@ t.test("startup reports which calls need a key, even if no key is configured", (
   const none = { clients: [], admins: [] };
   const closed = { roles: new Set(["drawer"]), isClosed: true };
   const sentence = describeKeyRequirements(none, closed, true);
-  t.match(sentence, "client calls need a key that the cluster holds or a token (API_KEYS is empty)");
+  t.match(sentence, "client calls need a key created with `folio keys` or a token (API_KEYS is empty)");
   t.match(sentence, "administrator calls need a token (ADMIN_API_KEYS is empty)");
-  t.match(describeKeyRequirements(none, closed, false), "administrator calls are refused");
+  t.match(describeKeyRequirements(none, closed, false), "administrator calls are disabled");
   t.end();
 });

@@ -34,7 +34,7 @@ t.test("X-Forwarded-For is ignored if no proxy is trusted", async (t) => {
   t.equal((await answer("203.0.113.2")).status, 429);
 });
 
-t.test("a page that came through a trusted proxy under another name may draw", async (t) => {
+t.test("a same-origin page behind a trusted proxy with a different host name can draw", async (t) => {
   const { app } = await startTestServer(t, { proxies });
   const headers = { host: "10.0.0.7:8080", "x-forwarded-host": "folio.example", origin: "http://folio.example" };
   t.equal((await call(app, { url: URL, headers, remoteAddress: PROXY })).status, 200);

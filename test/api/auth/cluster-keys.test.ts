@@ -24,7 +24,7 @@ t.test("each role can make its own calls, and errors name the missing role", asy
       else
         t.match(body, {
           code: "FORBIDDEN",
-          detail: `this call needs the role ${needed}, and the-${role} has the role ${role}`,
+          detail: `this request requires the ${needed} role, but the-${role} has the ${role} role`,
         });
     }
   }
@@ -32,7 +32,7 @@ t.test("each role can make its own calls, and errors name the missing role", asy
 });
 
 t.test(
-  "a retry draws no second number after the key was rotated and its caller renamed; no row has the key",
+  "a retry after a key rotation and rename draws no second number, and the key itself is never stored",
   async (t) => {
     const { world, app, asked: request, make } = await startServerWithKeys(t);
     const first = await make("erp", "drawer");
@@ -125,17 +125,17 @@ t.test("callers with no keys left are evicted, oldest first, to make room for ne
   });
 });
 
-t.test("a key that is restricted to sequences changes no other", async (t) => {
+t.test("a key restricted to some sequences can't change others", async (t) => {
   const { asked: request, make } = await startServerWithKeys(t);
   const key = await make("shop", "drawer", { prefixes: ["INV"] });
   t.match(await request("POST", "/next", { prefix: "INV" }, key), { status: 200 });
   const refused = await request("POST", "/next", { prefix: "INV2" }, key);
-  t.match(refused, { status: 403, body: { detail: "the key of shop is restricted to INV, and may not change INV2" } });
+  t.match(refused, { status: 403, body: { detail: "the API key shop is restricted to INV, and can't change INV2" } });
   await request("POST", "/keys/shop", { prefixes: [] });
   t.match(await request("POST", "/next", { prefix: "INV2" }, key), { status: 200 });
 });
 
-t.test("a key that is restricted to sequences reads no other", async (t) => {
+t.test("a key restricted to some sequences can't read others", async (t) => {
   const { asked: request, make } = await startServerWithKeys(t);
   for (const prefix of ["INV", "SG"]) await request("POST", "/next", { prefix });
   const key = await make("shop", "operator", { prefixes: ["INV"] });
@@ -150,12 +150,12 @@ t.test("a key that is restricted to sequences reads no other", async (t) => {
     "/preview/",
   ]) {
     t.match(await read(`${url}INV`), { status: 200 }, url);
-    t.match(await read(`${url}SG`), { status: 403, body: { detail: /restricted to INV, and may not read SG/ } }, url);
+    t.match(await read(`${url}SG`), { status: 403, body: { detail: /restricted to INV, and can't read SG/ } }, url);
   }
   for (const url of ["/audit", "/audit?kind=cluster", "/events", "/checkpoints", "/numbers?number=SG000001"]) {
     t.match(
       await read(url),
-      { status: 403, body: { detail: "the key of shop is restricted to INV: name one as prefix" } },
+      { status: 403, body: { detail: "the API key shop is restricted to INV: set prefix to one of these" } },
       url,
     );
   }
@@ -206,7 +206,7 @@ t.test("a key restricted to sites can't change other sites' numbers", async (t) 
   t.match(own, { status: 200 });
 });
 
-t.test("a restriction that can't be enforced is refused", async (t) => {
+t.test("a key restriction that can't be enforced is rejected", async (t) => {
   const { world, asked: request, make } = await startServerWithKeys(t);
   await make("boss", "administrator", { calls_per_minute: 100 });
   await make("shop", "drawer", { prefixes: ["INV"], sites: ["HQ"] });
@@ -227,34 +227,40 @@ t.test("a restriction that can't be enforced is refused", async (t) => {
   t.match(await request("POST", "/keys/boss", { prefixes: ["INV"] }), { status: 200 }, "as it was decided before");
 });
 
-t.test("a restricted administrator of an earlier version is an operator for its sequences", async (t) => {
-  const { world, asked: request, make } = await startServerWithKeys(t);
-  const key = await make("boss", "administrator");
-  const digest = createHash("sha256").update(key).digest("hex");
-  world.level = 3;
-  await request("POST", "/keys/boss", { prefixes: ["INV"] });
-  const made = { name: "more", role: "administrator" };
-  for (const [method, url, payload] of [
-    ["GET", "/cluster/backup", undefined],
-    ["GET", "/keys", undefined],
-    ["POST", "/keys", made],
-  ] as const) {
-    const refused = { status: 403, body: { detail: /the key of boss is restricted to .*only has the role operator/ } };
-    t.match(await request(method, url, payload, key), refused, url);
-  }
-  t.match(await request("POST", "/config/INV", { description: "invoices" }, key), { status: 200 });
-  t.match(await request("POST", "/config/ZETA", { description: "others" }, key), { status: 403 });
-  // Through a node that still runs the earlier version.
-  const provenance = { ...NOBODY, principal: "boss", keyId: keyIdOf(digest) };
-  const more = { digest: "1".repeat(64), overlapMs: 0 };
-  const late = () => world.apply({ kind: "changeKey", action: "make", ...made, ...more, provenance });
-  world.level = 4;
-  t.match(late(), { kind: "refused", code: "FORBIDDEN", detail: /changes nothing of the cluster itself/ });
-  t.match(await request("POST", "/keys/boss/rotate", {}), { status: 200 });
-  t.match(await request("DELETE", "/keys/boss"), { status: 200 });
-});
+t.test(
+  "a restricted administrator key from an older version is treated as an operator key for its sequences",
+  async (t) => {
+    const { world, asked: request, make } = await startServerWithKeys(t);
+    const key = await make("boss", "administrator");
+    const digest = createHash("sha256").update(key).digest("hex");
+    world.level = 3;
+    await request("POST", "/keys/boss", { prefixes: ["INV"] });
+    const made = { name: "more", role: "administrator" };
+    for (const [method, url, payload] of [
+      ["GET", "/cluster/backup", undefined],
+      ["GET", "/keys", undefined],
+      ["POST", "/keys", made],
+    ] as const) {
+      const refused = {
+        status: 403,
+        body: { detail: /the API key boss is restricted to .*only has the operator role/ },
+      };
+      t.match(await request(method, url, payload, key), refused, url);
+    }
+    t.match(await request("POST", "/config/INV", { description: "invoices" }, key), { status: 200 });
+    t.match(await request("POST", "/config/ZETA", { description: "others" }, key), { status: 403 });
+    // Through a node that still runs the earlier version.
+    const provenance = { ...NOBODY, principal: "boss", keyId: keyIdOf(digest) };
+    const more = { digest: "1".repeat(64), overlapMs: 0 };
+    const late = () => world.apply({ kind: "changeKey", action: "make", ...made, ...more, provenance });
+    world.level = 4;
+    t.match(late(), { kind: "refused", code: "FORBIDDEN", detail: /changes nothing of the cluster itself/ });
+    t.match(await request("POST", "/keys/boss/rotate", {}), { status: 200 });
+    t.match(await request("DELETE", "/keys/boss"), { status: 200 });
+  },
+);
 
-t.test("a key may have its own budget, which stays when its other limits change", async (t) => {
+t.test("a key's own rate limit is kept when its other restrictions change", async (t) => {
   const { asked: request, make } = await startServerWithKeys(t);
   const key = await make("batch", "drawer", { calls_per_minute: 2 });
   t.match(await request("POST", "/keys/batch", { prefixes: ["SG"] }), { body: { calls_per_minute: 2 } });
@@ -263,7 +269,10 @@ t.test("a key may have its own budget, which stays when its other limits change"
     statuses.map(({ status }) => status),
     [200, 200, 429, 429, 429],
   );
-  t.match(statuses[4]?.body, { code: "RATE_LIMIT_EXCEEDED", detail: /the key of batch may make 2 calls a minute/ });
+  t.match(statuses[4]?.body, {
+    code: "RATE_LIMIT_EXCEEDED",
+    detail: /the API key batch is limited to 2 requests per minute/,
+  });
   t.match(await request("GET", "/status/SG"), { status: 200 }, "nobody else waits");
 });
 
@@ -306,7 +315,7 @@ t.test("invalid key requests name the field", async (t) => {
   });
 });
 
-t.test("the audit trail shows on request who changed keys and set the clock back", async (t) => {
+t.test("the audit trail can be filtered for key changes and clock resets", async (t) => {
   const { world, asked: request, make } = await startServerWithKeys(t);
   await request("GET", "/next/SG");
   await make("erp", "drawer", { prefixes: ["SG"], generated_by: "mia" });
@@ -359,11 +368,7 @@ t.test("the audit trail shows on request who changed keys and set the clock back
     "/events?kind=cluster",
     "/audit/SG?kind=cluster",
   ]) {
-    t.match(
-      await request("GET", url, undefined, reader),
-      { status: 403, body: { detail: /administrator's key/ } },
-      url,
-    );
+    t.match(await request("GET", url, undefined, reader), { status: 403, body: { detail: /administrator key/ } }, url);
   }
   t.match(await request("GET", "/audit?kind=drawn", undefined, reader), { status: 200 });
   const others = await records("/audit?limit=1000");

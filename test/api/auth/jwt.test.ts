@@ -88,7 +88,7 @@ t.test("only the provider's unexpired access tokens for Folio are accepted", asy
     [{ header: { alg: "ES256", kid: "k0", typ: "logout+jwt" } }, /not an access token/],
     [{ key: stranger.privateKey }, /signature/],
     [{ key: new Uint8Array(32), header: { alg: "HS256", kid: "k0" } }, /alg/i],
-    [{ claims: { roles: ["king"] } }, /roles has none of reader, drawer/],
+    [{ claims: { roles: ["king"] } }, /roles claim contains none of the roles reader, drawer/],
   ];
   for (const [wanted, fault] of faults) t.match(await tokens.bearer(await token(wanted)), { fault }, String(fault));
   for (const text of ["", "a.b.c", "x".repeat(9000)]) t.match(await tokens.bearer(text), { fault: String });
@@ -168,10 +168,10 @@ t.test("access tokens with a nonce, from older Keycloak versions, are accepted",
 t.test("an endless response isn't accepted as a key set", async (t) => {
   const { state, tokens } = await provider(t);
   state.keys = publicKeys.map((key) => ({ ...key, x5c: ["x".repeat(1_000_000)] }));
-  t.match(await tokens.bearer(await token()), { fault: /keys cannot be read/ });
+  t.match(await tokens.bearer(await token()), { fault: /keys could not be fetched/ });
 });
 
-t.test("REST and gRPC accept tokens, and say what is missing", async (t) => {
+t.test("REST and gRPC accept bearer tokens, and errors name the missing role", async (t) => {
   const { tokens } = await provider(t);
   const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, undefined, tokens);
   const { app, backend } = await startTestServer(t, { access });
@@ -182,7 +182,7 @@ t.test("REST and gRPC accept tokens, and say what is missing", async (t) => {
   t.equal((await next({})).status, 401, "nobody draws without a name any more");
   t.match((await next({ authorization: "Bearer a.b.c" })).body, { code: "UNAUTHENTICATED", detail: /is invalid/ });
   t.match((await next({ authorization }, "/api/v1/cluster/backup")).body, {
-    detail: /needs the role administrator, and token:shop has/,
+    detail: /requires the administrator role, but token:shop has/,
   });
   const grpc = await startGrpcTestServer(t, { access });
   const metadata = new Metadata();
@@ -200,7 +200,10 @@ t.test("the tenant claim restricts a token, and only administrators may omit it"
   t.match(await authorise({ org_id: "acme" }), { isRestricted: true, readablePrefixes: ["acme:*"] });
   t.match(await authorise({ org_id: [42, "b"] }), { readablePrefixes: ["42:*", "b:*"] });
   for (const tenant of [undefined, null, "", "*", [], "a:b", { id: "a" }, 1.5]) {
-    t.match(await authorise({ org_id: tenant }), { ok: false, refusal: { detail: /org_id must name a tenant/ } });
+    t.match(await authorise({ org_id: tenant }), {
+      ok: false,
+      refusal: { detail: /org_id claim must be a tenant id/ },
+    });
   }
   t.match(await authorise({ roles: "administrator" }, "administrator"), { ok: true, readablePrefixes: undefined });
   t.match(await authorise({ roles: "administrator", org_id: "acme" }, "administrator"), { ok: false });

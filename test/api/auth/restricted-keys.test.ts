@@ -59,7 +59,7 @@ async function restrictedServer(t: Test, prefixes = ["INV"], sequences = ["INV",
   return { ...server, document, asShop };
 }
 
-t.test("a key that is restricted to sequences learns nothing of another one from any call", async (t) => {
+t.test("no REST route leaks another sequence to a restricted key", async (t) => {
   const { document, asShop } = await restrictedServer(t);
   const calls = callsAbout("ZETA", document);
   t.ok(calls.length > 60, "they were found");
@@ -83,10 +83,10 @@ t.test("overlap errors don't name sequences that the key can't read", async (t) 
   const definition = { format_template: "ZETA-{SEQ:4}" };
   const { statusCode, body } = await asShop({ method: "POST", url: "/api/v1/config/INV", payload: definition });
   t.equal(statusCode, 409);
-  t.match(body, /INV and another sequence could both write numbers/);
+  t.match(body, /INV and another sequence could both produce numbers/);
 });
 
-t.test("a tenant's key finds no trace of another tenant in any call", async (t) => {
+t.test("no REST route leaks another tenant's data to a tenant's key", async (t) => {
   const { document, asShop, asked } = await restrictedServer(t, ["acme:*"], ["acme:INV", "rival:ZETA"]);
   await asked("POST", "/next", { prefix: "rival:INV", document_ref: "rival-1" });
   const responses = async (prefix: string) => {
@@ -117,7 +117,7 @@ t.test("a tenant's key finds no trace of another tenant in any call", async (t) 
   t.match((await asked("GET", "/status/rival:INV")).body, { total_generated: 1 }, "nothing was changed");
 });
 
-t.test("a prefix in a body that the route doesn't read gives a tenant's token no access", async (t) => {
+t.test("a tenant's token can't gain access by putting a prefix in a body that the route ignores", async (t) => {
   const bearer = async () => ({ principal: "token:ann", role: "operator", tenants: ["acme"] }) as const;
   const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, undefined, { areNeeded: true, bearer });
   const { app, asked } = await startServerWithKeys(t, { access, demo: { kill: () => undefined } });

@@ -65,7 +65,7 @@ t.test("a token acts as its key for an hour, or until the key is no longer valid
   t.match(await draw("INV"), { status: 403 }, "it is held to what its key is held to");
   t.match(
     await ask(`Bearer ${token}`),
-    { status: 401, body: { detail: /for a key, not for another token/ } },
+    { status: 401, body: { detail: /can't be exchanged for another token/ } },
     "it renews itself never",
   );
   const [head, body, signature = ""] = token.split(".");

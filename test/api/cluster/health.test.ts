@@ -4,7 +4,7 @@ import { createMetrics } from "../../../src/node/telemetry/metrics/registry.js";
 import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
 import { call, startTestServer } from "../harness/rest.js";
 
-t.test("a node that serves is live, ready and healthy", async (t) => {
+t.test("a serving node reports live, ready and healthy", async (t) => {
   const { app } = await startTestServer(t);
   t.same((await call(app, { url: "/livez" })).body, { status: "live" });
   t.same((await call(app, { url: "/health/live" })).body, { status: "alive" });
@@ -18,7 +18,7 @@ t.test("a node that serves is live, ready and healthy", async (t) => {
   t.match(body, { status: "ok", healthy: true, node_id: 2, leader_id: 3, version: "1.2.3", cluster_healthy: true });
 });
 
-t.test("a node that does not serve is live and says why it is not ready", async (t) => {
+t.test("a node that isn't serving is live, and reports why it isn't ready", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.view = { ...backend.view, ready: false, healthy: false, leaderId: undefined, reason: "no leader is known" };
   t.equal((await call(app, { url: "/livez" })).status, 200);
@@ -43,7 +43,7 @@ t.test("a ready node still reports warnings", async (t) => {
   }
 });
 
-t.test("metrics are Prometheus text", async (t) => {
+t.test("metrics are served in the Prometheus text format", async (t) => {
   const metrics = createMetrics();
   const { app } = await startTestServer(t, { metrics: metrics.registry });
   const { status, text, headers } = await call(app, { url: "/metrics" });

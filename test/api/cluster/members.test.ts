@@ -33,7 +33,7 @@ t.test("promote and remove require a node id; for a leadership transfer it is op
   t.match(removed, { status: 200, body: { message: "node 4 is no longer a member" } });
   const url = "/api/v1/cluster/leader";
   const named = await call(app, { method: "POST", url, headers: ADMIN, payload: { id: 2 } });
-  t.match(named, { status: 200, body: { message: "node 3 leads", leader_id: 3 } });
+  t.match(named, { status: 200, body: { message: "node 3 is the leader", leader_id: 3 } });
   await call(app, { method: "POST", url, headers: ADMIN, payload: {} });
   t.equal((await call(app, { method: "POST", url, headers: ADMIN })).status, 200, "nothing to say is no body, too");
   t.same(administration.changes, [
@@ -62,7 +62,7 @@ t.test("member changes return 409 if rejected, 503 without a leader and 504 if t
   t.match(await remove(), { status: 504, body: { code: "OUTCOME_UNKNOWN" } });
 });
 
-t.test("a change may take as long as the caller waits", async (t) => {
+t.test("a membership change waits until the caller's deadline", async (t) => {
   const { app, administration } = await startTestServer(t);
   const headers = { ...ADMIN, prefer: "wait=1.5" };
   const id = { id: 4, address: "10.0.0.4:7070" };
@@ -89,7 +89,7 @@ t.test("an unknown member id is a 404 that lists the valid ids", async (t) => {
   }
 });
 
-t.test("a wrong field is named, and the cluster isn't asked", async (t) => {
+t.test("an invalid membership request names the field and never reaches the cluster", async (t) => {
   const { app, administration } = await startTestServer(t);
   const fieldOf = ({ status, body }: Answer) => [status, body.errors?.[0]?.field];
   const post = (payload: object) => call(app, { method: "POST", url: members, headers: ADMIN, payload });
@@ -119,7 +119,7 @@ t.test("the response says so if a node was added and has since been removed", as
   administration.outcome = async () => ({ kind: "done", leaderId: undefined, members: [] });
   const payload = { id: 4, address: "[::1]:7070" };
   const added = await call(app, { method: "POST", url: members, headers: ADMIN, payload });
-  t.match(added.body, { message: "node 4 was added and has been removed since", leader_id: null });
+  t.match(added.body, { message: "node 4 was added, but has since been removed", leader_id: null });
   const moved = await call(app, { method: "POST", url: "/api/v1/cluster/leader", headers: ADMIN, payload: {} });
-  t.equal(moved.body["message"], "leadership was handed over");
+  t.equal(moved.body["message"], "leadership was transferred");
 });

@@ -15,18 +15,18 @@ t.test("demos report the numbers they drew", async (t) => {
     // Local time, as callers of the older service read it.
     timestamp: /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}$/,
   });
-  t.match(await show("concurrent"), { success: true, sequences: { length: 100 }, summary: /none twice, none missing/ });
+  t.match(await show("concurrent"), { success: true, sequences: { length: 100 }, summary: /no duplicates, no gaps/ });
   const gaps = await show("gaps");
   t.match(gaps, { success: true, sequences: [107, 108, 109, 110, 111, 112, 112, 113, 114] });
   t.match(await show("load-test?totalRequests=300&concurrentThreads=7"), {
     success: true,
     sequences: { length: 300 },
-    summary: /^300 numbers at \d+ a second, none twice/,
+    summary: /^300 numbers at \d+ per second, no duplicates/,
   });
   t.match(await show("failover"), { code: "UNAUTHENTICATED" });
 });
 
-t.test("the leader is not killed if no node could succeed it", async (t) => {
+t.test("the failover demo doesn't kill the leader if no other node could take over", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t), demo });
   const { body } = await call(app, { method: "POST", url: "/api/v1/demo/failover", headers: ADMIN });
   t.match(body, { success: false, summary: /^This needs three running nodes/ });

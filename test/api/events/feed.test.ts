@@ -13,7 +13,7 @@ const nothing: EventsAnswer = { kind: "events", records: [], next: "7-0", isMore
 const asRead = (page: EventsAnswer) => page;
 const patient = { quietMs: 60_000, signal: new AbortController().signal };
 
-t.test("a caller waiting on a partitioned node gets an error so that it can switch nodes", async (t) => {
+t.test("a subscriber on a partitioned node gets an error so that it can switch nodes", async (t) => {
   const backend = new ScriptedBackend();
   backend.answer = async () => nothing;
   const pages = new EventFeed(backend).follow(query, { ...patient, quietMs: 1 }, asRead);
@@ -33,7 +33,7 @@ t.test("a node limits event subscribers, and frees a slot when one leaves", asyn
   for (const follower of followers) await follower.next();
   await t.rejects(feed.follow(query, patient, asRead).next(), {
     code: "NOT_EXECUTED",
-    message: /^250 clients are already following/,
+    message: /^too many event streams .*limit is 250/,
   });
   await followers[0]?.return();
   t.match((await feed.follow(query, patient, asRead).next()).value, nothing);

@@ -174,7 +174,7 @@ t.test("browsers get an SSE retry delay where other clients get a 503", async (t
   t.match(await ask({ "sec-fetch-site": "same-origin" }), { status: 503 }, "no EventSource");
 });
 
-t.test("a page can follow events with a ticket in its URL while its key is valid", async (t) => {
+t.test("a browser can follow events with a ticket in the URL while its key is valid", async (t) => {
   const { app, asked: request, make } = await startServerWithKeys(t);
   const key = await make("shop", "reader", { prefixes: ["A"] });
   await request("POST", "/next", { prefix: "A" });

@@ -66,7 +66,7 @@ t.test("an event stream closes when its key is no longer valid", async (t) => {
   await t.rejects(next, { code: "UNAUTHENTICATED" });
 });
 
-t.test("a restricted key reads and follows no other sequence", async (t) => {
+t.test("a restricted key can't read or watch other sequences", async (t) => {
   const world = new World();
   const limits = { prefixes: ["A"], sites: [], callsPerMinute: 0 };
   const holder = { name: "erp", role: "reader", formerNames: [], limits };
@@ -87,14 +87,14 @@ t.test("a restricted key reads and follows no other sequence", async (t) => {
   await t.rejects(folio.status("B"), refused);
 });
 
-t.test("records of the cluster itself are for administrators", async (t) => {
+t.test("cluster-level audit records require an administrator key", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
   const { address } = await startTestServer(t, { backend: await domainBackend(t, new World()), access });
   const as = (apiKey: string) => new FolioClient({ addresses: [address], apiKey });
   const [reader, administrator] = [as("client-key"), as("admin-key")] as const;
   t.teardown(() => [reader, administrator].map((folio) => folio.close()));
   for (const kind of ["cluster", "memberChanged"]) {
-    const refused = { code: "FORBIDDEN", message: /administrator's key/ };
+    const refused = { code: "FORBIDDEN", message: /administrator key/ };
     await t.rejects(reader.audit({ kind }), refused);
     await t.rejects(reader.events({ kind }).next(), refused);
     t.match(await administrator.audit({ kind }), { records: [] });

@@ -76,7 +76,7 @@ t.test("every text field of a draw has a length limit", async (t) => {
   }
 });
 
-t.test("a count lies between 1 and 1 000 000", async (t) => {
+t.test("count must be between 1 and 1 000 000", async (t) => {
   const server = await startTestServer(t);
   for (const count of [0, -1, 1_000_001, 2 ** 31 - 1, -(2 ** 31)]) {
     const request = GetNextBatchRequest.fromPartial({ prefix: "SG", count });
@@ -175,7 +175,7 @@ t.test("an undecodable message is a client error, and the server keeps running",
     const error = await errorOf(sendBytes(server.raw, GET_NEXT, Uint8Array.from(bytes)));
     t.equal(error.code, status.INVALID_ARGUMENT, `${name}: ${error.details}`);
     t.equal(detailsOf(error).reason, "VALIDATION_ERROR");
-    t.match(error.details, /^the request is not a message of the expected type: /);
+    t.match(error.details, /^the request message could not be decoded: /);
   }
   t.equal(server.backend.commands.length, 0);
   await responseOf((done) => server.client.getNext(GetNextRequest.fromPartial({ prefix: "SG" }), done));
@@ -210,7 +210,7 @@ t.test("an RPC that does not exist is UNIMPLEMENTED", async (t) => {
   }
 });
 
-t.test("a request beyond 1 MiB is refused by its size", async (t) => {
+t.test("a request larger than 1 MiB is rejected", async (t) => {
   const server = await startTestServer(t);
   const error = await errorOf(sendBytes(server.raw, GET_NEXT, new Uint8Array(1024 * 1024 + 1)));
   t.equal(error.code, status.RESOURCE_EXHAUSTED, error.details);

@@ -60,10 +60,10 @@ t.test("silent connections don't delay draining", async (t) => {
 });
 
 for (const [what, callerOf] of [
-  ["keeps its own half open", (t: Test, port: number) => silentConnection(t, port, { allowHalfOpen: true })],
-  ["stands still", async (t: Test, port: number) => (await silentConnection(t, port)).pause()],
+  ["keeps its side half-open", (t: Test, port: number) => silentConnection(t, port, { allowHalfOpen: true })],
+  ["stops reading", async (t: Test, port: number) => (await silentConnection(t, port)).pause()],
 ] as const) {
-  t.test(`a caller that ${what} when it is told to go does not hold up draining`, { timeout: 20_000 }, async (t) => {
+  t.test(`a client that ${what} after GOAWAY doesn't delay draining`, { timeout: 20_000 }, async (t) => {
     const { port, server, client } = await startTestServer(t, { drainMs: 1 });
     (await callerOf(t, port)).write(HTTP2_PREFACE);
     // It came later than what the other has sent, so that has been read as well.
@@ -73,7 +73,7 @@ for (const [what, callerOf] of [
   });
 }
 
-t.test("closing breaks every connection at once", { timeout: 20_000 }, async (t) => {
+t.test("close drops every connection immediately", { timeout: 20_000 }, async (t) => {
   const { port, server, client } = await startTestServer(t);
   const caller = await silentConnection(t, port, { allowHalfOpen: true });
   caller.write(HTTP2_PREFACE);
@@ -127,7 +127,7 @@ t.test("the server listens on every local address of a host name", async (t) => 
 });
 
 t.test(
-  "all addresses of a host name share one limit, and unbindable ones use none of it",
+  "all addresses of a host name share one connection limit, and those that can't be bound don't count against it",
   { timeout: 20_000 },
   async (t) => {
     const addresses = ["192.0.2.1", "127.0.0.1", "127.0.0.2"];

@@ -25,7 +25,7 @@ function keyed(key: string): Metadata {
   return metadata;
 }
 
-t.test("a domain refusal maps to a status, code, message and field", async (t) => {
+t.test("a domain rejection maps to a gRPC status, code, message and field", async (t) => {
   const server = await startTestServer(t);
   const cases: readonly [RefusalCode, status][] = [
     ["VALIDATION_ERROR", status.INVALID_ARGUMENT],
@@ -50,7 +50,7 @@ t.test("a domain refusal maps to a status, code, message and field", async (t) =
   }
 });
 
-t.test("a refusal's field has the name that the RPC's message gives it", async (t) => {
+t.test("an error names the field as the RPC's request message does", async (t) => {
   const server = await startTestServer(t);
   const cases: readonly [string, string, string][] = [
     ["template", "config.format", "newValue"],
@@ -118,7 +118,7 @@ t.test("an error that quotes a lone surrogate is still sent", async (t) => {
   t.equal((await errorOf(next(server))).details.length, 1000);
 });
 
-t.test("a prefix that was never used has no status", async (t) => {
+t.test("GetStatus returns NOT_FOUND for an unknown prefix", async (t) => {
   const { client } = await startTestServer(t);
   const error = await errorOf((done) => client.getStatus(GetStatusRequest.fromPartial({ prefix: "NEW" }), done));
   t.equal(error.code, status.NOT_FOUND);
@@ -127,7 +127,7 @@ t.test("a prefix that was never used has no status", async (t) => {
   t.equal(detailsOf(error).metadata.get("field"), "prefix");
 });
 
-t.test("a refusal's message uses the RPC's field name", async (t) => {
+t.test("an error message uses the RPC's field name", async (t) => {
   const server = await startTestServer(t);
   const cases = [
     ["start", "config.initial_value"],
@@ -148,7 +148,7 @@ t.test("a refusal's message uses the RPC's field name", async (t) => {
   t.equal(reset.details, "new_value must be an integer from 0 to 10");
 });
 
-t.test("with client keys, calls need one, but health does not", async (t) => {
+t.test("with client keys configured, RPCs require a key but health checks don't", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
   const server = await startTestServer(t, { access });
   const missing = await errorOf(next(server));
@@ -164,7 +164,7 @@ t.test("with client keys, calls need one, but health does not", async (t) => {
   await responseOf((done) => server.client.health({}, done));
 });
 
-t.test("administrators' calls need an administrator's key", async (t) => {
+t.test("administrator RPCs require an administrator key", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
   const server = await startTestServer(t, { access });
   const update = { config: { prefix: "SG" }, clientId: "", correlationId: "", allowOverlap: false };
@@ -214,7 +214,7 @@ t.test("the client's deadline caps the proposal's, leaving time for the response
   t.ok(long !== undefined && long > 50_000 && long <= 59_900, String(long));
 });
 
-t.test("a client that went away leaves no error in the log", async (t) => {
+t.test("a client disconnect isn't logged as an error", async (t) => {
   const server = await startTestServer(t);
   const { promise, resolve } = gate();
   const request = gate();
@@ -247,7 +247,7 @@ function gate(): { readonly promise: Promise<void>; readonly resolve: () => void
   return { promise, resolve };
 }
 
-t.test("many calls at once are all answered", async (t) => {
+t.test("many concurrent calls all get a response", async (t) => {
   const { client, backend } = await startTestServer(t);
   let counter = 0;
   backend.result = async () => {

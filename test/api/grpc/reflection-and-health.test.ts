@@ -39,7 +39,7 @@ function reflect(raw: Client, version: "v1" | "v1alpha", request: Buffer): Promi
   });
 }
 
-t.test("reflection lists the public services and gives their files, in both versions", async (t) => {
+t.test("reflection v1 and v1alpha list the public services and return their descriptors", async (t) => {
   const { raw } = await startTestServer(t);
   for (const version of ["v1", "v1alpha"] as const) {
     const listed = await reflect(raw, version, text(7, "*"));

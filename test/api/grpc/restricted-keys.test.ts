@@ -77,12 +77,12 @@ async function heldCaller(t: Test, prefixes = ["INV"], sequences = ["INV", "ZETA
   return { methods, answerTo };
 }
 
-t.test("a key that is restricted to sequences learns nothing of another one from any RPC", async (t) => {
+t.test("no RPC leaks another sequence to a restricted key", async (t) => {
   const { methods, answerTo } = await heldCaller(t);
   t.ok(methods.length > 30, "they were found");
   for (const method of methods) {
     const answer = await answerTo(method, "ZETA");
-    const isRefused = /restricted to (INV|some sequences)/.test(answer);
+    const isRefused = /restricted to (INV|specific sequences)/.test(answer);
     if (!isRefused) t.notMatch(answer, /ZETA|424\d/, method.path);
   }
 });
@@ -92,16 +92,14 @@ t.test("a restricted key can call every RPC about its own sequences", async (t) 
   for (const method of methods) t.notMatch(await answerTo(method, "INV"), /restricted to INV/, method.path);
 });
 
-t.test("a tenant's key finds no trace of another tenant in any RPC", async (t) => {
+t.test("no RPC leaks another tenant's data to a tenant's key", async (t) => {
   const { methods, answerTo } = await heldCaller(t, ["acme:*"], ["acme:INV", "rival:ZETA"]);
   for (const prefix of ["rival:ZETA", "rival:*", "*:*", "acme:*", "acme:INV", ""]) {
     for (const method of methods) {
       const answer = await answerTo(method, prefix);
       // A rejection repeats the prefix that the caller sent.
       const told =
-        prefix === ""
-          ? answer
-          : answer.replaceAll(`may not read ${prefix}`, "").replaceAll(`may not change ${prefix}`, "");
+        prefix === "" ? answer : answer.replaceAll(`can't read ${prefix}`, "").replaceAll(`can't change ${prefix}`, "");
       t.notMatch(told, /rival|ZETA|MUG/, `${method.path} about ${prefix}`);
     }
   }

@@ -60,7 +60,7 @@ t.test("GetNext draws one number and returns all its fields", async (t) => {
   });
 });
 
-t.test("GetNextBatch draws one range unless told otherwise", async (t) => {
+t.test("GetNextBatch draws a contiguous range by default", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async (command) => ({
     ...drawn,
@@ -82,7 +82,7 @@ t.test("GetNextBatch draws one range unless told otherwise", async (t) => {
   t.match(backend.commands[1], { contiguous: false });
 });
 
-t.test("a batch of several ranges starts at the first and ends at the last", async (t) => {
+t.test("a batch of several ranges reports the start of the first and the end of the last", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({
     ...drawn,
@@ -110,7 +110,7 @@ t.test("above 10 000 numbers the response has ranges only", async (t) => {
   t.equal(response.ranges[0]?.lastFullNumber, "SG1000000");
 });
 
-t.test("10 000 numbers come in full", async (t) => {
+t.test("a batch of 10 000 lists every number", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, count: 10_000, ranges: [{ first: 1, last: 10_000 }] });
   const request = GetNextBatchRequest.fromPartial({ prefix: "SG", count: 10_000 });
@@ -119,7 +119,7 @@ t.test("10 000 numbers come in full", async (t) => {
   t.equal(response.fullNumbers[9_999], "SG010000");
 });
 
-t.test("counters up to 2^53-1 arrive exactly", async (t) => {
+t.test("counters up to 2^53-1 are returned without loss of precision", async (t) => {
   const { client, backend } = await startTestServer(t);
   const last = Number.MAX_SAFE_INTEGER;
   backend.result = async () => ({ ...drawn, ranges: [{ first: last, last }] });
@@ -152,7 +152,7 @@ t.test("ResetCounter moves a counter and returns the old and new values", async 
     client.resetCounter(request, adminMetadata(), done),
   );
   t.match(response, { success: true, oldValue: 7n, newValue: 100n });
-  t.match(response.message, /SG \(2026\) went from 7 to 100; the numbers from 8 to 100 are skipped/);
+  t.match(response.message, /SG \(2026\) was moved from 7 to 100; the numbers from 8 to 100 are recorded as skipped/);
   t.match(backend.commands[0], {
     kind: "reset",
     newValue: 100,
@@ -173,7 +173,7 @@ t.test("ResetCounter sends no expected version if expected_version is omitted", 
   t.notOk("expectedVersion" in (backend.commands[0] ?? {}));
 });
 
-t.test("GetStatus is linearizable unless told otherwise", async (t) => {
+t.test("GetStatus is linearizable by default", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.answer = async () => statusAnswer;
   const request = GetStatusRequest.fromPartial({ prefix: "SG" });
@@ -229,7 +229,7 @@ t.test("UpdateConfig changes only the fields that are set", async (t) => {
   t.same((command as Command & { kind: "configure" }).change, { padding: 8, isActive: false });
 });
 
-t.test("UpdateConfig knows every setting, zero and empty values included", async (t) => {
+t.test("UpdateConfig supports every setting, including zero and empty values", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ kind: "configured", definition, created: true });
   const config = ConfigInfo.fromPartial({
@@ -282,7 +282,7 @@ t.test("Health and HealthCheck are aliases, need no key and reflect the node's s
   t.match(response, { status: HealthResponse_Status.NOT_SERVING, message: "no leader is known" });
 });
 
-t.test("a request id that the client gives is journalled and comes back", async (t) => {
+t.test("a client's request id is journalled and echoed", async (t) => {
   const { client, backend } = await startTestServer(t);
   const metadata = new Metadata();
   metadata.set("x-request-id", "req-1");
@@ -294,7 +294,7 @@ t.test("a request id that the client gives is journalled and comes back", async 
   t.match(backend.commands[0], { provenance: { requestId: "req-1" } });
 });
 
-t.test("calls without a request id get one each", async (t) => {
+t.test("each call without a request id gets a generated one", async (t) => {
   const { client, backend } = await startTestServer(t);
   for (let count = 0; count < 2; count += 1) {
     await responseOf<wire.GetNextResponse>((done) =>

@@ -144,7 +144,7 @@ t.test("the client imports a list of any length and reports errors by list index
   await t.rejects(client.importNumbers("INV", numbers, { reason: "" }), { code: "VALIDATION_ERROR", field: "reason" });
 });
 
-t.test("a dry run in several calls doesn't judge an earlier call's last number without its date", async (t) => {
+t.test("a dry run split across requests doesn't re-validate the previous request's last number", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   world.configured("OLD", { template: "{PREFIX}{SEQ}", validUntil: "2025-12-31" });

@@ -28,7 +28,7 @@ t.test("creating and updating a definition is attributed to admin_user", async (
   t.equal(made.status, 200);
   t.equal(made.body["message"], "SG was created");
   const changed = await configure({ format_template: "%s%06d", create_if_not_exists: false });
-  t.equal(changed.body["message"], "SG is configured as of version 2");
+  t.equal(changed.body["message"], "SG is now at version 2");
   t.match(commands, [{ provenance: { generatedBy: "ada" } }, { provenance: { generatedBy: "ada" } }]);
 });
 

@@ -23,7 +23,7 @@ const admin = new Metadata();
 admin.set("x-api-key", "admin-key");
 const DRAWN_AT = BigInt(Date.UTC(2026, 10, 20, 8, 30) / 1000);
 
-t.test("numbers are drawn, singly and as a list", async (t) => {
+t.test("the legacy RPCs draw single numbers and batches", async (t) => {
   const { client, commands } = await olderServer(t);
   const request = wire.GetNextRequest.fromPartial({ prefix: "SG", clientId: "erp", generatedBy: "ada" });
   const next = await responseOf<wire.GetNextResponse>((done) => client.getNext(request, done));
@@ -104,7 +104,7 @@ t.test("errors use the legacy field names, and the same keys are required", asyn
   t.same(commands, []);
 });
 
-t.test("health is that of the node", async (t) => {
+t.test("the legacy HealthCheck reports the node's health", async (t) => {
   const { client } = await olderServer(t);
   const { SERVING, SERVICE_UNKNOWN } = wire.HealthCheckResponse_ServingStatus;
   const check = (service: string) =>

@@ -15,7 +15,7 @@ async function startServer(t: Test, options: Parameters<typeof startTestServer>[
   return { world, log, get, post };
 }
 
-t.test("the dashboard script of the older service finds what it reads", async (t) => {
+t.test("responses have every field that the older service's dashboard reads", async (t) => {
   const { get, post } = await startServer(t, { demo: { kill: () => undefined } });
   // A server on which nothing has been drawn yet.
   t.match((await get("/stats")).body, { currentCounter: 0, totalGenerated: 0, availableGaps: 0, averageLatencyMs: 0 });
@@ -71,7 +71,7 @@ t.test("a released number is drawn first, as the legacy README specifies", async
   t.match(await post("/release", { ...release, sequenceNumber: 77 }), { status: 400, body: { success: false } });
 });
 
-t.test("a release frees a number only for the site that holds it now, and a repeat changes nothing", async (t) => {
+t.test("only the site that holds a number can release it, and a repeated release changes nothing", async (t) => {
   const { world, get, post } = await startServer(t);
   const at = (siteId: string) => ({ siteId, partitionId: "partition-a", invoiceType: "on-cycle" });
   const drawFor = async (siteId: string) => (await post("/next", at(siteId))).body["sequenceNumbers"];
@@ -87,7 +87,7 @@ t.test("a release frees a number only for the site that holds it now, and a repe
   const again = await release("site-1");
   t.match(
     again,
-    { status: 200, body: { success: true, replayed: true, message: /before/ } },
+    { status: 200, body: { success: true, replayed: true, message: /already released/ } },
     "the first answer was lost",
   );
   t.equal(again.headers["idempotency-replayed"], "true");
@@ -104,7 +104,7 @@ t.test("a release frees a number only for the site that holds it now, and a repe
 });
 
 t.test(
-  "a key makes a draw and a release safe to repeat, also where the site has drawn the same number again",
+  "an idempotency key makes draws and releases safe to retry, even if the site has since redrawn the number",
   async (t) => {
     const { post } = await startServer(t);
     const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };
@@ -131,7 +131,7 @@ t.test(
 
 const SUPPRESSED = "siteId=site-2&partitionId=partition-b&invoiceType=suppressed";
 
-t.test("a suppressed number releases itself after half an hour, or when its sequence says", async (t) => {
+t.test("a suppressed number is released automatically after 30 minutes, or after suppressed_seconds", async (t) => {
   const { world, get } = await startServer(t);
   t.match((await get(`/next?${SUPPRESSED}`)).body, { success: true, sequenceNumbers: [1] });
   t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [2] });
@@ -149,7 +149,7 @@ t.test("a suppressed number releases itself after half an hour, or when its sequ
   t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [6] }, "nobody released it");
 });
 
-t.test("a sequence may count by site, by partition or by type, and each call finds its counter", async (t) => {
+t.test("legacy routes pick the right counter when a sequence is scoped by site, partition or type", async (t) => {
   const { world, get, post } = await startServer(t);
   const places = {
     site: ["{SITE}", "siteId", "site-1", "site-2"],
@@ -181,7 +181,7 @@ t.test("a sequence may count by site, by partition or by type, and each call fin
   }
 });
 
-t.test("a reset of all counters reaches each of them, or changes none", async (t) => {
+t.test("a reset of all counters either resets every one or changes none", async (t) => {
   const { world, post } = await startServer(t);
   const at = (site: string) => ({ scope: { ...NOWHERE, site } });
   for (const prefix of ["WIDE", "LONG"])
@@ -230,7 +230,7 @@ t.test("a request id is not an idempotency key: reusing it draws new numbers", a
   t.match((await post("/next", at)).body, { sequenceNumbers: [2], replayed: false });
 });
 
-t.test("the statistics have real figures", async (t) => {
+t.test("the legacy statistics reflect actual draws and releases", async (t) => {
   const { world, get, post } = await startServer(t);
   world.time = Date.now() - 90_000;
   const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };

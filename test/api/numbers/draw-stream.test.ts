@@ -129,22 +129,19 @@ t.test("a node that shuts down finishes the draws that it has read, and reads no
   t.equal(server.backend.commands.length, 1);
 });
 
-t.test(
-  "a node that sends its clients away finishes the draws that it has read, and ends the stream cleanly",
-  async (t) => {
-    const server = await startTestServer(t);
-    const waiting = held(server);
-    const stream = server.client.streamNext();
-    const outcome = outcomeOf(stream);
-    send(stream, drawOf("taken"));
-    await until(() => waiting.length === 1);
-    server.server.disconnectClients();
-    send(stream, drawOf("late"));
-    waiting[0]?.();
-    t.match(await outcome, { code: status.OK, answers: [{ requestId: "taken" }] });
-    t.equal(server.backend.commands.length, 1);
-  },
-);
+t.test("a draining node finishes the draws that it has read, and ends the stream cleanly", async (t) => {
+  const server = await startTestServer(t);
+  const waiting = held(server);
+  const stream = server.client.streamNext();
+  const outcome = outcomeOf(stream);
+  send(stream, drawOf("taken"));
+  await until(() => waiting.length === 1);
+  server.server.disconnectClients();
+  send(stream, drawOf("late"));
+  waiting[0]?.();
+  t.match(await outcome, { code: status.OK, answers: [{ requestId: "taken" }] });
+  t.equal(server.backend.commands.length, 1);
+});
 
 t.test("a stream limits the number of in-flight draws", async (t) => {
   const server = await startTestServer(t);
@@ -165,7 +162,7 @@ t.test("a stream limits the number of in-flight draws", async (t) => {
   t.equal(new Set(answers.map(({ requestId }) => requestId)).size, 30_000);
 });
 
-t.test("a key is needed where a GetNext needs one, and each draw spends from its budget", async (t) => {
+t.test("StreamNext requires a key like GetNext, and each draw counts against the rate limit", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: [] });
   const limiter = new RateLimiter({ limit: 2, windowMs: 60_000, now: () => 0 });
   const server = await startTestServer(t, { access, limiter });

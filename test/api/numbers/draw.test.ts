@@ -70,7 +70,7 @@ t.test("GET /next/:prefix is the same draw, with its fields in the query", async
   ]);
 });
 
-t.test("a repeated draw is marked", async (t) => {
+t.test("a replayed draw has the Idempotency-Replayed header", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, replayed: true });
   const { headers } = await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } });
@@ -116,7 +116,7 @@ t.test("a batch expands up to 10 000 numbers and returns ranges above that", asy
   t.match(ranges.body, { count: 1_000_000, first_counter: 10_001, last_counter: 1_010_000 });
 });
 
-t.test("a batch of several ranges is expanded in steps of the definition, in the order drawn", async (t) => {
+t.test("a batch of several ranges is expanded using the definition's step, in the order drawn", async (t) => {
   const { app, backend } = await startTestServer(t);
   const ranges = [
     { first: 10, last: 30 },

@@ -2,7 +2,7 @@ import t from "tap";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
 
-t.test("the numbers of a document are found, and finding draws nothing", async (t) => {
+t.test("looking up a document returns its numbers without drawing any", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const get = async (url: string) => await call(app, { url: `/api/v1${url}` });
   await get("/next/INV?document_ref=order-7&document_date=2026-11-10");

@@ -152,48 +152,45 @@ async function answered(draw: () => Promise<Outcome>): Promise<Outcome> {
   }
 }
 
-t.test(
-  "a draw that reuses a caller's idempotency key for a sequence must be the same request, or it is rejected",
-  async (t) => {
-    const ways = await surfaces(t);
-    const request = fc.record({
-      way: fc.constantFrom(...Object.keys(ways)),
-      prefix: fc.constantFrom("P", "Q"),
-      count: fc.constantFrom(1, 2),
-      site: fc.constantFrom("", "s1"),
-      inQuotes: fc.boolean(),
-      node: fc.constantFrom<0 | 1>(0, 1),
-    });
-    let run = 0;
-    const given = new Set<string>();
-    const seen = new Set<string>();
-    const property = fc.asyncProperty(fc.array(request, { minLength: 2, maxLength: 8 }), async (draws) => {
-      const key = `key-${run++}`;
-      const firsts = new Map<string, { readonly what: string; readonly counters: readonly number[] }>();
-      for (const { way, ...one } of draws) {
-        const surface = ways[way];
-        if (surface === undefined) throw new Error(way);
-        const what = surface.what(one);
-        const { counters, replayed, why } = await surface.ask(one, one.inQuotes ? `"${key}"` : key);
-        const first = firsts.get(one.prefix);
-        if (first === undefined) {
-          if (counters === undefined || replayed) throw new Error(`${way} did not draw: ${why}`);
-          for (const counter of counters) {
-            const number = `${one.prefix} ${counter}`;
-            if (given.has(number)) throw new Error(`${number} was given out twice`);
-            given.add(number);
-          }
-          firsts.set(one.prefix, { what, counters });
-        } else if (what === first.what) {
-          if (!replayed || String(counters) !== String(first.counters)) throw new Error(`${way} drew again: ${why}`);
-          seen.add("repeated");
-        } else {
-          if (counters !== undefined) throw new Error(`${way} took ${what} for ${first.what}`);
-          seen.add("refused");
+t.test("reusing an idempotency key with a different draw request is rejected", async (t) => {
+  const ways = await surfaces(t);
+  const request = fc.record({
+    way: fc.constantFrom(...Object.keys(ways)),
+    prefix: fc.constantFrom("P", "Q"),
+    count: fc.constantFrom(1, 2),
+    site: fc.constantFrom("", "s1"),
+    inQuotes: fc.boolean(),
+    node: fc.constantFrom<0 | 1>(0, 1),
+  });
+  let run = 0;
+  const given = new Set<string>();
+  const seen = new Set<string>();
+  const property = fc.asyncProperty(fc.array(request, { minLength: 2, maxLength: 8 }), async (draws) => {
+    const key = `key-${run++}`;
+    const firsts = new Map<string, { readonly what: string; readonly counters: readonly number[] }>();
+    for (const { way, ...one } of draws) {
+      const surface = ways[way];
+      if (surface === undefined) throw new Error(way);
+      const what = surface.what(one);
+      const { counters, replayed, why } = await surface.ask(one, one.inQuotes ? `"${key}"` : key);
+      const first = firsts.get(one.prefix);
+      if (first === undefined) {
+        if (counters === undefined || replayed) throw new Error(`${way} did not draw: ${why}`);
+        for (const counter of counters) {
+          const number = `${one.prefix} ${counter}`;
+          if (given.has(number)) throw new Error(`${number} was given out twice`);
+          given.add(number);
         }
+        firsts.set(one.prefix, { what, counters });
+      } else if (what === first.what) {
+        if (!replayed || String(counters) !== String(first.counters)) throw new Error(`${way} drew again: ${why}`);
+        seen.add("repeated");
+      } else {
+        if (counters !== undefined) throw new Error(`${way} took ${what} for ${first.what}`);
+        seen.add("refused");
       }
-    });
-    await fc.assert(property, { numRuns: 60 });
-    t.same([...seen].sort(), ["refused", "repeated"]);
-  },
-);
+    }
+  });
+  await fc.assert(property, { numRuns: 60 });
+  t.same([...seen].sort(), ["refused", "repeated"]);
+});

@@ -21,7 +21,7 @@ async function imported(t: Test, profile: string) {
   return { post, gaps };
 }
 
-t.test("Brazil: gaps inside an imported list are declared by the list's dates", async (t) => {
+t.test("Brazil: gaps inside an imported list get a declaration deadline based on the list's dates", async (t) => {
   const { post, gaps } = await imported(t, "brazil");
   t.same(await gaps(), ["1-249 skipped", "252-253 skipped 2026-10-10"]);
   t.same(await gaps("?state=released"), ["252-253 skipped 2026-10-10"]);
@@ -34,13 +34,13 @@ t.test("Brazil: gaps inside an imported list are declared by the list's dates", 
   t.equal((await post("/next", { prefix: "NFE" })).body["full_number"], "1/255");
 });
 
-t.test("other profiles have nothing to declare", async (t) => {
+t.test("profiles other than Brazil have no unused numbers to declare", async (t) => {
   const { post, gaps } = await imported(t, "free");
   t.same(await gaps("?state=released"), []);
   t.equal((await post("/void", { prefix: "NFE", counter: 253, reason: "cancelled" })).status, 404);
 });
 
-t.test("a gap stays a gap if the counter and the text of a call disagree", async (t) => {
+t.test("a gap isn't released if the request's counter and full number disagree", async (t) => {
   const { post, gaps } = await imported(t, "brazil");
   const named = { prefix: "NFE", counter: 253, full_number: "1/252", reason: "cancelled" };
   t.match(await post("/void", named), { status: 400, body: { errors: [{ field: "counter" }] } });

@@ -46,7 +46,7 @@ t.test("the response, the audit trail, the log and a metric show that a range is
   t.notMatch(await registry.metrics(), /prefix="SG"\} 0/, "nobody set it an end");
 });
 
-t.test("a range ends where its profile does, and whatever the step", (t) => {
+t.test("the remaining count respects the profile's maximum and the step", (t) => {
   const world = new World();
   const { definition } = world.configured("F", { template: "F001-{SEQ}", profile: "peru" });
   t.match(rangeUse(definition, 99_999_990), { left: 9, isEnding: true });

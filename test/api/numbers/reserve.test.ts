@@ -17,7 +17,7 @@ async function billing(t: Test, level = 6) {
   return { world, hold };
 }
 
-t.test("a key keeps a held number that was confirmed by its counter, from level 6 on", async (t) => {
+t.test("from level 6, a retry still returns a reserved number that was confirmed by its counter", async (t) => {
   for (const [level, retry] of [
     [5, { sequenceNumbers: [2], replayed: false }],
     [6, { sequenceNumbers: [1], replayed: true }],
@@ -30,7 +30,7 @@ t.test("a key keeps a held number that was confirmed by its counter, from level 
   }
 });
 
-t.test("a key never replays held numbers that expired or were released", async (t) => {
+t.test("an idempotency key never replays reserved numbers that expired or were released", async (t) => {
   const { world, hold } = await billing(t);
   await hold("expires in part", 2);
   await hold("released in part", 2);
@@ -44,7 +44,7 @@ t.test("a key never replays held numbers that expired or were released", async (
   t.match(await hold("expires in part", 2), { success: false, error: /BILL000002 ended/ }, "2 has a new owner");
 });
 
-t.test("a retry gets its held number although suppressed_seconds changed in between", async (t) => {
+t.test("a retry gets its reserved number even if suppressed_seconds changed in between", async (t) => {
   const { world, hold } = await billing(t);
   for (const [place, suppressedSeconds] of [601, 0, 600].entries()) {
     await hold(`bill-${place}`);
@@ -56,7 +56,7 @@ t.test("a retry gets its held number although suppressed_seconds changed in betw
   t.match(await hold("bill-1"), { success: false, error: /another request/ }, "level 5 compares the time");
 });
 
-t.test("with document_required, reserved numbers are confirmed only for a document, from level 6 on", (t) => {
+t.test("from level 6, document_required also applies when a reservation is confirmed", (t) => {
   const ways = {
     "the whole reservation": (reservation: string) => confirm({ prefix, reservation }),
     "a late reservation": (reservation: string) => confirm({ prefix, reservation }),

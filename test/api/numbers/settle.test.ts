@@ -31,7 +31,7 @@ t.test("a number is released with a reason, and the lowest one is drawn again un
   t.match((await post("/next", { prefix: "INV" })).body, { full_number: "INV000004" });
 });
 
-t.test("a reservation is confirmed for a document, is released, or expires", async (t) => {
+t.test("a reservation can be confirmed for a document, released, or left to expire", async (t) => {
   const { world, get, post } = await startServer(t);
   const { status, body } = await post("/reservations", { prefix: "INV", ttl_seconds: 60 });
   t.equal(status, 201);
@@ -54,7 +54,7 @@ t.test("a reservation is confirmed for a document, is released, or expires", asy
   t.match(tooLate, { status: 409, body: { errors: [{ field: "reservation_id" }] } });
 });
 
-t.test("a request that names the draw never touches a number that was drawn again", async (t) => {
+t.test("a request with a message_id never affects a number that was drawn again", async (t) => {
   const { post } = await startServer(t);
   await post("/config/INV", { gap_policy: "reuse" });
   const { body } = await post("/next", { prefix: "INV" });
@@ -65,31 +65,28 @@ t.test("a request that names the draw never touches a number that was drawn agai
   t.match(await post("/release", mine), { status: 409, body: { errors: [{ field: "message_id" }] } });
 });
 
-t.test(
-  "a release that could be a duplicate of the last one must identify the draw, and a given site must match",
-  async (t) => {
-    const { post } = await startServer(t);
-    await post("/config/INV", { gap_policy: "reuse" });
-    const draw = async (site: string) => (await post("/next", { prefix: "INV", site })).body;
-    const release = { prefix: "INV", full_number: "INV000001", reason: "cancelled" };
-    await draw("s1");
-    t.match(await post("/release", { ...release, site: "s9" }), { status: 409, body: { errors: [{ field: "site" }] } });
-    t.match(await post("/release", release), { status: 200, body: { replayed: false } });
-    t.match(await post("/release", release), { status: 200, body: { replayed: true } });
-    const { message_id } = await draw("s2");
-    const request = { status: 409, body: { errors: [{ field: "message_id", expected: message_id }] } };
-    t.match(await post("/release", release), request, "its first answer may have been lost");
-    t.match(await draw("s3"), { full_number: "INV000002" }, "the first is still s2's");
-    for (const call of ["/void", "/confirm"]) {
-      const { reason, ...number } = { ...release, site: "s1" };
-      const others = await post(call, call === "/void" ? { ...number, reason } : number);
-      t.match(others, { status: 409, body: { errors: [{ field: "site", expected: "s2" }] } }, call);
-    }
-    t.match(await post("/release", { ...release, reason: "spoilt" }), { status: 200 }, "another request");
-    await draw("s2");
-    t.match(await post("/release", { ...release, reason: "spoilt", message_id: "1-0" }), { status: 409 });
-  },
-);
+t.test("a possible duplicate release must send a message_id, and a given site must match the number's", async (t) => {
+  const { post } = await startServer(t);
+  await post("/config/INV", { gap_policy: "reuse" });
+  const draw = async (site: string) => (await post("/next", { prefix: "INV", site })).body;
+  const release = { prefix: "INV", full_number: "INV000001", reason: "cancelled" };
+  await draw("s1");
+  t.match(await post("/release", { ...release, site: "s9" }), { status: 409, body: { errors: [{ field: "site" }] } });
+  t.match(await post("/release", release), { status: 200, body: { replayed: false } });
+  t.match(await post("/release", release), { status: 200, body: { replayed: true } });
+  const { message_id } = await draw("s2");
+  const request = { status: 409, body: { errors: [{ field: "message_id", expected: message_id }] } };
+  t.match(await post("/release", release), request, "its first answer may have been lost");
+  t.match(await draw("s3"), { full_number: "INV000002" }, "the first is still s2's");
+  for (const call of ["/void", "/confirm"]) {
+    const { reason, ...number } = { ...release, site: "s1" };
+    const others = await post(call, call === "/void" ? { ...number, reason } : number);
+    t.match(others, { status: 409, body: { errors: [{ field: "site", expected: "s2" }] } }, call);
+  }
+  t.match(await post("/release", { ...release, reason: "spoilt" }), { status: 200 }, "another request");
+  await draw("s2");
+  t.match(await post("/release", { ...release, reason: "spoilt", message_id: "1-0" }), { status: 409 });
+});
 
 t.test("every gap shows who caused it, when, why, and who had the number", async (t) => {
   const { world, get, post } = await startServer(t);
@@ -133,7 +130,7 @@ t.test("every gap shows who caused it, when, why, and who had the number", async
   t.equal((await get("/gaps/PO")).status, 404);
 });
 
-t.test("a number that was issued twice without a release in between is reported, however it came about", async (t) => {
+t.test("validation reports a number that was issued twice without a release, whatever the cause", async (t) => {
   const { world, app, get, post } = await startServer(t);
   await post("/config/INV", { gap_policy: "reuse" });
   const draw = async (prefix: string, count = 1) => await post("/batch", { prefix, count });

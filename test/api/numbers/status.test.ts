@@ -6,7 +6,7 @@ import { until } from "../../cluster/harness/wait.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, definition, startTestServer } from "../harness/rest.js";
 
-t.test("status is linearizable unless asked otherwise, and names the node that served it", async (t) => {
+t.test("status is linearizable by default, and names the node that served it", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({
     kind: "status",
@@ -91,7 +91,7 @@ t.test("a preview draws nothing", async (t) => {
   t.same(backend.commands, []);
 });
 
-t.test("sequences come in pages", async (t) => {
+t.test("the list of sequences is paginated", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "definitions", definitions: [definition], next: "SG" });
   const first = await call(app, { url: "/api/v1/sequences" });
@@ -192,7 +192,7 @@ t.test("audit records have the fields of their kind, named as in the contract", 
   ]);
 });
 
-t.test("audit filters reach the query", async (t) => {
+t.test("audit filters are passed to the backend query", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "audit", records: [], next: undefined });
   const filters = "after=5-0&limit=10&kind=reset&from=2026-01-01T00:00:00Z&to=2026-01-02T01:00:00%2B01:00&client_id=c";
@@ -207,7 +207,7 @@ t.test("audit filters reach the query", async (t) => {
   });
 });
 
-t.test("the audit trail of all sequences, newest first, and of one document", async (t) => {
+t.test("the audit trail can be listed across all sequences, newest first, or for one document", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "audit", records, next: "5-0" });
   const { status, body } = await call(app, { url: "/api/v1/audit?order=desc&document_ref=order%207&after=9-0" });
@@ -223,7 +223,7 @@ t.test("the audit trail of all sequences, newest first, and of one document", as
   t.match(wrong, { status: 400, body: { errors: [{ field: "order" }] } });
 });
 
-t.test("the cluster status is the view of the node that was asked", async (t) => {
+t.test("the cluster status reflects the view of the responding node", async (t) => {
   const { app, backend } = await startTestServer(t);
   const member = {
     id: 3,

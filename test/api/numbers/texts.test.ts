@@ -30,28 +30,31 @@ async function start(t: Test, wrap = (backend: Backend) => backend) {
 }
 
 for (const level of [8, 9]) {
-  t.test(`level ${level}: a number that a forced reset has forgotten doesn't stand for its successor`, async (t) => {
-    const { world, post, next, define, settle, restart, stateOf, correct } = await start(t);
-    world.level = level;
-    await define("OLD-{SEQ:4}");
-    await next();
-    await define("NEW-{SEQ:4}");
-    await next();
-    await restart({ force: true });
-    t.equal(await next({ document_ref: "new" }), "NEW-0001");
-    await post("/periods/INV/close", { period: "2026-11", mode: "soft", reason: "done" });
-    for (const verb of ["void", "release"]) {
-      t.match(await settle(verb, { full_number: "OLD-0001" }), { status: 409, body: { detail: /reset by force/ } });
-    }
-    t.equal((await post("/confirm", { prefix: "INV", full_number: "OLD-0001" })).status, 409);
-    t.equal((await correct("OLD-0001", "2026-10-01")).status, 409);
-    t.equal((await settle("void", { counter: 2 })).status, 404);
-    t.equal(await stateOf("NEW-0001"), "issued");
-    t.equal(await next({ document_ref: "new" }), "NEW-0001");
-  });
+  t.test(
+    `level ${level}: a number from before a forced reset isn't confused with a newer one that has its counter`,
+    async (t) => {
+      const { world, post, next, define, settle, restart, stateOf, correct } = await start(t);
+      world.level = level;
+      await define("OLD-{SEQ:4}");
+      await next();
+      await define("NEW-{SEQ:4}");
+      await next();
+      await restart({ force: true });
+      t.equal(await next({ document_ref: "new" }), "NEW-0001");
+      await post("/periods/INV/close", { period: "2026-11", mode: "soft", reason: "done" });
+      for (const verb of ["void", "release"]) {
+        t.match(await settle(verb, { full_number: "OLD-0001" }), { status: 409, body: { detail: /force-reset/ } });
+      }
+      t.equal((await post("/confirm", { prefix: "INV", full_number: "OLD-0001" })).status, 409);
+      t.equal((await correct("OLD-0001", "2026-10-01")).status, 409);
+      t.equal((await settle("void", { counter: 2 })).status, 404);
+      t.equal(await stateOf("NEW-0001"), "issued");
+      t.equal(await next({ document_ref: "new" }), "NEW-0001");
+    },
+  );
 }
 
-t.test("a forced reset between the lookup and the command can't redirect it", async (t) => {
+t.test("a forced reset between the lookup and the command can't make it hit a different number", async (t) => {
   const { next, define, settle, stateOf } = await start(t, (backend) => ({
     ...backend,
     propose: async (command) => {
@@ -129,7 +132,7 @@ for (const level of [8, 9]) {
   });
 }
 
-t.test("each site starts its new series on its own, also under a profile and after an upgrade", async (t) => {
+t.test("each site starts a new series separately, even with a profile or after an upgrade", async (t) => {
   const { world, next, define, restart } = await start(t);
   world.level = 8;
   await define("{SITE}-OLD{SEQ:3}", { scope: "site", profile: "ordered" });
@@ -144,7 +147,7 @@ t.test("each site starts its new series on its own, also under a profile and aft
   t.equal((await restart({ site: "C" })).status, 409);
 });
 
-t.test("an import never takes a number for another with the same counter", async (t) => {
+t.test("an import never mistakes a number for another one with the same counter", async (t) => {
   const { next, define, importing } = await start(t);
   await define("{PREFIX}{YYYY}-{SEQ:4}");
   const [old, current] = [{ full_number: "INV2025-0001" }, { full_number: "INV2026-0001" }];
@@ -159,7 +162,7 @@ t.test("an import never takes a number for another with the same counter", async
   t.equal(await next(), "INV2026-0002");
 });
 
-t.test("an import names the site or the format that tells two numbers apart, and ignores padding", async (t) => {
+t.test("an import error says whether site or format distinguishes two numbers, and padding is ignored", async (t) => {
   const { define, importing } = await start(t);
   await define("{SITE}-{SEQ:2}");
   await importing([{ full_number: "A-01" }]);
@@ -189,7 +192,7 @@ t.test("a definition is checked against the formats that other sequences have is
   t.equal((await define("RE-{SEQ:4}", { allow_overlap: true }, "B")).status, 200);
 });
 
-t.test("of definitions that race, only those that overlap are rejected", async (t) => {
+t.test("concurrent definitions are rejected only if they overlap", async (t) => {
   let open = () => {};
   let waiting = 0;
   const gate = new Promise<void>((resolve) => (open = resolve));
@@ -207,7 +210,7 @@ t.test("of definitions that race, only those that overlap are rejected", async (
   t.same(new Set((await Promise.all(others)).map(({ status }) => status)), new Set([200]));
 });
 
-t.test("overlaps are listed until they are allowed, however they came about", async (t) => {
+t.test("overlaps are listed until they are allowed, whatever caused them", async (t) => {
   const { world, get, post, next, define } = await start(t);
   const overlaps = async () =>
     Object((await get("/overlaps")).body["overlaps"]).map((one: object) => Object(one).prefixes.join());
@@ -226,7 +229,7 @@ t.test("overlaps are listed until they are allowed, however they came about", as
   t.same(await overlaps(), ["INV,OLD"]);
 });
 
-t.test("a mistyped date stops a chronological sequence only until it is corrected or voided", async (t) => {
+t.test("a mistyped date blocks a chronological sequence only until it is corrected or voided", async (t) => {
   const { world, post, next, define, settle, correct } = await start(t);
   await define("F-{SEQ:2}", { profile: "france", chronological: true });
   const statusOn = async (document_date: string) => (await post("/next", { prefix: "INV", document_date })).status;
@@ -253,33 +256,36 @@ t.test("a date that was mistyped before the upgrade can be corrected, too", asyn
   t.equal(await next(), "F-02");
 });
 
-t.test("a correction is rejected centuries back, and warns if it looks wrong", async (t) => {
-  const { backend, next, define, importing, correct } = await start(t);
-  await define("{YYYY}{MM}-{SEQ:2}", { chronological: true });
-  await importing([{ full_number: "202611-01", document_date: "2026-11-01" }]);
-  for (const day of ["05", "10"]) await next({ document_date: `2026-11-${day}` });
-  for (const [number, date] of [
-    ["202611-01", "1026-11-05"],
-    ["202611-02", "1026-11-05"],
-    ["202611-02", "2006-11-05"],
-  ]) {
-    t.match(await correct(String(number), String(date)), {
-      status: 400,
-      body: { errors: [{ field: "document_date" }] },
+t.test(
+  "a date correction is rejected if it is centuries in the past, and returns a warning if it looks wrong",
+  async (t) => {
+    const { backend, next, define, importing, correct } = await start(t);
+    await define("{YYYY}{MM}-{SEQ:2}", { chronological: true });
+    await importing([{ full_number: "202611-01", document_date: "2026-11-01" }]);
+    for (const day of ["05", "10"]) await next({ document_date: `2026-11-${day}` });
+    for (const [number, date] of [
+      ["202611-01", "1026-11-05"],
+      ["202611-02", "1026-11-05"],
+      ["202611-02", "2006-11-05"],
+    ]) {
+      t.match(await correct(String(number), String(date)), {
+        status: 400,
+        body: { errors: [{ field: "document_date" }] },
+      });
+    }
+    t.match((await correct("202611-01", "2006-11-05")).body, { changed: true }, "imported numbers may be old");
+    t.same((await correct("202611-02", "2026-11-06")).body["warnings"], []);
+    t.match((await correct("202611-02", "2026-11-12", { dry_run: true })).body, {
+      warnings: [/after the next number, 202611-03 \(2026-11-10\)/],
     });
-  }
-  t.match((await correct("202611-01", "2006-11-05")).body, { changed: true }, "imported numbers may be old");
-  t.same((await correct("202611-02", "2026-11-06")).body["warnings"], []);
-  t.match((await correct("202611-02", "2026-11-12", { dry_run: true })).body, {
-    warnings: [/after the next number, 202611-03 of 2026-11-10/],
-  });
-  const { address } = await startGrpcServer(t, { backend });
-  const client = new FolioClient({ addresses: [address], apiKey: ADMIN["x-api-key"] });
-  t.teardown(() => client.close());
-  t.match(await client.correctDate("INV", "2026-03-01", { fullNumber: "202611-03", reason: "typo" }), {
-    warnings: [/would read 202603-03/, /before the previous number, 202611-02 of 2026-11-06/],
-  });
-});
+    const { address } = await startGrpcServer(t, { backend });
+    const client = new FolioClient({ addresses: [address], apiKey: ADMIN["x-api-key"] });
+    t.teardown(() => client.close());
+    t.match(await client.correctDate("INV", "2026-03-01", { fullNumber: "202611-03", reason: "typo" }), {
+      warnings: [/would be 202603-03/, /before the previous number, 202611-02 \(2026-11-06\)/],
+    });
+  },
+);
 
 t.test("a correction stays within the number's own fiscal year, whatever years the sequence had before", async (t) => {
   const { next, define, correct } = await start(t);
@@ -292,7 +298,7 @@ t.test("a correction stays within the number's own fiscal year, whatever years t
   t.equal((await correct("F2026-1", "2025-12-01")).status, 200);
 });
 
-t.test("a report gives skipped numbers the reset's reason, also beside an imported one", async (t) => {
+t.test("a report shows the reset's reason for skipped numbers, even next to an imported number", async (t) => {
   const { get, next, define, restart, importing } = await start(t);
   await define("N{SEQ}");
   await restart({ new_value: 5 });
@@ -306,7 +312,7 @@ t.test("a report gives skipped numbers the reset's reason, also beside an import
   t.match(body["other_periods"], [{ first_counter: 3, state: "skipped" }]);
 });
 
-t.test("a report blames other settings only for a jump, not for the room between two steps", async (t) => {
+t.test("a report attributes only real counter jumps to a settings change, not the spacing between steps", async (t) => {
   const { get, next, define, restart } = await start(t);
   await define("N{SEQ}", { step: 10 });
   await next();
@@ -324,18 +330,21 @@ for (const { step, imported, skipped } of [
   { step: 2, imported: 9, skipped: 5 },
   { step: 7, imported: 1, skipped: 2 },
 ]) {
-  t.test(`a report finds no jump after an import with step ${step} below numbers with step 1`, async (t) => {
-    const { get, next, define, importing } = await start(t);
-    await define("N{SEQ}", { start: 20 });
-    t.equal(await next(), "N20");
-    await define("N{SEQ}", { step });
-    await importing([{ full_number: `N${imported}`, document_date: "2026-11-05" }]);
-    const { body } = await get("/periods/INV/report?period=2026-11");
-    t.same([body["total"], body["skipped"], body["jumps"]], [2, skipped, []]);
-  });
+  t.test(
+    `a report shows no counter jump when numbers with step ${step} are imported below numbers with step 1`,
+    async (t) => {
+      const { get, next, define, importing } = await start(t);
+      await define("N{SEQ}", { start: 20 });
+      t.equal(await next(), "N20");
+      await define("N{SEQ}", { step });
+      await importing([{ full_number: `N${imported}`, document_date: "2026-11-05" }]);
+      const { body } = await get("/periods/INV/report?period=2026-11");
+      t.same([body["total"], body["skipped"], body["jumps"]], [2, skipped, []]);
+    },
+  );
 }
 
-t.test("a larger step doesn't bring back a gap that a reset went back over", async (t) => {
+t.test("increasing the step doesn't resurrect a gap that a backward reset removed", async (t) => {
   const { get, next, define, restart } = await start(t);
   await define("N{SEQ}");
   await restart({ new_value: 4 });
@@ -346,7 +355,7 @@ t.test("a larger step doesn't bring back a gap that a reset went back over", asy
   t.same((await get("/gaps/INV")).body["gaps"], [], "nor does the next draw");
 });
 
-t.test("a lower start adds no gaps behind the counter", async (t) => {
+t.test("lowering start creates no gaps below the counter", async (t) => {
   const { get, define, restart } = await start(t);
   await define("N{SEQ}");
   await restart({ new_value: 4 });
@@ -420,7 +429,7 @@ t.test("validate finds repeated numbers between the steps of another epoch", asy
   t.match((await get("/validate")).body, { valid: false, series: [{ problems: [/^N3, N5 were/] }] });
 });
 
-t.test("gaps, the report and the summary agree", async (t) => {
+t.test("the gap list, the period report and the summary agree", async (t) => {
   const { get, post, next, define, restart } = await start(t);
   await define("N{SEQ}", { start: 5, step: 5 });
   await next();
@@ -444,21 +453,24 @@ t.test("gaps, the report and the summary agree", async (t) => {
   t.match((await get("/summary/B")).body, { months: [{ first_counter: 1, last_counter: 3, total: 3, reserved: 1 }] });
 });
 
-t.test("months: a redated document's draw is exported, and closes tell the truth", async (t) => {
-  const { app, get, post, next, correct } = await start(t);
-  for (const month of ["09", "10", "11", "11"]) await next({ document_date: `2026-${month}-05` });
-  await correct("INV000003", "2026-10-30");
-  const { body: lines } = await app.inject({ url: "/api/v1/export/INV?document_period=2026-10", headers: ADMIN });
-  t.same(
-    lines
-      .trim()
-      .split("\n")
-      .map((line) => JSON.parse(line))
-      .map((record) => `${record.kind} ${record.first_full_number}`),
-    ["drawn INV000002", "drawn INV000003", "dateCorrected INV000003"],
-  );
-  const close = (mode: string) => post("/periods/INV/close", { period: "2026-10", mode, reason: "done" });
-  await close("hard");
-  t.match((await close("soft")).body, { mode: "hard" });
-  t.match((await get("/periods/INV/report?period=2026-11")).body, { previous_open_month: "2026-09" });
-});
+t.test(
+  "a month's export includes the draw of a redated document, and a close reports its effective mode",
+  async (t) => {
+    const { app, get, post, next, correct } = await start(t);
+    for (const month of ["09", "10", "11", "11"]) await next({ document_date: `2026-${month}-05` });
+    await correct("INV000003", "2026-10-30");
+    const { body: lines } = await app.inject({ url: "/api/v1/export/INV?document_period=2026-10", headers: ADMIN });
+    t.same(
+      lines
+        .trim()
+        .split("\n")
+        .map((line) => JSON.parse(line))
+        .map((record) => `${record.kind} ${record.first_full_number}`),
+      ["drawn INV000002", "drawn INV000003", "dateCorrected INV000003"],
+    );
+    const close = (mode: string) => post("/periods/INV/close", { period: "2026-10", mode, reason: "done" });
+    await close("hard");
+    t.match((await close("soft")).body, { mode: "hard" });
+    t.match((await get("/periods/INV/report?period=2026-11")).body, { previous_open_month: "2026-09" });
+  },
+);

@@ -50,7 +50,7 @@ t.test("periods are closed and opened over REST, by the client and on the comman
 
   const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   const opened = await folio(`periods open INV 2026-10 --reason late --api-key admin-key -o table --server ${server}`);
-  t.match(opened, { code: 0, stdout: /^2026-10-01 to 2026-10-31: documents of these days take numbers again/ });
+  t.match(opened, { code: 0, stdout: /^2026-10-01 to 2026-10-31: numbers can be drawn for these dates again/ });
   const refused = await folio(`periods open INV 2026-09 --reason late --api-key admin-key --server ${server}`);
   t.match(refused.stderr, /CONFLICT.*permanently closed from 2026-07-01 to 2026-09-30/);
   t.match((await folio(`periods list INV -o table --server ${server}`)).stdout, /2026-07-01.+2026-09-30.+hard/);

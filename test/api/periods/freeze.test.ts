@@ -39,7 +39,7 @@ async function books(t: Test) {
   return { world, backend, app, post, report, on, yearly };
 }
 
-t.test("nothing changes a hard-closed month, but its open reservations can be settled", async (t) => {
+t.test("a hard-closed month can't change, except that its open reservations can be settled", async (t) => {
   const { world, post, report, on, yearly } = await books(t);
   on(11, 20);
   yearly("H");
@@ -87,7 +87,7 @@ t.test("below level 7, a hard close only stops draws", async (t) => {
   t.match(old.apply(closePeriod("A", "2026-11-30", "open")), { detail: /^A is closed for good/ });
 });
 
-t.test("a soft close lists every change, also to its gaps", async (t) => {
+t.test("the report of a soft-closed period lists every later change, including changes to its gaps", async (t) => {
   const { world, post, report, on, yearly } = await books(t);
   on(11, 20);
   yearly("S");
@@ -104,7 +104,7 @@ t.test("a soft close lists every change, also to its gaps", async (t) => {
   t.same(said((await report("S", "2020-12")).changes), []);
 });
 
-t.test("a hard close ends with the day of the close", async (t) => {
+t.test("a hard close only covers days up to the day of the close", async (t) => {
   const { world, post, report, on, yearly } = await books(t);
   on(12, 25);
   yearly("T");
@@ -121,7 +121,7 @@ t.test("a hard close ends with the day of the close", async (t) => {
   t.match(await close("hard", "2021-01"), { mode: "soft" });
 });
 
-t.test("a closed fiscal year keeps its days", async (t) => {
+t.test("a closed fiscal year keeps its dates when the fiscal year settings change", async (t) => {
   const { world, post, report, on } = await books(t);
   on(3, 10);
   world.configured("F", { template: "F{FY}-{SEQ}", resetRule: "yearly", fiscalYearStart: 4 });
@@ -135,7 +135,7 @@ t.test("a closed fiscal year keeps its days", async (t) => {
   t.has(await report("F", "2021"), { first_day: "2021-01-01", mode: "open" });
 });
 
-t.test("the report explains a jump after a change of scope, and gaps of other months", async (t) => {
+t.test("the report explains a counter jump after a scope change, and gaps that belong to other months", async (t) => {
   const { world, report, on, yearly } = await books(t);
   on(11, 20);
   world.configured("J", { template: "{TYPE}-{SEQ:4}", scope: "document_type" });

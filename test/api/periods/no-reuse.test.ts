@@ -74,7 +74,7 @@ t.test("numbers of a closed month are not reused", async (t) => {
   });
 });
 
-t.test("below level 6 a release's date changes no row", async (t) => {
+t.test("below level 6, the date in a release command doesn't affect stored rows", async (t) => {
   const rows = (more: { readonly date?: string }) => {
     const world = new World();
     world.level = 5;
@@ -85,7 +85,7 @@ t.test("below level 6 a release's date changes no row", async (t) => {
   t.same(await rows({ date: "1969-12-31" }), await rows({}));
 });
 
-t.test("a closed month's released numbers make room in a full pool", (t) => {
+t.test("a closed month's released numbers are evicted from a full reuse pool", (t) => {
   const world = new World();
   world.configured("INV", { gapPolicy: "reuse" });
   world.apply(batch("INV", 2 * POOL_RANGES_MAX, OCTOBER));

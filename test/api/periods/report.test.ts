@@ -21,7 +21,7 @@ import {
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
 
-t.test("the report of a period", async (t) => {
+t.test("a period report is complete and consistent", async (t) => {
   const world = new World();
   const domain = await domainBackend(t, world);
   let beforeExport = (): unknown => undefined;
@@ -40,7 +40,7 @@ t.test("the report of a period", async (t) => {
   world.apply(batch("I", 2));
   world.time = Date.UTC(2020, 10, 20);
 
-  await t.test("accounts for every number between its first and its last", async (t) => {
+  await t.test("a report accounts for every number between its first and its last", async (t) => {
     world.entry([draw("I"), draw("I", { documentRef: "order-4" }), draw("I"), reserve("I", 1000)]);
     world.reset("I", 20);
     world.reset("I", 8, { reason: "printed by hand" });
@@ -68,7 +68,7 @@ t.test("the report of a period", async (t) => {
     t.same([(await ask("I", "2020-13")).status, (await ask("NONE", "2020")).status], [400, 404]);
   });
 
-  await t.test("lists what happened to it after the close, and nothing about other periods", async (t) => {
+  await t.test("a report lists changes to its period after the close, and none to other periods", async (t) => {
     world.apply(closePeriod("I", "2020-11-30", "soft"));
     t.has(await report("I"), { mode: "open", closed: null });
     world.entry([closePeriod("I", "2020-11", "soft"), closePeriod("I", "2020-10", "soft"), voided("I", 9), draw("I")]);
@@ -86,7 +86,7 @@ t.test("the report of a period", async (t) => {
     ]);
   });
 
-  await t.test("has a line for each counter, and ends at its checkpoint while draws go on", async (t) => {
+  await t.test("a report has a line for each counter, and ends at its checkpoint while draws continue", async (t) => {
     world.configured("S", { template: "{SITE}-{SEQ}", scope: "site", step: 10, start: 10 });
     const at = (site: string) => batch("S", 2, { ...november, scope: { ...NOWHERE, site } });
     world.entry([at("a"), at("b")]);
@@ -96,17 +96,20 @@ t.test("the report of a period", async (t) => {
     beforeExport = () => undefined;
   });
 
-  await t.test("keeps all numbers of a gap when an import lands between two of its steps", async (t) => {
-    world.configured("T", { template: "T-{SEQ}", step: 10 });
-    world.apply(takeOver("T", 31, november));
-    world.apply(closePeriod("T", "2020-11", "soft"));
-    world.apply(takeOver("T", 6, { documentDate: "2020-10-01" }));
-    const found = await report("T");
-    t.has(found, { skipped: 3, gaps: [{ last_counter: 1 }, { first_counter: 11, last_counter: 21 }] });
-    t.same(said(found.after_close), ["T-6 imported"]);
-  });
+  await t.test(
+    "a report keeps all numbers of a gap when an imported number falls between two of its steps",
+    async (t) => {
+      world.configured("T", { template: "T-{SEQ}", step: 10 });
+      world.apply(takeOver("T", 31, november));
+      world.apply(closePeriod("T", "2020-11", "soft"));
+      world.apply(takeOver("T", 6, { documentDate: "2020-10-01" }));
+      const found = await report("T");
+      t.has(found, { skipped: 3, gaps: [{ last_counter: 1 }, { first_counter: 11, last_counter: 21 }] });
+      t.same(said(found.after_close), ["T-6 imported"]);
+    },
+  );
 
-  await t.test("says how many gaps don't fit", async (t) => {
+  await t.test("a truncated report says how many gaps were omitted", async (t) => {
     const count = LISTED_MAX + 10;
     world.apply(batch("MANY", count, november));
     for (let done = 0; done < count; done += 10) {
@@ -116,7 +119,7 @@ t.test("the report of a period", async (t) => {
     t.same([found.void, found.gaps.length, found.omitted], [count, LISTED_MAX, 10]);
   });
 
-  await t.test("shows reservations that can still be confirmed", async (t) => {
+  await t.test("a report shows reservations that can still be confirmed", async (t) => {
     world.time = Date.now();
     const day = new Date(world.time + 2 * DAY_MS).toISOString().slice(0, 10);
     world.apply(reserve("R", DAY_MS, { count: 2, documentDate: day }));
@@ -125,7 +128,7 @@ t.test("the report of a period", async (t) => {
   });
 });
 
-t.test("a report reads its own month, and skips the middle of a run of draws", async (t) => {
+t.test("a report reads only its own month's records, and skips the middle of a run of draws", async (t) => {
   const world = new World();
   t.teardown(() => world.state.close());
   const drawMany = (count: number, documentDate: string) => {

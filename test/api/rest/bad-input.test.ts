@@ -183,7 +183,7 @@ const bad: readonly Bad[] = [
   { name: "an audit of an unknown kind", request: { url: "/api/v1/audit/SG?kind=lost" }, field: "kind" },
 ];
 
-t.test("every bad input is refused by naming the field, and the backend sees nothing of it", async (t) => {
+t.test("invalid input is rejected with the field name, and never reaches the backend", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const { name, request, field } of bad) {
     const { status, body, headers } = await call(app, request);
@@ -206,14 +206,15 @@ t.test("validation errors say what was expected", async (t) => {
   const { body } = await call(app, post(NEXT, { prefix: "S G" }));
   t.equal(
     body["detail"],
-    "prefix must be 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot, optionally after a tenant and a colon",
+    "prefix must be 1 to 50 characters (A-Z a-z 0-9 . _ -), not starting with a dot, optionally preceded by a tenant and a colon",
   );
   t.same(body.errors, [
     {
       field: "prefix",
-      expected: "1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot, optionally after a tenant and a colon",
+      expected:
+        "1 to 50 characters (A-Z a-z 0-9 . _ -), not starting with a dot, optionally preceded by a tenant and a colon",
       message:
-        "prefix must be 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot, optionally after a tenant and a colon",
+        "prefix must be 1 to 50 characters (A-Z a-z 0-9 . _ -), not starting with a dot, optionally preceded by a tenant and a colon",
     },
   ]);
 });
@@ -235,7 +236,7 @@ t.test("an oversize body is a 413", async (t) => {
   const { app, backend } = await startTestServer(t);
   const { status, body } = await call(app, postText(NEXT, `{"prefix":"${"A".repeat(70_000)}"}`));
   t.equal(status, 413);
-  t.match(body, { code: "PAYLOAD_TOO_LARGE", detail: "the body must have at most 65536 bytes" });
+  t.match(body, { code: "PAYLOAD_TOO_LARGE", detail: "the body must be at most 65536 bytes" });
   t.same(backend.commands, []);
 });
 

@@ -65,7 +65,7 @@ t.test("cross-site links to read-only routes are allowed", async (t) => {
     t.equal((await call(app, { url, headers })).status, 200);
 });
 
-t.test("a refused page doesn't count against a rate limit", async (t) => {
+t.test("a rejected cross-origin request doesn't count against a rate limit", async (t) => {
   const limiter = new RateLimiter({ limit: 1, windowMs: 1000, now: () => 0 });
   const { app } = await startTestServer(t, { limiter });
   const foreign = { "sec-fetch-site": "cross-site" };
@@ -75,7 +75,7 @@ t.test("a refused page doesn't count against a rate limit", async (t) => {
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200);
 });
 
-t.test("pages of allowed origins draw, and may read every response", async (t) => {
+t.test("pages of allowed origins can draw and read every response", async (t) => {
   const { app } = await startTestServer(t, { allowedOrigins: [ALLOWED] });
   const request = await call(app, {
     method: "OPTIONS",

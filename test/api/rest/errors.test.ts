@@ -8,7 +8,7 @@ import { call, startTestServer } from "../harness/rest.js";
 
 const NEXT = { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } } as const;
 
-t.test("every refusal of the domain has its status", async (t) => {
+t.test("every domain rejection maps to its HTTP status", async (t) => {
   const { app, backend } = await startTestServer(t);
   const statuses: Readonly<Record<RefusalCode, number>> = {
     VALIDATION_ERROR: 400,
@@ -46,7 +46,7 @@ t.test("NOT_EXECUTED is a 503 with Retry-After, OUTCOME_UNKNOWN a 504 without", 
   t.match(unknown.body, { code: "OUTCOME_UNKNOWN" });
 });
 
-t.test("an unexpected error is a 500 that tells the caller nothing and the log everything", async (t) => {
+t.test("an unexpected error is logged in full and returned as a 500 without details", async (t) => {
   const { app, backend, log, violations } = await startTestServer(t);
   backend.result = () => Promise.reject(new Error("secret detail"));
   const { status, body, text, headers } = await call(app, NEXT);
@@ -96,7 +96,7 @@ t.test("input that isn't HTTP also gets a problem, and the connection is closed"
   t.match(text, /"code":"VALIDATION_ERROR"/);
 });
 
-t.test("a call in flight is answered before a closing app ends", async (t) => {
+t.test("an in-flight request gets its response before the app closes", async (t) => {
   const { app, backend } = await startTestServer(t);
   let arrived = (): void => {};
   const proposed = new Promise<void>((resolve) => {
@@ -118,7 +118,7 @@ t.test("a call in flight is answered before a closing app ends", async (t) => {
   await closed;
 });
 
-t.test("codes and statuses of both protocols are those of the contract", async (t) => {
+t.test("error codes and their HTTP and gRPC statuses match the contract", async (t) => {
   const statuses = Object.fromEntries(
     PROBLEM_CODES.map((code) => [code, [new Problem(code, "").status, new Problem(code, "").grpcStatus]]),
   );

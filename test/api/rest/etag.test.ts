@@ -46,7 +46,7 @@ t.test("invalid preconditions are rejected by name", async (t) => {
   t.same(backend.commands, []);
 });
 
-t.test("a mismatch names the header that asked for another version", async (t) => {
+t.test("a version mismatch names the conditional header that failed", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const headers = { ...ADMIN, "if-match": '"7"' };
   const { status, body } = await call(app, { method: "POST", url: URL, headers, payload: { step: 2 } });

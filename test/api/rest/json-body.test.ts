@@ -41,7 +41,7 @@ t.test("the first duplicate key is found in any object, with no false positives"
   t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
 });
 
-t.test("a body that is not UTF-8 is refused instead of being stored with replacement characters", async (t) => {
+t.test("a body that is not UTF-8 is rejected instead of being stored with replacement characters", async (t) => {
   const { app, backend } = await startTestServer(t);
   const broken = [
     [0xff],

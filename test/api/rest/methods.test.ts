@@ -11,7 +11,7 @@ t.test("HEAD on a route that draws is a 405 and never a draw", async (t) => {
   t.same(backend.commands, []);
 });
 
-t.test("HEAD on a route that reads is its GET without a body", async (t) => {
+t.test("HEAD on a read-only route responds like GET, without a body", async (t) => {
   const { app, backend } = await startTestServer(t);
   t.equal((await call(app, { method: "HEAD", url: "/livez" })).status, 200);
   t.equal((await call(app, { method: "HEAD", url: "/api/v1/status/SG" })).status, 404);
@@ -33,8 +33,8 @@ t.test("a call to a wrong path suggests the right one", async (t) => {
     ["GET", "/api/v1/status", 404, "GET /api/v1/status/:prefix"],
     ["POST", "/v1/cluster/members/4/promote/", 404, "POST /api/v1/cluster/members/4/promote"],
     ["GET", "/api/v1/health", 404, "GET /health"],
-    ["GET", "/api/v1", 404, "GET /openapi.json for a list of all calls"],
-    ["GET", "/nothing", 404, "GET /openapi.json for a list of all calls"],
+    ["GET", "/api/v1", 404, "GET /openapi.json for a list of endpoints"],
+    ["GET", "/nothing", 404, "GET /openapi.json for a list of endpoints"],
     ["DELETE", "/api/v1/next/INV", 405, undefined],
   ] as const;
   for (const [method, url, status, right] of wrong) {
@@ -45,7 +45,7 @@ t.test("a call to a wrong path suggests the right one", async (t) => {
   t.same(backend.commands, []);
 });
 
-t.test("a method that a route does not have is a 405 with Allow, whatever the body", async (t) => {
+t.test("an unsupported method gets a 405 with an Allow header, whatever the body", async (t) => {
   const { app, backend } = await startTestServer(t);
   const wrong = [
     ["PUT", "/api/v1/next", "POST"],

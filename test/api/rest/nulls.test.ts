@@ -97,18 +97,18 @@ t.test("null is rejected for required fields and doesn't hide a misspelled field
 t.test("the error for a wrong type names the expected type", async (t) => {
   const { app } = await startTestServer(t);
   const wrong: readonly (readonly [string, string, string])[] = [
-    ["next", '{"prefix":"SG","document_ref":4711}', "document_ref must be text: at most 200 printable characters"],
+    ["next", '{"prefix":"SG","document_ref":4711}', "document_ref must be a string: at most 200 printable characters"],
     [
       "next",
       '{"prefix":5}',
-      "prefix must be text: 1 to 50 of A-Z a-z 0-9 . _ -, not starting with a dot, optionally after a tenant and a colon",
+      "prefix must be a string: 1 to 50 characters (A-Z a-z 0-9 . _ -), not starting with a dot, optionally preceded by a tenant and a colon",
     ],
-    ["next", '{"prefix":"SG","site":true}', "site must be text: at most 200 printable characters"],
-    ["next", '{"prefix":"SG","site":["a"]}', "site must be text: at most 200 printable characters"],
+    ["next", '{"prefix":"SG","site":true}', "site must be a string: at most 200 printable characters"],
+    ["next", '{"prefix":"SG","site":["a"]}', "site must be a string: at most 200 printable characters"],
     [
       "config/SG",
       '{"reset_rule":1}',
-      "reset_rule must be text: one of never, daily, weekly, monthly, quarterly, yearly",
+      "reset_rule must be a string: one of never, daily, weekly, monthly, quarterly, yearly",
     ],
     ["batch/SG", '{"count":"5"}', "count must be an integer from 1 to 1000000, without quotes"],
     ["batch/SG", '{"count":1,"expand":"false"}', "expand must be true or false, without quotes"],

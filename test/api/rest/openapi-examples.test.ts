@@ -70,7 +70,7 @@ t.test("the OpenAPI document describes every request field", async (t) => {
   );
 });
 
-t.test("locks show which calls need which key", async (t) => {
+t.test("the OpenAPI security requirements show which key each route needs", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
   const { app } = await startTestServer(t, { access, demo: DEMO });
   for (const { method, path, security } of await callsOf(app)) {

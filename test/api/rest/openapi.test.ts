@@ -106,7 +106,7 @@ t.test("the OpenAPI document lists exactly the routes that exist", async (t) => 
   }
 });
 
-t.test("the document avoids what breaks code generators", async (t) => {
+t.test("the OpenAPI document avoids constructs that break code generators", async (t) => {
   const { text } = await call((await startTestServer(t)).app, { url: "/openapi.json" });
   t.notMatch(text, /"[45]XX"/, "no ranges of statuses");
   const patterns = [...text.matchAll(/"pattern":("(?:[^"\\]|\\.)*")/g)].map(([, pattern = ""]) => JSON.parse(pattern));
@@ -133,7 +133,7 @@ t.test("a browser is redirected to the documentation, also under a proxy's path 
   t.equal(headers["location"], "swagger/");
 });
 
-t.test("Swagger UI is served with the headers of a page, and draws stay free of them", async (t) => {
+t.test("Swagger UI is served with browser security headers, and draws aren't", async (t) => {
   const { app } = await startTestServer(t);
   for (const url of ["/swagger", "/swagger/", "/swagger/static/swagger-ui-bundle.js"]) {
     const { status, headers } = await call(app, { url });

@@ -23,7 +23,10 @@ t.test("conflicting prefixes in one request are rejected, and neither sequence c
   const wrong = (answer: { readonly status: number; readonly body: unknown }, what: string) =>
     t.match(
       answer,
-      { status: 400, body: { errors: [{ field: "prefix", expected: "SG as in the path, or absent" }] } },
+      {
+        status: 400,
+        body: { errors: [{ field: "prefix", expected: "omitted or match the prefix in the path (SG)" }] },
+      },
       what,
     );
   for (const [url, fields] of POSTS) {

@@ -21,7 +21,7 @@ t.test("a request without X-Request-ID gets a generated id, which is journalled"
   t.equal(ids.size, 50);
 });
 
-t.test("a bad X-Request-ID is refused before anything happens", async (t) => {
+t.test("an invalid X-Request-ID is rejected before the request runs", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const id of ["", "a b", "x".repeat(129), "a\tb", "é"]) {
     const { status, body, headers } = await call(app, { url: "/api/v1/next/SG", headers: { "x-request-id": id } });

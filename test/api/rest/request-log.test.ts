@@ -17,7 +17,7 @@ async function requestMetrics(registry: Registry): Promise<string[]> {
   return lines.filter((line) => /^(http_requests|requests_refused|http_request_duration_seconds_count)/.test(line));
 }
 
-t.test("each call is counted by its route, and each refusal by its reason", async (t) => {
+t.test("requests are counted by route, and rejections by reason", async (t) => {
   const registry = new Registry();
   const { app, backend } = await startTestServer(t, { requestMetrics: new RequestMetrics(registry) });
   backend.answer = async () => ({ kind: "definition", definition });
@@ -78,7 +78,7 @@ t.test("the legacy ports also log one line per call", async (t) => {
   ]);
 });
 
-t.test("the user, order and audit ports log one line per call, including refusals", async (t) => {
+t.test("the user, order and audit ports log one line per request, including rejected ones", async (t) => {
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
   const requests = { log: new RequestLog({ logger, logRequests: true }), edge: "services" };
@@ -118,7 +118,7 @@ t.test("a denied change is logged with who, what and why; a denied read isn't", 
       method: "POST",
       url: /^\/api\/v1\/reset$/,
       code: "FORBIDDEN",
-      detail: "this call needs the role operator, and erp has the role drawer",
+      detail: "this request requires the operator role, but erp has the drawer role",
     },
     {
       ...line,
@@ -126,7 +126,7 @@ t.test("a denied change is logged with who, what and why; a denied read isn't", 
       url: "/api/v1/keys/erp",
       code: "UNAUTHENTICATED",
       principal: undefined,
-      detail: /not known here/,
+      detail: /is not valid/,
     },
     { ...line, role: "drawer", url: "/api/v1/next", principal: "anonymous", detail: /requires an API key/ },
   ]);
@@ -134,7 +134,7 @@ t.test("a denied change is logged with who, what and why; a denied read isn't", 
   t.notMatch(JSON.stringify(lines), /client-key|a-wrong-key|secret/);
 });
 
-t.test("a flood of refusals is counted, and hides none of another kind", async (t) => {
+t.test("a flood of denials is counted rather than logged, and doesn't hide denials for another role", async (t) => {
   const lines: { readonly role?: string; readonly left_out?: number }[] = [];
   const logger = pino({ level: "warn" }, { write: (line) => lines.push(JSON.parse(line)) });
   // A timer can fire before the clock shows that its time is up.

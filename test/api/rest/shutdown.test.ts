@@ -62,22 +62,26 @@ t.test("a request pipelined behind a closing response isn't executed", { timeout
   t.equal(backend.commands.length, 1);
 });
 
-t.test("closing waits for a busy client, and tells it in the next response", { timeout: 20_000 }, async (t) => {
-  const { app } = await startTestServer(t);
-  const socket = await connected(t, app);
-  socket.write(WHOLE);
-  await once(socket, "data");
-  let isLetGo = false;
-  const letGo = app.endKeepAlive().then(() => {
-    isLetGo = true;
-  });
-  t.notOk(isLetGo);
-  socket.write(WHOLE);
-  let answer = "";
-  for await (const chunk of socket) answer += String(chunk);
-  t.match(answer, /^HTTP\/1\.1 200 [\s\S]*^connection: close\r$/im);
-  await letGo;
-});
+t.test(
+  "close waits for a busy client, and sends Connection: close in its next response",
+  { timeout: 20_000 },
+  async (t) => {
+    const { app } = await startTestServer(t);
+    const socket = await connected(t, app);
+    socket.write(WHOLE);
+    await once(socket, "data");
+    let isLetGo = false;
+    const letGo = app.endKeepAlive().then(() => {
+      isLetGo = true;
+    });
+    t.notOk(isLetGo);
+    socket.write(WHOLE);
+    let answer = "";
+    for await (const chunk of socket) answer += String(chunk);
+    t.match(answer, /^HTTP\/1\.1 200 [\s\S]*^connection: close\r$/im);
+    await letGo;
+  },
+);
 
 t.test("close drops connections that never sent anything", { timeout: 20_000 }, async (t) => {
   const { app } = await startTestServer(t);
@@ -96,10 +100,12 @@ const BODY = '{"prefix":"SG"}';
 const WHOLE = [...JSON_HEAD, `Content-Length: ${BODY.length}`, "", BODY].join("\r\n");
 /** As much as has come of a request of which more was announced. */
 const PARTS = {
-  "half a head": JSON_HEAD.join("\r\n"),
-  "a head without its body": [...JSON_HEAD, "Content-Length: 15", "", ""].join("\r\n"),
-  "a head and five bytes of its body": WHOLE.slice(0, -10),
-  "a chunk of its body": [...JSON_HEAD, "Transfer-Encoding: chunked", "", "5", BODY.slice(0, 5), ""].join("\r\n"),
+  "incomplete headers": JSON_HEAD.join("\r\n"),
+  "headers but no body": [...JSON_HEAD, "Content-Length: 15", "", ""].join("\r\n"),
+  "headers and five bytes of the body": WHOLE.slice(0, -10),
+  "only the first chunk of the body": [...JSON_HEAD, "Transfer-Encoding: chunked", "", "5", BODY.slice(0, 5), ""].join(
+    "\r\n",
+  ),
 } as const;
 
 for (const [what, text] of Object.entries(PARTS)) {
@@ -120,7 +126,7 @@ for (const [what, text] of Object.entries(PARTS)) {
 }
 
 t.test(
-  "close answers complete requests and doesn't wait for a partial one behind them",
+  "close responds to complete requests and doesn't wait for a partial one pipelined behind them",
   { timeout: 20_000 },
   async (t) => {
     const { app, backend } = await startTestServer(t);
@@ -130,7 +136,7 @@ t.test(
         release = () => resolve(drawn);
       });
     const socket = await connected(t, app);
-    socket.write(WHOLE + PARTS["a head and five bytes of its body"]);
+    socket.write(WHOLE + PARTS["headers and five bytes of the body"]);
     await until(() => backend.commands.length === 1);
     const silent = await connected(t, app);
     const closed = app.close();
@@ -179,37 +185,33 @@ t.test(
   },
 );
 
-t.test(
-  "close also answers and closes connections that were made to the host name's other addresses",
-  { timeout: 20_000 },
-  async (t) => {
-    const { app, backend } = await startTestServer(t, { lookup: async () => ["192.0.2.1", "127.0.0.1", "127.0.0.2"] });
-    const port = await app.listenAt("several.test", 0);
-    let release = () => {};
-    backend.result = () =>
-      new Promise((resolve) => {
-        release = () => resolve(drawn);
-      });
-    const caller = await connected(t, app, "127.0.0.2");
-    caller.write(WHOLE);
-    await until(() => backend.commands.length === 1);
-    const silent = await connected(t, app, "127.0.0.2");
-    let isClosed = false;
-    const closed = app.close().then(() => {
-      isClosed = true;
+t.test("close also drains connections to the host name's other addresses", { timeout: 20_000 }, async (t) => {
+  const { app, backend } = await startTestServer(t, { lookup: async () => ["192.0.2.1", "127.0.0.1", "127.0.0.2"] });
+  const port = await app.listenAt("several.test", 0);
+  let release = () => {};
+  backend.result = () =>
+    new Promise((resolve) => {
+      release = () => resolve(drawn);
     });
-    await once(silent.resume(), "close");
-    t.notOk(isClosed, "somebody waits for an answer");
-    const refused = connect({ host: "127.0.0.2", port });
-    const [error] = await once(refused, "error");
-    t.match(error, { code: "ECONNREFUSED" });
-    release();
-    let answer = "";
-    for await (const chunk of caller) answer += String(chunk);
-    t.match(answer, /^HTTP\/1\.1 200 /);
-    await closed;
-  },
-);
+  const caller = await connected(t, app, "127.0.0.2");
+  caller.write(WHOLE);
+  await until(() => backend.commands.length === 1);
+  const silent = await connected(t, app, "127.0.0.2");
+  let isClosed = false;
+  const closed = app.close().then(() => {
+    isClosed = true;
+  });
+  await once(silent.resume(), "close");
+  t.notOk(isClosed, "somebody waits for an answer");
+  const refused = connect({ host: "127.0.0.2", port });
+  const [error] = await once(refused, "error");
+  t.match(error, { code: "ECONNREFUSED" });
+  release();
+  let answer = "";
+  for await (const chunk of caller) answer += String(chunk);
+  t.match(answer, /^HTTP\/1\.1 200 /);
+  await closed;
+});
 
 async function connected(t: Test, app: RestApp, host = "127.0.0.1"): Promise<Socket> {
   if (!app.server.listening) await app.listen({ host, port: 0 });

@@ -53,7 +53,7 @@ t.test("clients that trust the CA can draw over TLS; plaintext clients get an er
   t.match(await answer.text(), /https:\/\//);
 });
 
-t.test("probes that skip certificate checks pass: Kubernetes', and the image's with or without TLS", async (t) => {
+t.test("Kubernetes and image health probes, which skip certificate checks, pass with or without TLS", async (t) => {
   const { port } = await listening(t);
   for (const path of ["/livez", "/ready"]) {
     const request = get({ port, path, rejectUnauthorized: false, agent: false });
@@ -77,7 +77,7 @@ t.test("during a migration, the port accepts both TLS and plaintext", async (t) 
   t.match(await draw(`http://127.0.0.1:${port}`), { full_number: "SG000002" });
 });
 
-t.test("a closing node answers a call over TLS that is under way", async (t) => {
+t.test("a closing node completes an in-flight TLS request", async (t) => {
   const { app, backend, port } = await listening(t);
   const usual = backend.result;
   let begun: () => void = () => undefined;

@@ -1,6 +1,11 @@
 import t from "tap";
 import { Type } from "typebox";
-import { lostChanges, strayCheck, strayLog, withUnknownFields } from "../../../src/api/schema/unknown-fields.js";
+import {
+  ignoredFieldLog,
+  lostChanges,
+  unknownFieldCheck,
+  withUnknownFields,
+} from "../../../src/api/schema/unknown-fields.js";
 
 const item = () =>
   withUnknownFields(Type.Object({ productId: Type.String(), delta: Type.Integer() }), {
@@ -16,7 +21,7 @@ const schema = withUnknownFields(
 
 function refusals(value: unknown): { readonly messages: readonly string[]; readonly passed: readonly string[] } {
   const passed: string[] = [];
-  const errors = strayCheck(schema, (field) => passed.push(field))(value);
+  const errors = unknownFieldCheck(schema, (field) => passed.push(field))(value);
   return { messages: errors.map(({ message }) => message), passed };
 }
 
@@ -42,12 +47,12 @@ t.test("other unknown fields are accepted, as are fields sent back unchanged", a
   t.same(refusals("text"), { messages: [], passed: [] });
 });
 
-t.test("unknown fields have a limit, and so have the errors about them", async (t) => {
+t.test("both the number of unknown fields and the number of errors about them are limited", async (t) => {
   const many = Object.fromEntries(Array.from({ length: 5000 }, (_, place) => [`field${place}`, 1]));
   t.same(refusals(many).messages, ["the request has over 1000 unknown fields"]);
-  const errors = strayCheck(Type.Object({ age: Type.Integer() }), (field) => t.fail(field), { rejects: () => true })(
-    many,
-  );
+  const errors = unknownFieldCheck(Type.Object({ age: Type.Integer() }), (field) => t.fail(field), {
+    rejects: () => true,
+  })(many);
   t.match([errors.length, errors[0]], [10, { field: "field0", expected: "one of age" }]);
 });
 
@@ -57,9 +62,9 @@ t.test("a record that is sent back is rejected only if a read-only value differs
   t.match(lostChanges({ id: 5, tags: ["b"] }, stored, ["id", "tags"]), [{ field: "id" }, { field: "tags" }]);
 });
 
-t.test("the log names each field of each call once", async (t) => {
+t.test("each ignored field is logged once per route", async (t) => {
   const told: object[] = [];
-  const log = strayLog({ info: (entry: object) => told.push(entry) });
+  const log = ignoredFieldLog({ info: (entry: object) => told.push(entry) });
   for (const field of ["colour", "colour", "size"]) log("POST /orders")(field);
   log("PUT /orders/:id")("colour");
   t.match(told, [{ field: "colour" }, { field: "size" }, { call: "PUT /orders/:id", field: "colour" }]);

@@ -7,7 +7,7 @@ const NEW_YORK = [{ from: 0, offsetSeconds: -5 * 3600 }];
 
 t.test("numbers are counted per hour and drop out after a day", async (t) => {
   const tally = new DrawTally();
-  tally.moveOn(NOON);
+  tally.advance(NOON);
   tally.add("A", NOON, 3);
   tally.add("A", NOON - HOUR, 2);
   tally.add("A", NOON - 23 * HOUR, 1);
@@ -17,16 +17,16 @@ t.test("numbers are counted per hour and drop out after a day", async (t) => {
     tally.byHour("B"),
     Array.from({ length: 24 }, () => 0),
   );
-  tally.moveOn(NOON + 22 * HOUR);
+  tally.advance(NOON + 22 * HOUR);
   t.same(tally.byHour("A"), [2, 3, ...Array.from({ length: 22 }, () => 0)]);
-  tally.moveOn(NOON + 48 * HOUR);
+  tally.advance(NOON + 48 * HOUR);
   t.same(tally.byHour("A").at(-1), 0);
   t.equal(tally.today("A", []), 0);
 });
 
 t.test("today starts at midnight in the sequence's time zone", async (t) => {
   const tally = new DrawTally();
-  tally.moveOn(NOON);
+  tally.advance(NOON);
   tally.add("A", Date.UTC(2026, 11, 18, 4, 59), 1);
   tally.add("A", Date.UTC(2026, 11, 18, 5, 0), 10);
   tally.add("A", Date.UTC(2026, 11, 17, 23, 59), 100);

@@ -25,8 +25,7 @@ t.test("a reset takes new_value or set_to, in the body or with the prefix in the
   t.same(one.body, {
     reset_id: one.headers["x-request-id"],
     success: true,
-    message:
-      "the counter of SG (2026) went from 5 to 100; the numbers from 6 to 100 are skipped and journalled as such",
+    message: "the counter of SG (2026) was moved from 5 to 100; the numbers from 6 to 100 are recorded as skipped",
     old_value: 5,
     new_value: 100,
   });
@@ -50,7 +49,7 @@ t.test("changes that can't honor an Idempotency-Key reject it", async (t) => {
   for (const one of calls) {
     const { status, body } = await call(app, { ...one, headers });
     t.equal(status, 400, one.url);
-    t.match(body, { code: "VALIDATION_ERROR", errors: [{ field: "idempotency-key", expected: /^absent/ }] });
+    t.match(body, { code: "VALIDATION_ERROR", errors: [{ field: "idempotency-key", expected: /^omitted/ }] });
   }
   t.same(backend.commands, []);
   t.same(administration.changes, []);
@@ -96,7 +95,7 @@ t.test("a definition is returned with the documented field names, with its versi
   });
 });
 
-t.test("a change carries only what was given, and the time zone's table with its name", async (t) => {
+t.test("a definition change includes only the given settings, plus the transitions of its time zone", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.result = async () => ({ kind: "configured", definition, created: false });
   const payload = {
@@ -139,7 +138,7 @@ t.test("If-Match becomes the expected version, and a mismatch is a 412", async (
   t.match(backend.commands, [{ expectedVersion: 7 }, { expectedVersion: 7 }]);
 });
 
-t.test("a refusal by the domain uses the protocol's field names", async (t) => {
+t.test("a domain rejection uses the protocol's field names", async (t) => {
   const { app, backend } = await startTestServer(t);
   const names = {
     template: "format_template",

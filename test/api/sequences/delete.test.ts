@@ -43,7 +43,7 @@ t.test("a sequence created by mistake is deleted, and its records stay readable"
   ]);
 });
 
-t.test("gRPC, its client and the command line delete as REST does", async (t) => {
+t.test("gRPC, the client and the command line delete sequences the same way as REST", async (t) => {
   const { backend, app } = await startServer(t);
   const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
@@ -89,7 +89,7 @@ t.test("a re-created sequence starts over, with the next version and the next ep
   t.match(world.drawn(draw("INV")), { created: true, epoch: 1, ranges: [{ first: 1 }], definition: { version: 4 } });
 });
 
-t.test("nothing is deleted before every member knows the command", async (t) => {
+t.test("deletion is rejected until every member supports it", async (t) => {
   const world = new World();
   world.configured("A", {});
   const { time } = world;

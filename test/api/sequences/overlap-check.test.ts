@@ -26,7 +26,7 @@ t.test(
       status: 409,
       body: {
         code: "CONFLICT",
-        detail: /C10 and C1 could both write numbers such as 10\d{7}:/,
+        detail: /C10 and C1 could both produce numbers such as 10\d{7}:/,
         errors: [{ field: "format_template" }],
       },
     });
@@ -36,7 +36,7 @@ t.test(
   },
 );
 
-t.test("only counters within their written width count, and a draw is never refused for it", async (t) => {
+t.test("the overlap check ignores counters that outgrow their width, and never rejects a draw", async (t) => {
   const { define, draw } = await startServer(t);
   t.equal((await define("INV", {})).status, 200);
   t.equal((await define("INV2", {})).status, 200, "INV writes INV2000001 only after two million numbers");

@@ -36,9 +36,9 @@ t.test(
     ];
     t.match((await call(app, { ...PLAN, payload: { sequences } })).body, {
       sequences: [
-        { outcome: "refused", code: "CONFLICT", detail: /^C10 and C1 could both write/ },
+        { outcome: "refused", code: "CONFLICT", detail: /^C10 and C1 could both produce/ },
         { outcome: "created" },
-        { outcome: "refused", code: "CONFLICT", detail: /^D2 and D could both write/ },
+        { outcome: "refused", code: "CONFLICT", detail: /^D2 and D could both produce/ },
         { outcome: "created" },
         { outcome: "changed" },
       ],
@@ -58,7 +58,7 @@ t.test("a plan accepts a whole file of sequences and reports its errors", async 
     (await call(app, { ...PLAN, payload: { sequences: [{ prefix: "A", description: "d".repeat(2 ** 20) }] } })).body,
     {
       code: "PAYLOAD_TOO_LARGE",
-      detail: "the body must have at most 1048576 bytes",
+      detail: "the body must be at most 1048576 bytes",
     },
   );
   t.match(
@@ -82,7 +82,7 @@ t.test("a plan shows the first numbers that would be drawn", async (t) => {
   t.same(numbers, [["A-2026-007", "A-2026-009", "A-2026-011"], ["A/SITE/07", "A/SITE/09", "A/SITE/11"], []]);
 });
 
-t.test("a preview needs no operator's key, a plan that promises something does", async (t) => {
+t.test("previewing a plan needs only a reader key, while a full plan needs an operator key", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const payload = { sequences: [{ prefix: "A" }] };
   const { headers: _, ...plan } = PLAN;

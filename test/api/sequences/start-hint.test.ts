@@ -6,7 +6,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
-t.test("setting the start of a sequence in use says what comes next, and how to start there now", async (t) => {
+t.test("changing start on a sequence in use reports the next number, and how to jump to the new start", async (t) => {
   const backend = await domainBackend(t, new World());
   const { app } = await startTestServer(t, { backend });
   const { client } = await startGrpcTestServer(t, { backend });
@@ -18,7 +18,7 @@ t.test("setting the start of a sequence in use says what comes next, and how to 
 
   await post("/batch", { prefix: "INV", count: 6 });
   const hint =
-    /start applies from the next series, and INV continues with INV000007\. To begin at 4711 now: folio reset INV 4710 --reason/;
+    /start applies from the next series, and INV continues with INV000007\. To continue from 4711 now, run: folio reset INV 4710 --reason/;
   t.match(await start("INV", 4711), { start: 4711, message: hint });
   const metadata = new Metadata();
   metadata.set("x-api-key", "admin-key");

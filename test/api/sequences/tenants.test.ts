@@ -195,7 +195,7 @@ t.test("lists, searches, the audit trail and events take patterns", async (t) =>
   t.same(await owners("/validate?limit=1&after=acme2:INV~2026~", "series"), ["acme:INV"]);
 });
 
-t.test("the intersection of two patterns selects exactly what both select", async (t) => {
+t.test("the intersection of two patterns matches exactly the prefixes that both match", async (t) => {
   const pattern = fc.constantFrom("*", "*:*", "a:*", "b:*", "*:X", "*:Y", "X", "Y", "a:X", "b:X", "a:Y");
   const prefix = fc.constantFrom("X", "Y", "Z", "a:X", "a:Y", "b:X", "c:Z");
   const isSelected = (one: string, name: string) => new RegExp(`^${one.replaceAll("*", "[^:]+")}$`).test(name);

@@ -36,14 +36,14 @@ t.test("transitions are exact to the second", async (t) => {
   ]);
 });
 
-t.test("the closest pair of changes since 1970 is not missed", async (t) => {
+t.test("the two closest offset changes since 1970 are both found", async (t) => {
   const noronha = expandZone("America/Noronha").zoneTransitions.filter(
     ({ from }) => from > Date.UTC(2000, 9, 1) && from < Date.UTC(2000, 10, 1),
   );
   t.equal(noronha.length, 2);
 });
 
-t.test("tables agree with the platform on both sides of every change, and ascend", async (t) => {
+t.test("transition tables are ascending and agree with Intl on both sides of every change", async (t) => {
   for (const zone of [
     "America/New_York",
     "Africa/Casablanca",

@@ -32,12 +32,12 @@ t.test("reconcile doesn't confuse a void number with an identical one in another
   });
 });
 
-t.test("correct-date asks at a terminal if the date looks wrong, and warns a script", async (t) => {
+t.test("correct-date prompts at a terminal if the date looks wrong, and only warns in a script", async (t) => {
   const { world, run, type, define, records } = await listDesk(t);
   await define("INV", "{YYYY}{MM}-{SEQ:2}");
   const correct = (date: string) => ["correct-date", "INV", "202611-01", date, "--reason", "typo"];
   world.number("INV");
-  t.match(await type("n\n", ...correct("2026-03-01")), { code: 2, stderr: /would read 202603-01.*anyway\?/s });
+  t.match(await type("n\n", ...correct("2026-03-01")), { code: 2, stderr: /would be 202603-01.*anyway\?/s });
   t.same(await records("INV", "dateCorrected"), []);
   t.match(await type("", ...correct("2026-11-02")), { code: 0 }, "no question without a warning");
   t.match(await type("y\n", ...correct("2026-03-01")), { code: 0 });

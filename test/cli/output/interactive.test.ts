@@ -65,14 +65,14 @@ t.test("creating the first key warns that keyless calls will stop, and asks at a
   world.time = Math.max(world.time, Date.now());
   const keyless = async () => (await asked("POST", "/next", { prefix: "INV" }, "")).status;
   await Promise.all([keyless(), keyless(), script("next INV")]);
-  t.notMatch((await types("keys make boss --role administrator")).stderr, /without a key/);
+  t.notMatch((await types("keys make boss --role administrator")).stderr, /had no API key/);
   for (const line of ["keys make till", "keys change boss --role operator"]) {
-    t.match(await types(line, "n\n"), { code: 2, stderr: /2 draws came without a key in the last 24 hours/ }, line);
+    t.match(await types(line, "n\n"), { code: 2, stderr: /2 draws had no API key in the last 24 hours/ }, line);
   }
   t.equal(await keyless(), 200);
   const made = await script("keys make till");
-  t.match(made, { code: 0, stderr: /3 draws came without a key/ });
-  t.match(JSON.parse(made.stdout), { key: /^folio_/, warning: /calls without a key are refused/ });
+  t.match(made, { code: 0, stderr: /3 draws had no API key/ });
+  t.match(JSON.parse(made.stdout), { key: /^folio_/, warning: /requests without an API key are rejected/ });
   t.equal(await keyless(), 401);
   t.match(await types("keys make shop"), { code: 0, stderr: /^API key for shop/ });
   t.equal((await asked("POST", "/keys", { name: "erp", role: "drawer" })).body["warning"], undefined);

@@ -23,7 +23,7 @@ t.test(
 
     t.match(await nodes.folio("members dismiss 12"), { stderr: /cluster_id.*32 hexadecimal digits/ });
     t.match(await nodes.folio(`members dismiss ${"0".repeat(32)}`), { stderr: `Blocking clusters: ${older}` });
-    t.match(await nodes.folio(`members dismiss ${older}`), { code: 0, stdout: /no longer stops this one/ });
+    t.match(await nodes.folio(`members dismiss ${older}`), { code: 0, stdout: /no longer blocks this cluster/ });
     await nodes.until(1, ({ ready }) => ready);
     t.equal(await nodes.draw(1), 2);
     t.match((await nodes.folio("audit --kind cluster -o json")).stdout, /"action": ?"dismiss"/);
@@ -40,7 +40,7 @@ t.test("a duplicate node doesn't disturb the member, and a retired machine doesn
   t.equal(await nodes.draw(3), 1, "the majority needs the real node 3");
   await nodes.stop(6);
 
-  t.match(await nodes.folio("members remove 2 --final"), { code: 0, stdout: /can't rejoin by itself/ });
+  t.match(await nodes.folio("members remove 2 --final"), { code: 0, stdout: /can't rejoin automatically/ });
   await nodes.start(2);
   await nodes.logged(2, /Node 2 was removed permanently/);
   t.equal(await nodes.members(1), "1v 3v 4v");

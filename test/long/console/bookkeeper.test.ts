@@ -95,7 +95,7 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
     await fill("Correct date", "2026-03-02");
     await page.getByRole("dialog").locator("[name=reason]").fill("dated on paper");
     await press("Correct it");
-    await page.getByText(/would read M202603-001/).waitFor();
+    await page.getByText(/would be M202603-001/).waitFor();
     t.match(await world.query({ kind: "number", prefix: "MONTH", fullNumber: "M202611-001" }), {
       numbers: [{ date: { month: 11 } }],
     });

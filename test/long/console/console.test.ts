@@ -241,7 +241,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
   await t.test("a demo reports its result", async (t) => {
     const page = await open(t, "#/demos");
     await page.getByRole("button", { name: "Run: An abandoned invoice" }).click();
-    await page.locator("p.good-text", { hasText: "was released and drawn again by the next invoice" }).waitFor();
+    await page.locator("p.good-text", { hasText: "was released and reused by the next invoice" }).waitFor();
   });
 
   await t.test("a store's page shows remaining stock, and a purchase succeeds after a concurrent sale", async (t) => {
@@ -268,7 +268,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByText("No orders yet.").waitFor();
     await page.getByRole("link", { name: "New order" }).click();
     await press("New product");
-    await fill("Product's number", "SKU-001");
+    await fill("Product ID", "SKU-001");
     await fill("Name", "<b>Lamp</b>");
     await fill("Price", "39.90");
     await submit("Add product");
@@ -310,7 +310,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByText(/SKU-001 −2 \(8 left\), order 1, by/).waitFor();
     await press("Change <b>Lamp</b>");
     await fill("Location", "<i>shelf</i>");
-    await fill("Reorder when no more are left than", "14");
+    await fill("Reorder level", "14");
     await page.keyboard.press("Enter");
     await page.getByRole("row").filter({ hasText: "<i>shelf</i>" }).getByText("reorder").waitFor();
     await page.getByRole("link", { name: "Customers" }).click();

@@ -190,7 +190,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
   await t.test("the shop pages create a product, a customer and an invoice by keyboard", async (t) => {
     await follow("Stock");
     await open(page, "New product");
-    await write(page, "Product's number", "SKU-1");
+    await write(page, "Product ID", "SKU-1");
     await write(page, "Name", "Lamp");
     await write(page, "Price", "39.90");
     await close(page, "Add product");

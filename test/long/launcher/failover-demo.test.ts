@@ -13,7 +13,7 @@ t.test("the failover demo kills the leader while numbers are drawn, whichever no
     headers: { "x-api-key": ADMIN_KEY },
   });
   const report = (await response.json()) as { steps: string[]; sequences: number[] };
-  t.match(report, { success: true, summary: /none twice, none missing/ }, report.steps.join("\n"));
+  t.match(report, { success: true, summary: /no duplicates, no gaps/ }, report.steps.join("\n"));
   t.equal(killed.length, 1);
   t.not(killed[0], leader, "it handed over first");
   t.ok(report.sequences.length > 100);

@@ -136,10 +136,10 @@ t.test("a new cluster has the time zone of its configuration, and keeps it", asy
 for (const [content, message] of [
   ["sequences:\n  INV:\n    start: -1\n", /line 3: INV: start must be an integer/],
   ["sequences:\n  SG:\n  INV:\n    reset_rule: yearly\n", /line 3: INV: .*\./],
-  ["sequences:\n  INV:\n    time_zone: Mars/Olympus\n", /line 2: INV: time_zone must be the name of a time zone/],
+  ["sequences:\n  INV:\n    time_zone: Mars/Olympus\n", /line 2: INV: time_zone must be the name of an IANA time zone/],
   [
     'sequences:\n  C1:\n    format_template: "1{SEQ:8}"\n  C10:\n    format_template: "10{SEQ:7}"\n',
-    /line 4: C10 and C1 could both write numbers such as 10\d{7}/,
+    /line 4: C10 and C1 could both produce numbers such as 10\d{7}/,
   ],
 ] as const) {
   t.test(`a new node doesn't start with an invalid file: ${message.source}`, async (t) => {

@@ -20,7 +20,7 @@ function restored(): World {
   return world;
 }
 
-t.test("an older list fills the numbers that a newer one skipped, from level 6 on", async (t) => {
+t.test("from level 6, importing an older list fills the numbers that a newer list skipped", async (t) => {
   const world = new World();
   world.level = 5;
   world.configured("A", PLAIN);
@@ -54,7 +54,7 @@ t.test("after a restore, the full list returns the lost numbers to their documen
   t.match(world.refused(takeOver("A", 6, { documentRef: "b4" })), { detail: /b4 already has the number A-4/ });
 });
 
-t.test("a restore doesn't let a list claim a number that Folio has drawn since", async (t) => {
+t.test("after a restore, an import can't claim a number that Folio has drawn since", async (t) => {
   const world = restored();
   t.equal(world.number("A"), "A-14");
   t.equal(world.number("A", { documentRef: "new" }), "A-15");
@@ -75,7 +75,7 @@ t.test("a restore doesn't let a list claim a number that Folio has drawn since",
   );
 });
 
-t.test("a list that goes beyond the safety distance moves the counter", async (t) => {
+t.test("an import that extends past the safety distance advances the counter", async (t) => {
   const world = restored();
   t.match(world.apply(takeOver("A", 1, { count: 15 })), { count: 12 });
   t.match(world.apply(takeOver("A", 18, { behind: 15 })), { count: 1 });
@@ -89,7 +89,7 @@ t.test("a released number does not count as imported, since it may be drawn agai
   t.match(world.refused(takeOver("A", 1, { count: 5 })).detail, /^A-2 is in the import list, but was released/);
 });
 
-t.test("numbers that another series or epoch may have issued are not filled", async (t) => {
+t.test("an import doesn't fill numbers that another series or epoch may have issued", async (t) => {
   const floored = new World();
   floored.configured("A", { template: "{PREFIX}{YYYY}-{SEQ}" });
   floored.apply(batch("A", 5));
@@ -105,7 +105,7 @@ t.test("numbers that another series or epoch may have issued are not filled", as
   t.match(forced.refused(takeOver("A", 3)).detail, /may have been issued/);
 });
 
-t.test("a sequence that was deleted and created again is filled, and validation reports repeats", async (t) => {
+t.test("an import can fill gaps in a re-created sequence, and validation reports duplicates", async (t) => {
   const world = new World();
   world.configured("A", PLAIN);
   world.number("A");
@@ -118,7 +118,7 @@ t.test("a sequence that was deleted and created again is filled, and validation 
   });
 });
 
-t.test("a number between two steps of a run is refused", async (t) => {
+t.test("importing a number that isn't aligned with a run's step is rejected", async (t) => {
   const world = new World();
   world.configured("A", { ...PLAIN, start: 10, step: 10 });
   world.apply(takeOver("A", 50, { count: 2 }));
@@ -127,7 +127,7 @@ t.test("a number between two steps of a run is refused", async (t) => {
   t.same(await gapsOf(world), ["10-10 skipped", "40-40 skipped"]);
 });
 
-t.test("at the limit of filled ranges, only an import that adds a range is refused", async (t) => {
+t.test("at the limit of filled ranges, only an import that adds a range is rejected", async (t) => {
   const world = new World();
   world.configured("A", PLAIN);
   world.reset("A", 100_000);
@@ -151,7 +151,7 @@ function offStep(level: number): World {
   return world;
 }
 
-t.test("no import puts a number between two that are one step apart", async (t) => {
+t.test("an import can't insert a number between two consecutive numbers of a larger step", async (t) => {
   const world = offStep(7);
   for (const command of [takeOver("A", 30), takeOver("A", 15), takeOver("A", 22, { count: 2 })]) {
     t.match(world.refused(command), { code: "CONFLICT", detail: /would lie between two numbers/ });
@@ -160,7 +160,7 @@ t.test("no import puts a number between two that are one step apart", async (t) 
   t.equal(world.number("A", { documentRef: "a" }), "A-25");
 });
 
-t.test("a number that an import hid at level 6 keeps its document", async (t) => {
+t.test("a number that a level 6 import made unreachable is found again with its document", async (t) => {
   const world = offStep(6);
   t.match(world.apply(takeOver("A", 30)), { repeated: false });
   t.match(world.apply(voided("A", 25)), { code: "NOT_FOUND" }, "as it was decided then");
@@ -173,7 +173,7 @@ t.test("a number that an import hid at level 6 keeps its document", async (t) =>
   t.same(validation.kind === "validation" && validation.series[0]?.problems, []);
 });
 
-t.test("a released number between two others that are one step apart leaves them in the pool", async (t) => {
+t.test("releasing an off-step number leaves its neighbours in the reuse pool", async (t) => {
   const world = new World();
   world.configured("A", { ...PLAIN, start: 10, step: 10, gapPolicy: "reuse" });
   world.level = 6;
@@ -186,7 +186,7 @@ t.test("a released number between two others that are one step apart leaves them
   );
 });
 
-t.test("a list that has numbers which Folio drew after a reset is refused, unless their documents agree", async (t) => {
+t.test("importing numbers that Folio drew after a reset is rejected unless the documents match", async (t) => {
   const world = new World();
   world.configured("A", PLAIN);
   world.reset("A", 100);
@@ -201,7 +201,7 @@ t.test("a list that has numbers which Folio drew after a reset is refused, unles
   t.match(world.apply(list), { count: 2 }, "as it was decided at level 6");
 });
 
-t.test("a void number is only imported again for the document that had it", async (t) => {
+t.test("a void number can only be re-imported for its original document", async (t) => {
   const world = restored();
   world.apply(takeOver("A", 4, { documentRef: "b4" }));
   for (const counter of [3, 4]) {
@@ -214,7 +214,7 @@ t.test("a void number is only imported again for the document that had it", asyn
   }
 });
 
-t.test("an import below the series' first number lists the holes that it leaves", async (t) => {
+t.test("an import below the series' first number reports the gaps that it leaves", async (t) => {
   const world = new World();
   world.configured("A", { ...PLAIN, start: 4711 });
   world.number("A");
@@ -240,7 +240,7 @@ function cutPool(more: { readonly date?: string }): World {
   return world;
 }
 
-t.test("a pool that level 6 tore between two steps leaves gaps, and draws go on", async (t) => {
+t.test("a reuse pool that level 6 split off-step leaves gaps, and draws continue", async (t) => {
   const world = cutPool({ date: "2026-11-01" });
   t.same([world.number("A"), world.number("A")], ["A-15", "A-40"]);
   world.apply(voided("A", 20));
@@ -248,7 +248,7 @@ t.test("a pool that level 6 tore between two steps leaves gaps, and draws go on"
   t.match(await world.query({ kind: "status", prefix: "A", scope: NOWHERE }), { released: 2 });
 });
 
-t.test("a released number that level 6 lost from the pool can be voided", async (t) => {
+t.test("a released number that level 6 dropped from the reuse pool can be voided", async (t) => {
   const world = cutPool({});
   t.match(world.apply(voided("A", 15)), { kind: "voided" });
   await world.restart();
@@ -302,7 +302,7 @@ t.test("resets of a sequence that was deleted and created again skip nothing bel
   t.same(await gapsAt(7), [0, ["100-108 skipped"]], "level 7 still records too many, but they aren't listed");
 });
 
-t.test("a number is found although its batch drew across a reset that was undone", async (t) => {
+t.test("a number is found even if its batch spans a reset that was undone", async (t) => {
   const world = new World();
   world.configured("A", { ...PLAIN, start: 10 });
   for (const value of [10, 8]) world.reset("A", value);
@@ -313,7 +313,7 @@ t.test("a number is found although its batch drew across a reset that was undone
   t.match(await lookUp(), { numbers: [{ draw: { messageId } }] }, "also after a forced reset");
 });
 
-t.test("an import lists its hole up to the first number, after a reset that skipped none", async (t) => {
+t.test("after a reset that skipped nothing, an import reports the gap up to the first number", async (t) => {
   const gapsAt = (level: number) => {
     const world = new World();
     world.level = level;
@@ -327,7 +327,7 @@ t.test("an import lists its hole up to the first number, after a reset that skip
   t.same(await gapsAt(7), ["13-17 skipped"], "as it was decided at level 7");
 });
 
-t.test("a first reset at level 7 stores the row that level 7 was released with", async (t) => {
+t.test("the first reset at level 7 writes the same row as the level 7 release did", async (t) => {
   const world = new World();
   world.level = 7;
   world.configured("A", { ...PLAIN, step: 10 });
@@ -337,7 +337,7 @@ t.test("a first reset at level 7 stores the row that level 7 was released with",
   t.match(rows.find(({ key }) => key.startsWith("m1/q/"))?.value, /^0a08080f105a/);
 });
 
-t.test("a number between the steps of a level 6 import is never reported as imported before", async (t) => {
+t.test("an off-step number inside a level 6 import is never reported as already imported", async (t) => {
   const importAt = (level: number) => {
     const world = new World();
     world.level = 6;

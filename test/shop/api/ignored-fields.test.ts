@@ -25,7 +25,7 @@ t.test("a response names every field that the call ignored", async (t) => {
   }
 });
 
-t.test("with the setting, such a call is rejected and changes nothing", async (t) => {
+t.test("in strict mode, a request with an ignored field is rejected and changes nothing", async (t) => {
   const { orders, place, replica, lamps } = await openShop(t, { rejectsUnknownFields: true });
   await place();
   t.match(await orders("POST", NOTES, { reduce_by: 5 }), { status: 400, body: { error: { message: /reduce_by/ } } });

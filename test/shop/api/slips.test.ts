@@ -146,7 +146,7 @@ function* slipsOf(fields: Fields, isOwn: boolean, valid: readonly string[]): Gen
   }
 }
 
-t.test("every call of stock and orders", async (t) => {
+t.test("no stock or order route silently ignores a misspelled or misplaced field", async (t) => {
   const { apps, stock, replica, place } = await openShop(t);
   await place();
   await stock.call("PUT", "/v1/admin/allotments/set", {
@@ -221,7 +221,7 @@ t.test("every call of stock and orders", async (t) => {
   }
 });
 
-t.test("an order may name its lines, and have null for them", async (t) => {
+t.test("an order's lines may include product names, and lines may be null", async (t) => {
   const { orders } = await openShop(t);
   const statusOf = async (body: object) => (await orders("POST", "/api/v1/orders", body)).status;
   t.equal(await statusOf({ ...CART, shipping_address: "x", lines: [{ ...LINE, line: 1, name: "A lamp" }] }), 201);

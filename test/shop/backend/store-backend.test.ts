@@ -53,7 +53,7 @@ t.test(
   },
 );
 
-t.test("a sale whose response is lost with the connection is made once", async (t) => {
+t.test("a sale whose response is lost in a disconnect is recorded exactly once", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -114,7 +114,7 @@ t.test("two nodes can't act as the same store while it has a share", async (t) =
   await two.stop();
 });
 
-t.test("what a store sells is settled in another cluster, too, where its journal does not begin with 1", async (t) => {
+t.test("a store's sales can be settled in another cluster, even though its journal doesn't start at 1", async (t) => {
   const directory = t.testdir();
   for (const lifetime of ["the first cluster", "another one"]) {
     const centre = await centralNodeWith(4);
@@ -146,7 +146,7 @@ t.test("a sale retried during its write isn't confirmed until it is on disk", as
   await store.stop();
 });
 
-t.test("stores whose names begin alike do not share keys", async (t) => {
+t.test("stores whose ids share a prefix don't share idempotency keys", async (t) => {
   const centre = await centralNodeWith(0);
   const directory = t.testdir();
   const one = await openStore(t, centre, join(directory, "one"), "s1");

@@ -8,7 +8,7 @@ import { StockAccess } from "../../../src/shop/api/inventory/access.js";
 import { until } from "../../cluster/harness/wait.js";
 import { centralNodeWith, openStore } from "./lone-store.js";
 
-const TAKEN = { status: 409, body: { errorType: "invalid_idempotency_key", errorMessage: /take a new key/ } };
+const TAKEN = { status: 409, body: { errorType: "invalid_idempotency_key", errorMessage: /use a new key/ } };
 
 t.test("at a store, a key identifies one sale, whether connected, disconnected or reconnected", async (t) => {
   const centre = await centralNodeWith(4);
@@ -29,7 +29,7 @@ t.test("at a store, a key identifies one sale, whether connected, disconnected o
     idempotencyKey,
   }));
   t.match(await store.call("POST", "/v1/store/inventory/batch-updates", { updates }), {
-    body: { successCount: 1, results: [{ applied: true }, { applied: false, errorMessage: /above/ }] },
+    body: { successCount: 1, results: [{ applied: true }, { applied: false, errorMessage: /an earlier change/ }] },
   });
   store.line.mend();
   await until(() => Promise.resolve(store.backend.unsettledSales === 0));
@@ -52,7 +52,7 @@ t.test("while a sale's outcome is unknown, another sale with its key isn't made"
   await store.stop();
 });
 
-t.test("a sale whose answer was lost stays in doubt until the cluster has answered its retry", async (t) => {
+t.test("a sale whose response was lost stays in doubt until the cluster responds to its retry", async (t) => {
   const centre = await centralNodeWith(0);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));

@@ -20,7 +20,7 @@ async function start(t: Test) {
   return { folder, stock, write, load };
 }
 
-t.test("stock is topped up, taken out, counted and moved, and the history has it", async (t) => {
+t.test("the CLI adds, removes, counts and transfers stock, and the history records each change", async (t) => {
   const { stock, load, write } = await start(t);
   const list = "Lager der Firma\n\nArtikelnr;Bezeichnung;Menge;Preis\nA-1;Lampe;10;1.039,90 €\n";
   t.match(await load(await write("list.csv", list)), { code: 0, stdout: "1 of 1 products created\n" });
@@ -31,7 +31,7 @@ t.test("stock is topped up, taken out, counted and moved, and the history has it
   t.match(await stock("take", "A-1", "2", "--reason", "broken"), { stdout: /"available": 13/ });
   t.match(await stock("count", "A-1", "12", ...table), { stdout: "12 of A-1 are available (-1)\n" });
   t.match(await stock("move", "A-1", "4", "--to", "s1", ...table), { stdout: "8 of A-1 are available\n" });
-  t.match(await stock("take", "A-1", "9"), { code: 4, stderr: /8 available, 9 asked for/ });
+  t.match(await stock("take", "A-1", "9"), { code: 4, stderr: /8 available, 9 requested/ });
   t.match(await stock("add", "NONE", "1"), { code: 3, stderr: /NONE/ });
   const { stdout } = await stock("history", "A-1", "-o", "csv");
   const lines = stdout
@@ -45,7 +45,7 @@ t.test("stock is topped up, taken out, counted and moved, and the history has it
     "changed 5 0 15",
     "created 10 0 10",
   ]);
-  t.match(await stock("move", "A-1", "3", "--from", "s1"), { code: 4, stderr: /may be sold already/ });
+  t.match(await stock("move", "A-1", "3", "--from", "s1"), { code: 4, stderr: /may have sold some of it/ });
   t.match(await stock("move", "A-1", "3", "--from", "s1", "--force"), { code: 0 });
   t.match(await stock("history", ...table), { stdout: /3 from s1.*4 to s1/s });
 });
@@ -79,7 +79,7 @@ t.test("an ambiguous list is rejected with the line number", async (t) => {
   const { load, write } = await start(t);
   for (const [list, message] of [
     ["sku,price\nA,1.234\n", /line 2: product A: price: expected two decimals.*found 1.234/],
-    ["sku,stock\nA,many\n", /line 2: product A: available: expected a whole number from 0 on, found many/],
+    ["sku,stock\nA,many\n", /line 2: product A: available: expected a non-negative integer, found many/],
     ["sku,stock,quantity\nA,1,2\n", /both stock and quantity may be the available/],
     ["sku,name\nA,one\nB,two\nA,three\n", /line 4: A stands in line 2, too/],
     ["sku,name\n1.23E+12,one\n", /spreadsheet has shortened/],

@@ -11,7 +11,7 @@ async function stockAt(t: Test): Promise<string> {
   return `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
 }
 
-t.test("the old system's file is read, and written again as it was", async (t) => {
+t.test("the old system's product file round-trips through import and export", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "folio-stock-"));
   t.teardown(() => rm(directory, { recursive: true, force: true }));
   const path = join(directory, "inventory.json");

@@ -46,7 +46,7 @@ async function playAtLevel9() {
   return { details, stored };
 }
 
-t.test("rewording changes what the shop's callers read, and nothing that is stored", async (t) => {
+t.test("rewording the shop's messages changes responses, but nothing that is stored", async (t) => {
   const [before, after] = [await playAtLevel9(), await reworded(playAtLevel9)];
   t.ok(new Set(before.details).size > 30, "many different refusals");
   t.same(
@@ -61,7 +61,7 @@ t.test("below level 9, the shop stores its frozen wording", async (t) => {
     t.equal(findDifference(log, await reworded(() => replay(THIS_VERSION, log.entries))), undefined);
 });
 
-t.test("a sentence that starts with a product id like a stored message stays a sentence", async (t) => {
+t.test("a stored sentence isn't decoded as a message id, even if its product id looks like one", async (t) => {
   const world = new World(undefined, undefined, 8);
   const productId = '\u001e{"id":"stockOverflow","values":{}}';
   world.create(productId, 5);

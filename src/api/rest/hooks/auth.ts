@@ -1,6 +1,6 @@
 import rateLimit, { type FastifyRateLimitStoreCtor } from "@fastify/rate-limit";
 import type { FastifyContextConfig, FastifyRequest, onRequestHookHandler } from "fastify";
-import { ANONYMOUS, type Authorisation, type CallerAccess, tokenIn } from "../../auth/api-keys.js";
+import { ANONYMOUS, type Authorisation, bearerToken, type CallerAccess } from "../../auth/api-keys.js";
 import type { RateLimiter } from "../../auth/rate-limit.js";
 import { budgetKey } from "../../auth/rate-limit-key.js";
 import type { Role } from "../../auth/roles.js";
@@ -26,7 +26,7 @@ export async function controlAccess(
   app.decorateRequest("bearer", undefined);
   const { tokens } = access;
   const readToken = async (request: FastifyRequest): Promise<void> => {
-    const token = tokens && tokenIn(request.headers.authorization);
+    const token = tokens && bearerToken(request.headers.authorization);
     if (token !== undefined) request.bearer = await tokens?.bearer(token);
   };
   app.decorateRequest("isStillAuthorized", async function (this: FastifyRequest) {
@@ -69,7 +69,7 @@ async function openTicket({ query, headers }: FastifyRequest, tickets: RestOptio
   const { ticket } = Object(query);
   if (ticket === undefined) return false;
   const credentials = await tickets?.open(String(ticket));
-  if (credentials === undefined) throw new Problem("UNAUTHENTICATED", "the ticket has expired: get another one");
+  if (credentials === undefined) throw new Problem("UNAUTHENTICATED", "the ticket has expired: request a new one");
   headers["x-api-key"] = credentials.key;
   headers.authorization = credentials.authorization;
   return true;
@@ -167,9 +167,13 @@ async function limitRates(
     keyGenerator: (request) =>
       budgetKey(authorise(access, request.routeOptions.config, request), clientAddress(request, proxies)),
     errorResponseBuilder: (_request, context) =>
-      new Problem("RATE_LIMIT_EXCEEDED", `more than ${context.max} calls; try again in ${context.after}`, {
-        retryAfterMs: context.ttl,
-      }),
+      new Problem(
+        "RATE_LIMIT_EXCEEDED",
+        `rate limit of ${context.max} requests exceeded; try again in ${context.after}`,
+        {
+          retryAfterMs: context.ttl,
+        },
+      ),
   });
 }
 

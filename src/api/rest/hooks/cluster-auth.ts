@@ -1,4 +1,4 @@
-import { type ApiKeys, type Authorisation, tokenIn } from "../../auth/api-keys.js";
+import { type ApiKeys, type Authorisation, bearerToken } from "../../auth/api-keys.js";
 import type { Role } from "../../auth/roles.js";
 import { tenantProblem } from "../../endpoint/restricted-keys.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
@@ -26,17 +26,17 @@ export class ClusterCallers {
     needed: Role,
   ): Promise<(Authorisation & { readonly ok: true }) | undefined> {
     const access = this.#access;
-    const token = access.tokens && tokenIn(authorization);
+    const token = access.tokens && bearerToken(authorization);
     const sent = token === undefined ? undefined : await access.tokens?.bearer(token);
     // Older clients send only a key, and a proxy may add a token meant for another service.
     const bearer = sent !== undefined && "fault" in sent && (key ?? "") !== "" ? undefined : sent;
-    if (bearer === undefined && !access.isHeldByCluster(key)) return undefined;
+    if (bearer === undefined && !access.isClusterKey(key)) return undefined;
     const found = access.authorise(key, needed, bearer);
     if (!found.ok) throw authProblem(found);
-    const ofTenant = tenantProblem(found);
-    if (ofTenant !== undefined) throw ofTenant;
+    const tenantError = tenantProblem(found);
+    if (tenantError !== undefined) throw tenantError;
     if (found.isRestricted === true && needed !== "reader") {
-      const why = `the key of ${found.principal} is restricted to some sequences or sites, and can't make changes at this port`;
+      const why = `the API key ${found.principal} is restricted to specific sequences or sites, and can't make changes on this port`;
       throw new Problem("FORBIDDEN", why, { principal: found.principal });
     }
     const waitsMs = access.rateLimitDelay(found);

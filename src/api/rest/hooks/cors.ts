@@ -56,19 +56,22 @@ export const BROWSER_HEADERS = ["origin", "referer", "sec-fetch-site"] as const;
  * or an image, and a GET can draw. Call it before the routes are added.
  */
 export function rejectForeignOrigins(app: RestApp, isAllowed: OriginCheck): void {
-  const refuse = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
+  const check = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
     const page = foreignPage(request);
-    done(page === undefined || isAllowed(page) ? undefined : refusal(page));
+    done(page === undefined || isAllowed(page) ? undefined : originProblem(page));
   };
   app.addHook("onRoute", (route) => {
-    if (isChanging(route)) route.onRequest = [refuse, ...[route.onRequest ?? []].flat()];
+    if (isChanging(route)) route.onRequest = [check, ...[route.onRequest ?? []].flat()];
   });
 }
 
-function refusal(page: string): Problem {
+function originProblem(page: string): Problem {
   // Pages from files and in sandboxes have the origin "null".
-  const from = page === "" || page === "null" ? "a page of another origin" : `a page of ${page}`;
-  return new Problem("FORBIDDEN", `${from} may not do that here: ALLOWED_ORIGINS names the origins that may`);
+  const from = page === "" || page === "null" ? "an unknown origin" : page;
+  return new Problem(
+    "FORBIDDEN",
+    `cross-origin request from ${from} is not allowed: the origin must be listed in ALLOWED_ORIGINS`,
+  );
 }
 
 /**

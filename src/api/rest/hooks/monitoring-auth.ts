@@ -1,5 +1,5 @@
 import type { onRequestHookHandler } from "fastify";
-import { type ApiKeys, tokenIn } from "../../auth/api-keys.js";
+import { type ApiKeys, bearerToken } from "../../auth/api-keys.js";
 import { Problem } from "../../schema/problem.js";
 
 /**
@@ -12,9 +12,9 @@ export function requireMonitoringKey(monitors: ApiKeys | undefined): onRequestHo
   return (request, _reply, done) => {
     if (monitors === undefined) return done();
     const { authorization, "x-api-key": key } = request.headers;
-    const presented = tokenIn(authorization) ?? (typeof key === "string" ? key : undefined);
+    const presented = bearerToken(authorization) ?? (typeof key === "string" ? key : undefined);
     if (monitors.authorise(presented, "reader").ok) return done();
-    const expected = "expected one of MONITORING_KEYS in Authorization, as Bearer KEY, or in X-API-Key";
-    done(new Problem("UNAUTHENTICATED", `this call needs a key for monitoring: ${expected}`));
+    const expected = "send one of MONITORING_KEYS as a bearer token or in X-API-Key";
+    done(new Problem("UNAUTHENTICATED", `this request requires a monitoring key: ${expected}`));
   };
 }

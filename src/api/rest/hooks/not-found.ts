@@ -10,7 +10,7 @@ export const PARAMETER_LENGTH_MAX = 2000;
 const SHOWN_PATH_LENGTH_MAX = 200;
 
 /** Collects the methods of each URL pattern, for all routes that are added afterwards except Swagger UI's. */
-export function collectMethods(app: RestApp): Calls {
+export function collectMethods(app: RestApp): RouteMethods {
   const methodsByUrl = new Map<string, Set<string>>();
   app.addHook("onRoute", ({ url, method }) => {
     if (url.startsWith(PAGES)) return;
@@ -25,17 +25,17 @@ export function collectMethods(app: RestApp): Calls {
  * Rejects requests without a route before their body is read: 405 with Allow if only the method is wrong, otherwise
  * 404. Both suggest the most likely route. Call it after all routes are added.
  */
-export function rejectUnknownRoutes(app: RestApp, calls: Calls): void {
-  const allowedAt = allowedMethods(calls);
+export function rejectUnknownRoutes(app: RestApp, routes: RouteMethods): void {
+  const allowedAt = allowedMethods(routes);
   app.addHook("onRequest", (request, reply, done) => {
     // The CORS plugin's OPTIONS route matches every URL. Allowed origins already have their response by now.
     if (!request.is404 && request.method !== "OPTIONS") return done();
     const path = displayPath(request);
-    const call = suggestRoute(request.method, path, calls);
+    const call = suggestRoute(request.method, path, routes);
     const allowed = allowedAt(request.url);
     if (allowed === undefined) {
-      const hint = `call ${call ?? "GET /openapi.json for a list of all calls"}`;
-      return done(new Problem("NOT_FOUND", `there is nothing at ${request.method} ${path}; ${hint}`));
+      const hint = `call ${call ?? "GET /openapi.json for a list of endpoints"}`;
+      return done(new Problem("NOT_FOUND", `there is no route for ${request.method} ${path}; ${hint}`));
     }
     const allow = [...allowed].sort().join(", ");
     reply.header("allow", allow);
@@ -50,12 +50,12 @@ type Allowed = ReadonlySet<string>;
  * Finds the methods of a URL with the same router as fastify's, built on first use. Registering a route for every wrong
  * method took a tenth of the start-up time.
  */
-function allowedMethods(calls: Calls): (url: string) => Allowed | undefined {
+function allowedMethods(routes: RouteMethods): (url: string) => Allowed | undefined {
   let router: ReturnType<typeof findMyWay> | undefined;
   return (url) => {
     if (router === undefined) {
       router = findMyWay({ maxParamLength: PARAMETER_LENGTH_MAX });
-      for (const [pattern, methods] of calls) router.on("GET", pattern, () => undefined, methods);
+      for (const [pattern, methods] of routes) router.on("GET", pattern, () => undefined, methods);
     }
     return (router.find("GET", url)?.store as Allowed | undefined) ?? undefined;
   };
@@ -66,25 +66,25 @@ function displayPath({ url }: FastifyRequest): string {
 }
 
 /** Methods by URL pattern, such as /api/v1/next/:prefix. */
-export type Calls = ReadonlyMap<string, ReadonlySet<string>>;
+export type RouteMethods = ReadonlyMap<string, ReadonlySet<string>>;
 
 /**
  * Suggests the route that a request with a wrong path or method most likely meant, in words. It ignores slashes, letter
  * case and /api/v1, and allows for a field in the path instead of the body or vice versa.
  * @returns undefined if no route is close
  */
-function suggestRoute(method: string, path: string, calls: Calls): string | undefined {
+function suggestRoute(method: string, path: string, routes: RouteMethods): string | undefined {
   const segments = pathSegments(path);
   if (segments.length === 0) return undefined;
-  const allows = (pattern: string) => calls.get(pattern)?.has(method) === true;
-  const near = [...calls.keys()].filter((pattern) => fits(pathSegments(pattern), segments));
+  const allows = (pattern: string) => routes.get(pattern)?.has(method) === true;
+  const near = [...routes.keys()].filter((pattern) => fits(pathSegments(pattern), segments));
   const same = near.find(allows);
   if (same !== undefined) return `${method} ${filled(same, segments)}`;
   const inBody = near
     .map(withoutName)
     .find((shorter) => method === "POST" && shorter !== undefined && allows(shorter.url));
   if (inBody !== undefined) return `${method} ${inBody.url} with the ${inBody.name} in its body`;
-  const inPath = [...calls.keys()].find((pattern) => {
+  const inPath = [...routes.keys()].find((pattern) => {
     const shorter = withoutName(pattern);
     return shorter !== undefined && allows(pattern) && fits(pathSegments(shorter.url), segments);
   });

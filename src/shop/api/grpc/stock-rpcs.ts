@@ -14,7 +14,7 @@ import { KEY_RETENTION_MS, offsetProblem, type StockPort } from "../inventory/ba
 import { accepted } from "../wire/errors.js";
 import { described } from "../wire/field-schemas.js";
 
-const PAGE_PRESET = 50;
+const PAGE_LIMIT_DEFAULT = 50;
 const EVENTS_PER_RESPONSE = 100;
 /** An idle event stream sends an empty response this often, to show that the node is alive. */
 const QUIET_MS = 10_000;
@@ -24,10 +24,10 @@ const readers = { access: "reader", allowsRestrictedKeys: true } as const;
 const drawers = { access: "drawer", allowsRestrictedKeys: true } as const;
 const operators = { access: "operator", allowsRestrictedKeys: true } as const;
 
-/** @throws Problem FORBIDDEN for a key that is restricted to some sequences, since stock is none of them */
-function requireFree({ principal, isRestricted }: CallContext["caller"]): void {
+/** @throws Problem FORBIDDEN for a key that is restricted to some sequences, since stock belongs to no sequence */
+function requireUnrestricted({ principal, isRestricted }: CallContext["caller"]): void {
   if (isRestricted !== true) return;
-  const why = `the key of ${principal} is restricted to some sequences or sites: it changes stock together with a number of theirs only`;
+  const why = `the API key ${principal} is restricted to specific sequences or sites, so it can only change stock while drawing a number from one of them`;
   throw new Problem("FORBIDDEN", why);
 }
 
@@ -38,7 +38,7 @@ export function stockService(stock: StockPort): PluginService {
 }
 
 function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockServiceService> {
-  const items = itemsBy(stock);
+  const items = itemRunner(stock);
   return {
     getProduct: {
       ...readers,
@@ -46,23 +46,23 @@ function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockS
         const { product_id: productId } = productRequest(request);
         const product = await stock.product(productId);
         if (product === undefined) throw new Problem("NOT_FOUND", `there is no product ${productId}`);
-        return productOf(product);
+        return productMessage(product);
       },
     },
     listProducts: {
       ...readers,
       run: async (request) => {
         const { offset, limit } = pageRequest(request);
-        const { products, total } = await stock.products({ offset, limit: limit === 0 ? PAGE_PRESET : limit });
-        return { products: products.map(productOf), total: BigInt(total) };
+        const { products, total } = await stock.products({ offset, limit: limit === 0 ? PAGE_LIMIT_DEFAULT : limit });
+        return { products: products.map(productMessage), total: BigInt(total) };
       },
     },
     changeStock: {
       ...drawers,
       run: async (request, { caller }) => {
         const { change, store_id: storeId, number_sequence: sequence } = changeRequest(request);
-        if (sequence === "") requireFree(caller);
-        const value = { changes: [changeOf(change)], keyRetentionMs: KEY_RETENTION_MS };
+        if (sequence === "") requireUnrestricted(caller);
+        const value = { changes: [toChange(change)], keyRetentionMs: KEY_RETENTION_MS };
         const author = authorOf(caller, storeId);
         const command = { author, body: { $case: "update", value } } as const;
         const [outcome] = await stock.change(command, sequence === "" ? undefined : sequence, undefined, caller.keyId);
@@ -81,7 +81,7 @@ function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockS
       ...drawers,
       run: (request, context) => {
         const { changes, store_id: storeId } = batchRequest(request);
-        const value = { changes: changes.map(changeOf), keyRetentionMs: KEY_RETENTION_MS };
+        const value = { changes: changes.map(toChange), keyRetentionMs: KEY_RETENTION_MS };
         const ids = changes.map(({ product_id: id }) => id);
         return items(ids, { $case: "update", value }, context, storeId);
       },
@@ -120,14 +120,14 @@ function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockS
 }
 
 /** Runs a command with several items, and returns each item's outcome. */
-function itemsBy(stock: StockPort) {
+function itemRunner(stock: StockPort) {
   return async (ids: readonly string[], body: StockCommand["body"], { caller }: CallContext, storeId: string = "") => {
-    requireFree(caller);
+    requireUnrestricted(caller);
     const outcomes = await stock.change({ author: authorOf(caller, storeId), body });
     const [first] = outcomes;
-    // This refusal applies to the whole call.
+    // This error applies to the whole call.
     if (first?.refusal === "unauthenticated") throw new Problem("UNAUTHENTICATED", first.detail);
-    return { items: outcomes.map((outcome, place) => itemOf(ids[place] ?? "", outcome)) };
+    return { items: outcomes.map((outcome, index) => itemMessage(ids[index] ?? "", outcome)) };
   };
 }
 
@@ -139,7 +139,7 @@ function allotmentRpcs(stock: StockPort): Pick<RpcsOf<typeof StockServiceService
         const allotments = allotmentsRequest(request).allotments.map(
           ({ store_id: storeId, product_id: productId, quantity, force }) => ({ storeId, productId, quantity, force }),
         );
-        return itemsBy(stock)(idsOf(allotments), { $case: "allot", value: { allotments } }, context);
+        return itemRunner(stock)(idsOf(allotments), { $case: "allot", value: { allotments } }, context);
       },
     },
     listAllotments: {
@@ -163,12 +163,12 @@ function watchRpc(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockSe
         const { events: found, end } = await stock.events(page);
         const problem = offsetProblem(offset, end);
         if (problem !== undefined) throw new Problem("CONFLICT", problem);
-        const events = found.map((event, place) => eventOf(event, offset + place));
+        const events = found.map((event, index) => eventMessage(event, offset + index));
         offset += events.length;
         yield { events, nextOffset: BigInt(offset) };
       }
       // Only the caller ends an event stream normally.
-      if (closing.aborted) throw new Problem("NOT_EXECUTED", "The node is shutting down: use another one.");
+      if (closing.aborted) throw new Problem("NOT_EXECUTED", "The node is shutting down. Retry on another node.");
     },
   };
 }
@@ -181,16 +181,16 @@ function idsOf(products: readonly { readonly productId: string }[]): string[] {
   return products.map(({ productId }) => productId);
 }
 
-function changeOf(change: ReturnType<typeof changeRequest>["change"]) {
+function toChange(change: ReturnType<typeof changeRequest>["change"]) {
   const { product_id: productId, delta, version, idempotency_key: idempotencyKey } = change;
   return { productId, delta, version, idempotencyKey };
 }
 
-function itemOf(productId: string, { refusal, detail, quantity, version }: Outcome) {
+function itemMessage(productId: string, { refusal, detail, quantity, version }: Outcome) {
   return { productId, refusal, detail, available: BigInt(quantity), version: BigInt(version) };
 }
 
-function productOf(product: Product): WireProduct {
+function productMessage(product: Product): WireProduct {
   const { productId, name, available, price, version, lastUpdated, setAside } = product;
   return {
     productId,
@@ -203,24 +203,24 @@ function productOf(product: Product): WireProduct {
   };
 }
 
-function eventOf({ kind, product, time, documentNumber }: StockEvent, offset: number) {
-  return { offset: BigInt(offset), kind, product: productOf(product), time: instantText(time), documentNumber };
+function eventMessage({ kind, product, time, documentNumber }: StockEvent, offset: number) {
+  return { offset: BigInt(offset), kind, product: productMessage(product), time: instantText(time), documentNumber };
 }
 
 /** The schemas of the stock RPCs' requests, with the field names of the .proto file. */
 
 const ITEMS_MAX = 10_000;
-const WHOLE_MAX = Number.MAX_SAFE_INTEGER;
+const INTEGER_MAX = Number.MAX_SAFE_INTEGER;
 
 const id = described(Type.String({ minLength: 1, maxLength: 200 }), "1 to 200 characters");
 const storeId = described(Type.String({ maxLength: 200 }), "at most 200 characters");
-const count = described(Type.Integer({ minimum: 0, maximum: WHOLE_MAX }), "a whole number from 0 to 2^53-1");
-const delta = described(Type.Integer({ minimum: -WHOLE_MAX, maximum: WHOLE_MAX }), "a whole number, at most 2^53-1");
-const price = described(Type.Number({ minimum: 0 }), "a number from 0 on");
+const count = described(Type.Integer({ minimum: 0, maximum: INTEGER_MAX }), "an integer from 0 to 2^53-1");
+const delta = described(Type.Integer({ minimum: -INTEGER_MAX, maximum: INTEGER_MAX }), "an integer up to 2^53-1");
+const price = described(Type.Number({ minimum: 0 }), "a non-negative number");
 const name = described(Type.String({ minLength: 1, maxLength: 1000 }), "1 to 1000 characters");
 
-function some<Item extends TSchema>(item: Item) {
-  return described(Type.Array(item, { minItems: 1, maxItems: ITEMS_MAX }), `a list of 1 to ${ITEMS_MAX}`);
+function nonEmptyList<Item extends TSchema>(item: Item) {
+  return described(Type.Array(item, { minItems: 1, maxItems: ITEMS_MAX }), `a list of 1 to ${ITEMS_MAX} items`);
 }
 
 const change = Type.Object({ product_id: id, delta, version: count, idempotency_key: id });
@@ -229,19 +229,19 @@ const productRequest = reader(Type.Object({ product_id: id }));
 const pageRequest = reader(
   Type.Object({
     offset: count,
-    limit: described(Type.Integer({ minimum: 0, maximum: 200 }), "a whole number from 0 to 200"),
+    limit: described(Type.Integer({ minimum: 0, maximum: 200 }), "an integer from 0 to 200"),
   }),
 );
 const changeRequest = reader(
   Type.Object({ change, store_id: storeId, number_sequence: described(Type.String({ maxLength: 200 }), "a prefix") }),
 );
-const batchRequest = reader(Type.Object({ changes: some(change), store_id: storeId }));
+const batchRequest = reader(Type.Object({ changes: nonEmptyList(change), store_id: storeId }));
 const creationRequest = reader(
-  Type.Object({ products: some(Type.Object({ product_id: id, name, available: count, price })) }),
+  Type.Object({ products: nonEmptyList(Type.Object({ product_id: id, name, available: count, price })) }),
 );
 const settingRequest = reader(
   Type.Object({
-    products: some(
+    products: nonEmptyList(
       Type.Object({
         product_id: id,
         name: Type.Optional(name),
@@ -252,10 +252,10 @@ const settingRequest = reader(
     ),
   }),
 );
-const deletionRequest = reader(Type.Object({ product_ids: some(id) }));
+const deletionRequest = reader(Type.Object({ product_ids: nonEmptyList(id) }));
 const allotmentsRequest = reader(
   Type.Object({
-    allotments: some(Type.Object({ store_id: id, product_id: id, quantity: count, force: Type.Boolean() })),
+    allotments: nonEmptyList(Type.Object({ store_id: id, product_id: id, quantity: count, force: Type.Boolean() })),
   }),
 );
 const storeRequest = reader(Type.Object({ store_id: storeId }));

@@ -6,7 +6,7 @@ import { Problem } from "../../../api/schema/problem.js";
 
 /** The key that callers of the old system send while no keys are configured. */
 export const PRESET_KEY = "demo";
-const ADMINISTRATORS_BEGIN_WITH = "admin-";
+const ADMIN_KEY_PREFIX = "admin-";
 
 /**
  * Checks the keys of the inventory ports, where administrators' and clients' keys are separate. Without ADMIN_API_KEYS,
@@ -14,7 +14,7 @@ const ADMINISTRATORS_BEGIN_WITH = "admin-";
  */
 export class StockAccess {
   /** The configured client keys; undefined if there are none. */
-  readonly #chosen: ApiKeys | undefined;
+  readonly #configured: ApiKeys | undefined;
   readonly #preset = keysOf([PRESET_KEY]);
   readonly #isClosed: () => boolean;
   /** undefined if no administrator key is configured. */
@@ -23,17 +23,20 @@ export class StockAccess {
   /** @param isClosed whether the cluster holds keys, which makes them mandatory */
   constructor({ clients, admins }: KeySettings, isClosed: () => boolean = () => false) {
     this.#isClosed = isClosed;
-    this.#chosen = clients.length === 0 ? undefined : keysOf(clients);
-    const administrators = admins.length > 0 ? admins : clients.filter(isAdministrators);
+    this.#configured = clients.length === 0 ? undefined : keysOf(clients);
+    const administrators = admins.length > 0 ? admins : clients.filter(isAdminKey);
     this.#administrators = administrators.length === 0 ? undefined : keysOf(administrators);
   }
 
   /** @returns the caller's name @throws Problem */
   caller(key: string | undefined): string {
-    if (this.#chosen === undefined && this.#isClosed()) {
-      throw new Problem("UNAUTHENTICATED", "this call needs a key that the cluster holds, or one of API_KEYS");
+    if (this.#configured === undefined && this.#isClosed()) {
+      throw new Problem(
+        "UNAUTHENTICATED",
+        "this request requires an API key from API_KEYS, or one created with `folio keys`",
+      );
     }
-    const authorisation = (this.#chosen ?? this.#preset).authorise(key, "drawer");
+    const authorisation = (this.#configured ?? this.#preset).authorise(key, "drawer");
     if (authorisation.ok) return authorisation.principal;
     throw new Problem("UNAUTHENTICATED", authorisation.refusal.detail);
   }
@@ -50,7 +53,7 @@ export class StockAccess {
       throw new Problem("UNAUTHENTICATED", "this request requires an API key in X-API-Key");
     const authorisation = this.#administrators?.authorise(key, "drawer");
     if (authorisation?.ok === true) return authorisation.principal;
-    throw new Problem("FORBIDDEN", "this call needs an administrator's key");
+    throw new Problem("FORBIDDEN", "this request requires an administrator key");
   }
 }
 
@@ -62,31 +65,31 @@ export interface KnownCallers {
 
 /**
  * Identifies the caller, by the cluster's keys and tokens or else by the settings.
- * @param otherwise the key of callers that send none
+ * @param defaultKey the key of callers that send none
  * @throws Problem
  */
 export async function authenticate(
   request: FastifyRequest,
   { access, callers }: KnownCallers,
-  { needed, otherwise }: { readonly needed: Role; readonly otherwise?: string | undefined },
+  { needed, defaultKey }: { readonly needed: Role; readonly defaultKey?: string | undefined },
 ): Promise<void> {
   const { authorization, "x-api-key": sent } = request.headers;
-  const key = typeof sent === "string" ? sent : otherwise;
+  const key = typeof sent === "string" ? sent : defaultKey;
   const known = await callers?.find({ authorization, key }, needed);
   request.keyId = known?.keyId;
-  const ask = {
+  const methods = {
     reader: "reader",
     drawer: "caller",
     operator: "administrator",
     administrator: "administrator",
   } as const;
-  request.principal = known?.principal ?? access[ask[needed]](key);
+  request.principal = known?.principal ?? access[methods[needed]](key);
 }
 
 type Keys = KeySettings["clients"];
 
-function isAdministrators(key: Keys[number]): boolean {
-  return (typeof key === "string" ? key : key.key).startsWith(ADMINISTRATORS_BEGIN_WITH);
+function isAdminKey(key: Keys[number]): boolean {
+  return (typeof key === "string" ? key : key.key).startsWith(ADMIN_KEY_PREFIX);
 }
 
 function keysOf(clients: Keys): ApiKeys {

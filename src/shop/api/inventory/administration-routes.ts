@@ -13,11 +13,11 @@ import {
   creationBody,
   deleteBody,
   type ProductBody,
-  refuseLostChanges,
+  rejectLostChanges,
   settingsBody,
   shareQuery,
 } from "./requests.js";
-import { administrationResponse, noteRefusal, RESPONSES, sendResults } from "./responses.js";
+import { administrationResponse, markIfUnauthorized, RESPONSES, sendResults } from "./responses.js";
 
 type FaultDetail = Readonly<Record<"field" | "issue", string>>;
 
@@ -33,14 +33,14 @@ export function administrationEndpoints(stock: StockPort): readonly DialectEndpo
       body: creationBody,
       responses: RESPONSES.administration,
       handler: async (request, reply) => {
-        const products = listOf(request.body.products, "products").map((product) => ({
+        const products = requireList(request.body.products, "products").map((product) => ({
           productId: product.productId ?? "",
           name: product.name ?? "",
           available: product.available ?? 0,
           price: product.price ?? 0,
           version: product.initialVersion ?? product.version ?? 0,
         }));
-        refuseFaults([...products.flatMap(productFaults), ...products.flatMap(nameFaults)]);
+        rejectFaults([...products.flatMap(productFaults), ...products.flatMap(nameFaults)]);
         const command: StockCommand["body"] = { $case: "create", value: { products } };
         return run(stock, command, {
           request,
@@ -57,9 +57,9 @@ export function administrationEndpoints(stock: StockPort): readonly DialectEndpo
       body: settingsBody,
       responses: RESPONSES.administration,
       handler: async (request, reply) => {
-        const given = listOf(request.body.products, "products");
-        refuseFaults([...given.flatMap(productFaults), ...given.flatMap(emptyFaults)]);
-        await refuseLostChanges(given, ["setAside"], (productId) => stock.product(productId));
+        const given = requireList(request.body.products, "products");
+        rejectFaults([...given.flatMap(productFaults), ...given.flatMap(emptyFaults)]);
+        await rejectLostChanges(given, ["setAside"], (productId) => stock.product(productId));
         const products = given.map(({ productId = "", name, available, price, version }) => ({
           productId,
           name,
@@ -83,10 +83,10 @@ export function administrationEndpoints(stock: StockPort): readonly DialectEndpo
       body: deleteBody,
       responses: RESPONSES.administration,
       handler: async (request, reply) => {
-        const productIds = listOf(request.body.productIds, "productIds");
-        refuseFaults(
-          productIds.flatMap((productId, place) =>
-            productId === "" ? fault("productIds", place, "", "is empty") : [],
+        const productIds = requireList(request.body.productIds, "productIds");
+        rejectFaults(
+          productIds.flatMap((productId, index) =>
+            productId === "" ? fault("productIds", index, "", "is empty") : [],
           ),
         );
         const command: StockCommand["body"] = { $case: "delete", value: { productIds: [...productIds] } };
@@ -102,7 +102,7 @@ export function allotmentEndpoints(stock: StockPort): readonly DialectEndpoint[]
     defineEndpoint({
       ...administration,
       route: "GET /v1/admin/allotments",
-      summary: "What is set aside for stores",
+      summary: "List the stock that is set aside for stores",
       query: shareQuery,
       handler: async ({ query }) => ({ allotments: await stock.shares(query.storeId ?? "") }),
     }),
@@ -110,12 +110,12 @@ export function allotmentEndpoints(stock: StockPort): readonly DialectEndpoint[]
       ...administration,
       route: "PUT /v1/admin/allotments/set",
       summary: "Set stock aside for stores",
-      description: "A store sells its share also while it is cut off from the others. To ask again does no harm.",
+      description: "A store can keep selling its share while it is offline. This request is idempotent.",
       body: allotmentsBody,
       responses: RESPONSES.administration,
       handler: async (request, reply) => {
-        const given = listOf(request.body.allotments, "allotments");
-        refuseFaults(given.flatMap(allotmentFaults));
+        const given = requireList(request.body.allotments, "allotments");
+        rejectFaults(given.flatMap(allotmentFaults));
         const allotments = given.map(({ storeId = "", productId = "", quantity = 0, force = false }) => ({
           storeId,
           productId,
@@ -129,18 +129,18 @@ export function allotmentEndpoints(stock: StockPort): readonly DialectEndpoint[]
   ];
 }
 
-function allotmentFaults({ storeId = "", productId = "", quantity }: AllotmentBody, place: number): FaultDetail[] {
+function allotmentFaults({ storeId = "", productId = "", quantity }: AllotmentBody, index: number): FaultDetail[] {
   return [
-    ...(storeId === "" ? fault("allotments", place, "storeId", "is missing") : []),
-    ...(productId === "" ? fault("allotments", place, "productId", "is missing") : []),
-    ...(quantity === undefined || quantity < 0 ? fault("allotments", place, "quantity", "must be 0 or more") : []),
+    ...(storeId === "" ? fault("allotments", index, "storeId", "is missing") : []),
+    ...(productId === "" ? fault("allotments", index, "productId", "is missing") : []),
+    ...(quantity === undefined || quantity < 0 ? fault("allotments", index, "quantity", "must be 0 or more") : []),
   ];
 }
 
 async function run(
   stock: StockPort,
   body: StockCommand["body"],
-  answer: {
+  options: {
     readonly request: FastifyRequest;
     readonly reply: FastifyReply;
     readonly ids: readonly string[];
@@ -148,50 +148,50 @@ async function run(
     readonly done: string;
   },
 ): Promise<FastifyReply> {
-  const { request, reply, ids, done } = answer;
+  const { request, reply, ids, done } = options;
   const outcomes = await stock.change({ author: stockAuthorOf(request), body });
-  noteRefusal(request, outcomes);
+  markIfUnauthorized(request, outcomes);
   const succeeded = outcomes.filter(({ refusal }) => refusal === "").length;
   const summary = {
     totalRequests: outcomes.length,
     [`successful${done}`]: succeeded,
     [`failed${done}`]: outcomes.length - succeeded,
   };
-  const shown = (outcome: Outcome, place: number) => administrationResponse(ids[place] ?? "", outcome);
-  return sendResults(reply, { results: outcomes, shown, behind: { summary } });
+  const format = (outcome: Outcome, index: number) => administrationResponse(ids[index] ?? "", outcome);
+  return sendResults(reply, { results: outcomes, format, after: { summary } });
 }
 
 /** @throws Problem */
-function listOf<Item>(list: readonly Item[] | undefined, name: string): readonly Item[] {
+function requireList<Item>(list: readonly Item[] | undefined, name: string): readonly Item[] {
   if (list !== undefined && list.length > 0) return list;
-  throw new Problem("VALIDATION_ERROR", `${name} must be a list with something in it`);
+  throw new Problem("VALIDATION_ERROR", `${name} must be a non-empty list`);
 }
 
 /** @throws Problem */
-function refuseFaults(details: readonly FaultDetail[]): void {
+function rejectFaults(details: readonly FaultDetail[]): void {
   if (details.length === 0) return;
   throw new Problem("VALIDATION_ERROR", "nothing was changed", { older: { code: "validation_error", details } });
 }
 
-function fault(list: string, place: number, field: string, issue: string): FaultDetail[] {
-  return [{ field: `${list}[${place}]${field && `.${field}`}`, issue }];
+function fault(list: string, index: number, field: string, issue: string): FaultDetail[] {
+  return [{ field: `${list}[${index}]${field && `.${field}`}`, issue }];
 }
 
-function productFaults({ productId = "", available = 0, price = 0 }: ProductBody, place: number): FaultDetail[] {
+function productFaults({ productId = "", available = 0, price = 0 }: ProductBody, index: number): FaultDetail[] {
   return [
-    ...(productId === "" ? fault("products", place, "productId", "is missing") : []),
-    ...(available < 0 ? fault("products", place, "available", "must be 0 or more") : []),
-    ...(price < 0 ? fault("products", place, "price", "must be 0 or more") : []),
+    ...(productId === "" ? fault("products", index, "productId", "is missing") : []),
+    ...(available < 0 ? fault("products", index, "available", "must be 0 or more") : []),
+    ...(price < 0 ? fault("products", index, "price", "must be 0 or more") : []),
   ];
 }
 
-function nameFaults({ name }: ProductBody, place: number): FaultDetail[] {
-  return name === "" ? fault("products", place, "name", "is missing") : [];
+function nameFaults({ name }: ProductBody, index: number): FaultDetail[] {
+  return name === "" ? fault("products", index, "name", "is missing") : [];
 }
 
-function emptyFaults({ name, available, price }: ProductBody, place: number): FaultDetail[] {
+function emptyFaults({ name, available, price }: ProductBody, index: number): FaultDetail[] {
   const isEmpty = name === undefined && available === undefined && price === undefined;
-  return isEmpty ? fault("products", place, "", "has none of name, available and price") : [];
+  return isEmpty ? fault("products", index, "", "must have at least one of name, available and price") : [];
 }
 
 /** Shows and resets the rate limit. */
@@ -200,26 +200,26 @@ export function limitEndpoints(limit: CallLimit | undefined): readonly DialectEn
     defineEndpoint({
       ...administration,
       route: "GET /v1/admin/rate-limit/status",
-      summary: "How calls are limited",
+      summary: "Get the rate limit status",
       responses: RESPONSES.limits,
-      handler: async () => present(limit).status(),
+      handler: async () => requireLimit(limit).status(),
     }),
     defineEndpoint({
       ...administration,
       route: "POST /v1/admin/rate-limit/reset",
-      summary: "Count all calls anew",
+      summary: "Reset the rate limit counters",
       responses: RESPONSES.limits,
       handler: async () => {
-        present(limit).reset();
-        return { message: "all counts begin anew", timestamp: instantText(Date.now()) };
+        requireLimit(limit).reset();
+        return { message: "the rate limit counters were reset", timestamp: instantText(Date.now()) };
       },
     }),
   ];
 }
 
 /** @throws Problem */
-function present(limit: CallLimit | undefined): CallLimit {
+function requireLimit(limit: CallLimit | undefined): CallLimit {
   if (limit !== undefined) return limit;
   const older = { status: 503, code: "rate_limiter_unavailable" };
-  throw new Problem("CONFLICT", "calls are not limited: RATE_LIMIT_ENABLED is false", { older });
+  throw new Problem("CONFLICT", "rate limiting is disabled: RATE_LIMIT_ENABLED is false", { older });
 }

@@ -15,9 +15,9 @@ import { reportIgnoredFields, type UnknownFieldOptions } from "../wire/unknown-f
 import { authenticate, type KnownCallers } from "./access.js";
 import { administrationEndpoints, allotmentEndpoints, limitEndpoints } from "./administration-routes.js";
 import type { StockPort } from "./backend.js";
-import { plainApp, refuseOtherMethods } from "./base-app.js";
+import { plainApp, rejectOtherMethods } from "./base-app.js";
 import type { CallLimit } from "./rate-limit.js";
-import { JSON_LINE, shownProblem } from "./responses.js";
+import { formatProblem, JSON_LINE } from "./responses.js";
 import { productEndpoints, updateEndpoint } from "./routes.js";
 import type { StockMetrics } from "./stock-metrics.js";
 
@@ -30,7 +30,7 @@ export interface StockServerOptions extends ListenerOptions, Reporting, KnownCal
   /** How long an update's key is remembered. */
   readonly keyRetentionMs: number;
   readonly version: string;
-  /** Logs refused changes. */
+  /** Logs denied changes. */
   readonly refusals?: DenialLog | undefined;
   readonly metrics?: Pick<StockMetrics, "answered">;
 }
@@ -38,7 +38,7 @@ export interface StockServerOptions extends ListenerOptions, Reporting, KnownCal
 declare module "fastify" {
   interface FastifyRequest {
     /** The number of events in the response. */
-    eventsGiven: number;
+    eventCount: number;
   }
 }
 
@@ -54,7 +54,7 @@ export async function buildStockApp(options: StockServerOptions): Promise<RestAp
   handleErrors(app, options, sendError);
   logRefusals(app, options, (request, problem) => ({
     role: roleOf(request),
-    code: shownProblem(problem, "bad_request").error.code,
+    code: formatProblem(problem, "bad_request").error.code,
   }));
   rejectForeignOrigins(app, configuredOriginCheck(options.allowedOrigins ?? []));
   const closing = new AbortController();
@@ -63,10 +63,10 @@ export async function buildStockApp(options: StockServerOptions): Promise<RestAp
   await describe(app, {
     version: options.version,
     title: "Folio: stock",
-    description: "Products with a quantity, a price and a version, and every change of them as an event.",
+    description: "Products with a quantity, a price and a version, and an event for every change.",
     hasKeys: true,
   });
-  app.get("/health", { schema: { summary: "Whether this port answers" } }, async (_request, reply) =>
+  app.get("/health", { schema: { summary: "Health check" } }, async (_request, reply) =>
     JSON_LINE.send(reply, { status: "healthy" }),
   );
   const calls = collectMethods(app);
@@ -82,13 +82,13 @@ export async function buildStockApp(options: StockServerOptions): Promise<RestAp
     ]);
     done();
   });
-  refuseOtherMethods(app, calls);
-  await app.register(ownCalls(options), { prefix: "/api/v1" });
+  rejectOtherMethods(app, calls);
+  await app.register(folioRoutes(options), { prefix: "/api/v1" });
   return app;
 }
 
 /** Registers Folio's own stock routes here too, so `folio stock` works with either port. */
-function ownCalls(options: StockServerOptions) {
+function folioRoutes(options: StockServerOptions) {
   return async (own: RestApp): Promise<void> => {
     useEnvelopes(own, options);
     measure(own, options);
@@ -97,7 +97,7 @@ function ownCalls(options: StockServerOptions) {
   };
 }
 
-/** Counts requests. This hook comes first, so that refused requests count too. */
+/** Counts requests. This hook comes first, so that rejected requests count too. */
 function measure(api: RestApp, { metrics, proxies }: StockServerOptions): void {
   api.decorateRequest("eventsGiven", 0);
   onFinished(api, (call, request) => {
@@ -107,7 +107,7 @@ function measure(api: RestApp, { metrics, proxies }: StockServerOptions): void {
       ...call,
       address,
       storeId: typeof storeId === "string" ? storeId : "",
-      events: request.eventsGiven,
+      events: request.eventCount,
     });
   });
 }
@@ -121,19 +121,19 @@ function admit(api: RestApp, options: StockServerOptions): void {
   api.addHook("onRequest", async (request, reply) => {
     const needed = roleOf(request);
     const call = { address: clientAddress(request, proxies), isAdministration: needed === "operator" };
-    const refusal = await authenticate(request, options, { needed }).catch((error: unknown) => ({ error }));
-    limit?.spend({ ...call, isUnknown: refusal !== undefined }, reply);
-    if (refusal !== undefined) throw refusal.error;
+    const failure = await authenticate(request, options, { needed }).catch((error: unknown) => ({ error }));
+    limit?.spend({ ...call, isUnknown: failure !== undefined }, reply);
+    if (failure !== undefined) throw failure.error;
   });
 }
 
-/** The role that a request needs. One that matches no endpoint can still be logged as refused. */
+/** The role that a request needs. One that matches no endpoint can still be logged as denied. */
 function roleOf({ routeOptions }: FastifyRequest): Role {
   return routeOptions.config.access ?? "drawer";
 }
 
 function sendError(reply: FastifyReply, problem: Problem): FastifyReply {
-  const { status, error } = shownProblem(
+  const { status, error } = formatProblem(
     problem,
     roleOf(reply.request) === "operator" ? "invalid_request" : "bad_request",
   );

@@ -14,8 +14,8 @@ export const END_OF_EVENTS = 999_999_999_999_999;
 export function offsetProblem(offset: number, end: number): string | undefined {
   if (offset <= end) return undefined;
   return (
-    `offset ${offset} is beyond the next event, which is ${end}: it comes from another cluster, or from before a backup was restored. ` +
-    `Read all products again, and go on from ${end}`
+    `offset ${offset} is beyond the next event (${end}): it is from another cluster, or from before a backup was restored. ` +
+    `Read all products again, and continue from ${end}`
   );
 }
 

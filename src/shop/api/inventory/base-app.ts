@@ -7,13 +7,13 @@ import { createPluginApp, type ListenerOptions, setUpListener } from "../../../a
 import { requireMonitoringKey } from "../../../api/rest/hooks/monitoring-auth.js";
 import { parseWhenDue } from "../../../api/rest/scheduler.js";
 import type { RestApp } from "../../../api/rest/types.js";
-import { rejectStrayQueries } from "../../../api/rest/validator.js";
+import { rejectBodyFieldsInQuery } from "../../../api/rest/validator.js";
 import { invalidFields } from "../../../api/schema/problem.js";
 import { lenientValidator } from "../wire/unknown-fields.js";
 import { JSON_TYPE } from "./responses.js";
 
 /** A call for events may wait a minute. */
-const SILENCE_MS = 90_000;
+const IDLE_TIMEOUT_MS = 90_000;
 const PARAMETER_LENGTH_MAX = 1000;
 
 /**
@@ -22,13 +22,13 @@ const PARAMETER_LENGTH_MAX = 1000;
  */
 export function plainApp(logger?: Pick<Logger, "info">): RestApp {
   const app = createPluginApp({
-    silenceMs: SILENCE_MS,
+    idleTimeoutMs: IDLE_TIMEOUT_MS,
     notFound: "404 page not found\n",
     routerOptions: { maxParamLength: PARAMETER_LENGTH_MAX },
     genReqId: () => randomUUID(),
   });
-  app.setValidatorCompiler(lenientValidator(logger, (invalid, strays) => invalidFields([...invalid, ...strays])));
-  rejectStrayQueries(app);
+  app.setValidatorCompiler(lenientValidator(logger, (invalid, unknown) => invalidFields([...invalid, ...unknown])));
+  rejectBodyFieldsInQuery(app);
   acceptAnyJson(app);
   // The framework adds a charset, which callers that compare the whole type do not expect.
   app.addHook("onSend", (_request, reply, _payload, done) => {
@@ -63,7 +63,7 @@ type Methods = ReadonlyMap<string, ReadonlySet<string>>;
 const READ_AS_PRODUCT = "/v1/inventory/updates";
 
 /** Responds to other methods with an empty 405, before rate limits and keys are checked. */
-export function refuseOtherMethods(app: RestApp, calls: Methods): void {
+export function rejectOtherMethods(app: RestApp, calls: Methods): void {
   for (const [url, methods] of [...calls]) {
     const known = new Set([...methods, ...(url === READ_AS_PRODUCT ? ["GET", "HEAD"] : [])]);
     const others = app.supportedMethods.filter((method) => !known.has(method));

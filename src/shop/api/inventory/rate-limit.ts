@@ -61,7 +61,7 @@ export class CallLimit {
       { field: "rate_limit", issue: `${limit} calls in ${windowMinutes} minutes` },
       { field: "retry_after", issue: String(waitSeconds) },
     ];
-    const message = `too many calls: try again in ${waitSeconds} seconds`;
+    const message = `too many requests: try again in ${waitSeconds} seconds`;
     throw new Problem("RATE_LIMIT_EXCEEDED", message, { retryAfterMs: waitSeconds * 1000, older: { details } });
   }
 

@@ -8,30 +8,34 @@ import { described } from "../wire/field-schemas.js";
 /** Rejects fields that a call would ignore although the caller meant something by them. */
 
 /** The fields that mark a body as a single update. */
-const OF_ONE = ["productId", "delta", "version", "idempotencyKey", "numberSequence"] as const;
+const SINGLE_UPDATE_FIELDS = ["productId", "delta", "version", "idempotencyKey", "numberSequence"] as const;
 
 /** The store id of a list of updates, given beside the list or identically in each update. @throws Problem */
 export function storeOfList(body: UpdateBody): string {
   const { updates = [], storeId: common = "" } = body;
   const storeId = common || (updates[0]?.storeId ?? "");
-  const beside = OF_ONE.filter((name) => body[name] !== undefined && body[name] !== "" && body[name] !== 0);
+  const misplaced = SINGLE_UPDATE_FIELDS.filter(
+    (name) => body[name] !== undefined && body[name] !== "" && body[name] !== 0,
+  );
   const elsewhere = updates.findIndex((item) => (item.storeId || common) !== storeId);
-  refuse([
-    ...beside.map((field) => errorOf(field, "a list of updates has it in each of them, and draws no number")),
+  reject([
+    ...misplaced.map((field) =>
+      fieldError(field, "in a batch, set it on each update instead (a batch can't draw a number)"),
+    ),
     ...(elsewhere === -1
       ? []
-      : [errorOf(`updates[${elsewhere}].storeId`, "all updates of a list have the same store")]),
+      : [fieldError(`updates[${elsewhere}].storeId`, "all updates in a batch must have the same store")]),
   ]);
   return storeId;
 }
 
 /** Rejects a list in the body of a single update. @throws Problem */
-export function refuseList({ updates = [] }: UpdateBody, where: string): void {
-  if (updates.length > 0) refuse([errorOf("updates", `send a list to ${where}`)]);
+export function rejectList({ updates = [] }: UpdateBody, where: string): void {
+  if (updates.length > 0) reject([fieldError("updates", `send a batch to ${where}`)]);
 }
 
-function errorOf(field: string, why: string): FieldError {
-  return { field, expected: "absent", message: `${field} is not read here: ${why}` };
+function fieldError(field: string, why: string): FieldError {
+  return { field, expected: "absent", message: `${field} is not allowed here: ${why}` };
 }
 
 /** The product fields that a quantity update doesn't change. */
@@ -43,7 +47,7 @@ export const NOT_UPDATED = ["name", "price", "available", "setAside"] as const;
  * @param fields the fields that this call ignores
  * @throws Problem
  */
-export async function refuseLostChanges(
+export async function rejectLostChanges(
   items: readonly Pick<ChangeBody, "productId" | "version">[],
   fields: readonly (keyof Product)[],
   read: (productId: string) => Product | undefined | Promise<Product | undefined>,
@@ -57,10 +61,10 @@ export async function refuseLostChanges(
       return lostChanges({ ...item }, { ...stored }, fields);
     }),
   );
-  refuse(errors.flat());
+  reject(errors.flat());
 }
 
-function refuse(errors: readonly FieldError[]): void {
+function reject(errors: readonly FieldError[]): void {
   if (errors.length > 0) throw invalidFields(errors);
 }
 
@@ -86,9 +90,9 @@ const older: OlderService = {
     "wait waitSeconds timeout",
   ],
   instead: {
-    delta: "quantities change by a delta with POST /v1/inventory/updates",
-    setAside: "stores get their share with PUT /v1/admin/allotments/set",
-    productId: "it belongs in the list, or to read one product, in the path behind /inventory/",
+    delta: "to change a quantity by a delta, use POST /v1/inventory/updates",
+    setAside: "to set a store's share, use PUT /v1/admin/allotments/set",
+    productId: "put it in a list item or, to read one product, in the path after /inventory/",
   },
 };
 
@@ -101,22 +105,22 @@ function list<Item extends TSchema>(item: Item, noun: string) {
 }
 
 const id = () => described(Type.String({ maxLength: ID_LENGTH_MAX }), `at most ${ID_LENGTH_MAX} characters`);
-const whole = () =>
+const integer = () =>
   described(
     Type.Integer({ minimum: Number.MIN_SAFE_INTEGER, maximum: Number.MAX_SAFE_INTEGER }),
-    "a whole number, at most 2^53-1",
+    "an integer up to 2^53-1",
   );
 
 const change = {
   storeId: Type.Optional(id()),
   productId: Type.Optional(id()),
-  delta: Type.Optional(whole()),
-  version: Type.Optional(whole()),
+  delta: Type.Optional(integer()),
+  version: Type.Optional(integer()),
   idempotencyKey: Type.Optional(id()),
 };
 
 const numberSequence = Type.Optional(
-  described(id(), "the prefix of a number sequence: the update and a draw from it happen together, or not at all"),
+  described(id(), "the prefix of a sequence to draw a number from, atomically with the update"),
 );
 
 export const updateBody = open({ ...change, numberSequence, updates: list(open(change, RECORD), "updates") }, RECORD);
@@ -130,7 +134,7 @@ const name = () => described(Type.String({ maxLength: NAME_LENGTH_MAX }), `at mo
 const product = {
   productId: Type.Optional(id()),
   name: Type.Optional(name()),
-  available: Type.Optional(whole()),
+  available: Type.Optional(integer()),
   price: Type.Optional(price()),
 };
 
@@ -140,10 +144,12 @@ const firstVersion = (description: string) =>
   );
 
 const versions = {
-  initialVersion: firstVersion("the version of a new product, a whole number, at most 2^52; 1 unless given"),
-  version: firstVersion("as initialVersion, of a product that was read elsewhere"),
+  initialVersion: firstVersion("an integer up to 2^52: the new product's version (default 1)"),
+  version: firstVersion("an integer up to 2^52: same as initialVersion, for a product copied from elsewhere"),
 };
-const seen = Type.Optional(described(whole(), "the product's, as you saw it: nothing is set if it has changed since"));
+const seen = Type.Optional(
+  described(integer(), "the product version that you last read; the update is rejected if it has changed"),
+);
 const settings = open({ ...product, version: seen }, ["lastUpdated", "setAside"]);
 
 export const creationBody = open({ products: list(open({ ...product, ...versions }, ["lastUpdated"]), "products") });
@@ -154,11 +160,11 @@ export type ProductBody = Pick<Static<typeof settings>, "productId" | "name" | "
 const allotment = Type.Object({
   storeId: Type.Optional(id()),
   productId: Type.Optional(id()),
-  quantity: Type.Optional(described(whole(), "what the store's share is to be")),
+  quantity: Type.Optional(described(integer(), "the store's new share")),
   force: Type.Optional(
     described(
       Type.Boolean(),
-      "true: also where it becomes less, though the store may have sold some of it while it was cut off",
+      "true to allow lowering the share, even though the store may have sold some of it while offline",
     ),
   ),
 });
@@ -177,8 +183,8 @@ function query(description: string) {
 }
 
 export const pageQuery = open({
-  offset: query("how many products to skip, 0 unless given"),
-  limit: query("1 to 200, 50 unless given"),
+  offset: query("how many products to skip (default 0)"),
+  limit: query("1 to 200 (default 50)"),
 });
 
 export const productParams = Type.Object({ productId: Type.String() });
@@ -186,7 +192,7 @@ export const productParams = Type.Object({ productId: Type.String() });
 export const shareQuery = Type.Object({ storeId: query("only the shares of this store") });
 
 export const eventQuery = open({
-  offset: query("the first event wanted, from 0 on; required"),
-  limit: query("1 to 1000, 100 unless given"),
-  wait: query("how many seconds to wait for an event, 0 to 60; 0 unless given"),
+  offset: query("the offset of the first event to return, starting at 0 (required)"),
+  limit: query("1 to 1000 (default 100)"),
+  wait: query("how many seconds to wait for an event, 0 to 60 (default 0)"),
 });

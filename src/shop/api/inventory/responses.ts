@@ -25,23 +25,23 @@ const RESULTS_PER_SLICE = 500;
 interface ResultList<Result> {
   /** The fields before and after the results. */
   readonly before?: object;
-  readonly behind: object;
+  readonly after: object;
   readonly results: readonly Result[];
-  readonly shown: (result: Result, place: number) => object;
+  readonly format: (result: Result, index: number) => object;
 }
 
 /** Like `JSON_LINE`, for a list of any length. It yields to other requests while it serializes. */
 export async function sendResults<Result>(
   reply: FastifyReply,
-  { before = {}, behind, results, shown }: ResultList<Result>,
+  { before = {}, after, results, format }: ResultList<Result>,
 ): Promise<FastifyReply> {
   const written = [Buffer.from(JSON.stringify({ ...before, results: [] }).slice(0, -"]}".length))];
   for (let from = 0; from < results.length; from += RESULTS_PER_SLICE) {
     if (from > 0) await yieldToEventLoop();
-    const slice = results.slice(from, from + RESULTS_PER_SLICE).map((result, place) => shown(result, from + place));
+    const slice = results.slice(from, from + RESULTS_PER_SLICE).map((result, index) => format(result, from + index));
     written.push(Buffer.from(`${from === 0 ? "" : ","}${JSON.stringify(slice).slice(1, -1)}`));
   }
-  written.push(Buffer.from(`],${JSON.stringify(behind).slice(1)}\n`));
+  written.push(Buffer.from(`],${JSON.stringify(after).slice(1)}\n`));
   reply.code(200).header("content-type", JSON_TYPE);
   if (results.length <= RESULTS_PER_SLICE) return reply.send(Buffer.concat(written));
   // Allocating one buffer for the whole response would take longer than writing it in pieces.
@@ -53,7 +53,7 @@ export async function sendResults<Result>(
  * Formats a problem as the older inventory system did. @param invalid the code for a bad request, which differs by
  * route
  */
-export function shownProblem(problem: Problem, invalid: "bad_request" | "invalid_request") {
+export function formatProblem(problem: Problem, invalid: "bad_request" | "invalid_request") {
   const { message, errors, older } = problem;
   const issues = errors.map(({ field, expected }) => ({ field, issue: `expected ${expected}` }));
   const details = older.details ?? (issues.length === 0 ? undefined : issues);
@@ -70,15 +70,15 @@ const ERROR_CODES: Readonly<Record<number, string>> = {
   503: "unavailable",
 };
 
-/** Marks the request for the refusal log if its sender was not authorized. */
-export function noteRefusal(request: FastifyRequest, [first]: readonly Outcome[]): void {
+/** Marks the request for the denial log if its sender was not authorized. */
+export function markIfUnauthorized(request: FastifyRequest, [first]: readonly Outcome[]): void {
   if (first?.refusal === "unauthenticated") request.problem = new Problem("UNAUTHENTICATED", first.detail);
 }
 
 export function productResponse(product: Product): object {
   const { productId, name, available, version, lastUpdated, price, setAside } = product;
-  const shown = { productId, name, available, version, lastUpdated: instantText(lastUpdated), price };
-  return setAside === 0 ? shown : { ...shown, setAside };
+  const json = { productId, name, available, version, lastUpdated: instantText(lastUpdated), price };
+  return setAside === 0 ? json : { ...json, setAside };
 }
 
 export function eventResponse({ kind, product, time, documentNumber }: StockEvent, offset: number): object {
@@ -93,7 +93,7 @@ export function eventResponse({ kind, product, time, documentNumber }: StockEven
   };
 }
 
-interface ShownOutcome {
+interface OutcomeFields {
   readonly productId: string;
   readonly newQuantity: number;
   readonly newVersion: number;
@@ -104,7 +104,7 @@ interface ShownOutcome {
   readonly errorMessage: string;
 }
 
-function outcomeFields(productId: string, outcome: Outcome): ShownOutcome {
+function outcomeFields(productId: string, outcome: Outcome): OutcomeFields {
   const { refusal, detail, quantity, version, lastUpdated, documentNumber } = outcome;
   return {
     productId,
@@ -197,15 +197,18 @@ const events = Type.Object({
 const administration = Type.Object({ results: Type.Array(Type.Object({})), summary: Type.Object({}) });
 
 /** Adds the error responses that every route has. */
-function answers(success: TSchema, others: Readonly<Record<number, TSchema>> = {}): Readonly<Record<number, TSchema>> {
+function withErrors(
+  success: TSchema,
+  others: Readonly<Record<number, TSchema>> = {},
+): Readonly<Record<number, TSchema>> {
   return { 200: success, 401: fault, 429: fault, ...others };
 }
 
 export const RESPONSES = {
-  product: answers(product, { 404: fault }),
-  page: answers(page),
-  events: answers(events, { 400: fault }),
-  update: answers(update, { 400: update, 409: update }),
-  administration: answers(administration, { 400: fault, 403: fault }),
-  limits: answers(Type.Object({}), { 403: fault, 503: fault }),
+  product: withErrors(product, { 404: fault }),
+  page: withErrors(page),
+  events: withErrors(events, { 400: fault }),
+  update: withErrors(update, { 400: update, 409: update }),
+  administration: withErrors(administration, { 400: fault, 403: fault }),
+  limits: withErrors(Type.Object({}), { 403: fault, 503: fault }),
 } as const;

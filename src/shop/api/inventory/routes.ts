@@ -10,7 +10,7 @@ import {
   NOT_UPDATED,
   pageQuery,
   productParams,
-  refuseLostChanges,
+  rejectLostChanges,
   storeOfList,
   type UpdateBody,
   updateBody,
@@ -18,24 +18,24 @@ import {
 import {
   batchItemResponse,
   eventResponse,
-  noteRefusal,
+  markIfUnauthorized,
   productResponse,
   RESPONSES,
   sendResults,
   updateResponse,
 } from "./responses.js";
 
-const PAGE = { least: 1, most: Number.MAX_SAFE_INTEGER, preset: 50 } as const;
+const PAGE = { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: 50 } as const;
 const PAGE_MAX = 200;
-const EVENTS = { least: 1, most: 1000, preset: 100 } as const;
-const WAIT_SECONDS = { least: 0, most: 60, preset: 0 } as const;
+const EVENTS = { min: 1, max: 1000, fallback: 100 } as const;
+const WAIT_SECONDS = { min: 0, max: 60, fallback: 0 } as const;
 
 /** Reads a page of products. Invalid query values fall back to their defaults. */
-export async function pageOf(
+export async function readPage(
   query: { readonly offset?: string; readonly limit?: string },
   read: StockPort["products"],
 ): Promise<object> {
-  const offset = boundedNumber(query.offset, { least: 0, most: Number.MAX_SAFE_INTEGER, preset: 0 });
+  const offset = boundedNumber(query.offset, { min: 0, max: Number.MAX_SAFE_INTEGER, fallback: 0 });
   const limit = Math.min(PAGE_MAX, boundedNumber(query.limit, PAGE));
   const { products, total } = await read({ offset, limit });
   const pagination = { offset, limit, total_count: total, has_more: offset + products.length < total };
@@ -48,15 +48,15 @@ export function productEndpoints(stock: StockPort, closing: AbortSignal): readon
     defineEndpoint({
       route: "GET /v1/inventory",
       access: "reader",
-      summary: "Products, by id",
+      summary: "List products, sorted by id",
       query: pageQuery,
       responses: RESPONSES.page,
-      handler: ({ query }) => pageOf(query, (page) => stock.products(page)),
+      handler: ({ query }) => readPage(query, (page) => stock.products(page)),
     }),
     defineEndpoint({
       route: "GET /v1/inventory/:productId",
       access: "reader",
-      summary: "One product",
+      summary: "Get a product",
       params: productParams,
       responses: RESPONSES.product,
       handler: async ({ params: { productId } }) => {
@@ -68,24 +68,25 @@ export function productEndpoints(stock: StockPort, closing: AbortSignal): readon
     defineEndpoint({
       route: "GET /v1/inventory/events",
       access: "reader",
-      summary: "What changed, from an offset on",
-      description: "Offsets are consecutive. With nothing to give, the answer waits for the next event, if asked to.",
+      summary: "List the change events from an offset",
+      description:
+        "Offsets are consecutive. If there are no events yet and `wait` is set, the request waits for the next one.",
       query: eventQuery,
       responses: RESPONSES.events,
       handler: async (request) => {
         const { query } = request;
         const older = { code: "EVENTS_ERROR" };
-        const asked = wholeNumber(query.offset);
-        if (asked === undefined)
-          throw new Problem("VALIDATION_ERROR", "offset is required, and a whole number", { older });
-        const offset = Math.max(0, asked);
+        const requested = parseInteger(query.offset);
+        if (requested === undefined)
+          throw new Problem("VALIDATION_ERROR", "offset is required and must be an integer", { older });
+        const offset = Math.max(0, requested);
         const waitMs = boundedNumber(query.wait, WAIT_SECONDS) * 1000;
         const page = await stock.events({ offset, limit: boundedNumber(query.limit, EVENTS), waitMs, signal: closing });
         const problem = offset === END_OF_EVENTS ? undefined : offsetProblem(offset, page.end);
         // On a 410, stores of the old system reload their products.
         if (problem !== undefined) throw new Problem("CONFLICT", problem, { older: { ...older, status: 410 } });
-        const events = page.events.map((event, place) => eventResponse(event, offset + place));
-        request.eventsGiven = events.length;
+        const events = page.events.map((event, index) => eventResponse(event, offset + index));
+        request.eventCount = events.length;
         const isEmpty = events.length === 0;
         return {
           events: isEmpty ? null : events,
@@ -99,20 +100,20 @@ export function productEndpoints(stock: StockPort, closing: AbortSignal): readon
   ];
 }
 
-const WHOLE = /^[+-]?\d{1,15}$/;
+const INTEGER = /^[+-]?\d{1,15}$/;
 
 /** Parses a query value; undefined if it is absent or not a whole number. */
-function wholeNumber(text: string | undefined): number | undefined {
-  return text !== undefined && WHOLE.test(text) ? Number(text) : undefined;
+function parseInteger(text: string | undefined): number | undefined {
+  return text !== undefined && INTEGER.test(text) ? Number(text) : undefined;
 }
 
-/** Parses a query value. Returns `preset` if it is absent, malformed or out of bounds. */
+/** Parses a query value. Returns `fallback` if it is absent, malformed or out of bounds. */
 function boundedNumber(
   text: string | undefined,
-  { least, most, preset }: { readonly least: number; readonly most: number; readonly preset: number },
+  { min, max, fallback }: { readonly min: number; readonly max: number; readonly fallback: number },
 ): number {
-  const value = wholeNumber(text);
-  return value === undefined || value < least || value > most ? preset : value;
+  const value = parseInteger(text);
+  return value === undefined || value < min || value > max ? fallback : value;
 }
 
 /** Changes quantities, singly or as a list of independent updates. */
@@ -122,8 +123,8 @@ export function updateEndpoint(stock: StockPort, keyRetentionMs: number): Dialec
     access: "drawer",
     summary: "Change quantities",
     description:
-      "Each update names the version that its sender saw. A key stands for one update: a repeat is answered as the first call was, refusal or not. " +
-      "It is a batch when `updates` is not empty.",
+      "Each update includes the version that the client last read. A retry with the same idempotency key gets the original response, even if that was an error. " +
+      "The request is a batch if `updates` is not empty.",
     body: updateBody,
     responses: RESPONSES.update,
     handler: async (request, reply) => {
@@ -133,14 +134,14 @@ export function updateEndpoint(stock: StockPort, keyRetentionMs: number): Dialec
       const items = batch ? updates : [body];
       // The metrics read the store id from the body.
       if (batch) body.storeId = storeOfList(body);
-      await refuseLostChanges(items, NOT_UPDATED, (productId) => stock.product(productId));
+      await rejectLostChanges(items, NOT_UPDATED, (productId) => stock.product(productId));
       const changes = items.map(changeOf);
       const value = { changes, keyRetentionMs };
       const command = { author: stockAuthorOf(request, body.storeId), body: { $case: "update", value } } as const;
       const outcomes = await stock
         .change(command, batch || numberSequence === "" ? undefined : numberSequence, undefined, keyId)
         .catch((error: unknown) => changes.map(() => undecided(error)));
-      noteRefusal(request, outcomes);
+      markIfUnauthorized(request, outcomes);
       return batch ? sendBatch(reply, updates, outcomes) : singleResponse(reply, body, outcomes[0]);
     },
   });
@@ -155,7 +156,7 @@ function singleResponse(
   { productId = "", version = 0 }: UpdateBody,
   outcome: Outcome | undefined,
 ) {
-  if (outcome === undefined) throw new Error("an update has an outcome");
+  if (outcome === undefined) throw new Error("the update returned no outcome");
   // In the old system, errorType says what is wrong, not the status.
   if (outcome.refusal !== "") reply.code(version < 0 ? 400 : 409);
   return updateResponse(productId, outcome);
@@ -164,6 +165,6 @@ function singleResponse(
 function sendBatch(reply: FastifyReply, updates: readonly ChangeBody[], outcomes: readonly Outcome[]) {
   const succeeded = outcomes.filter(({ refusal }) => refusal === "").length;
   const summary = { total: outcomes.length, succeeded, failed: outcomes.length - succeeded };
-  const shown = (outcome: Outcome, place: number) => batchItemResponse(updates[place]?.productId ?? "", outcome);
-  return sendResults(reply, { results: outcomes, shown, behind: { summary } });
+  const format = (outcome: Outcome, index: number) => batchItemResponse(updates[index]?.productId ?? "", outcome);
+  return sendResults(reply, { results: outcomes, format, after: { summary } });
 }

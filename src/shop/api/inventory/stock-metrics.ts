@@ -53,30 +53,33 @@ export class StockMetrics {
     const call = ["method", "endpoint", "status_code", "client_ip_type"];
     const counter = (name: string, help: string, labelNames: string[]) =>
       new Counter({ name, help, labelNames, registers });
-    this.#requests = counter("inventory_api_requests_total", "Calls for stock that succeeded.", [...call, "client_ip"]);
-    this.#errors = counter("inventory_api_errors_total", "Calls for stock that were refused or failed.", [
+    this.#requests = counter("inventory_api_requests_total", "Inventory requests that succeeded.", [
+      ...call,
+      "client_ip",
+    ]);
+    this.#errors = counter("inventory_api_errors_total", "Inventory requests that were rejected or failed.", [
       ...call,
       "client_ip",
       "error_type",
     ]);
     this.#duration = new Histogram({
       name: "inventory_api_request_duration_seconds",
-      help: "From the first byte of a call for stock to the last of its answer.",
+      help: "Time from the first byte of an inventory request to the last byte of its response.",
       labelNames: call,
       buckets: [...DURATION_BUCKETS_SECONDS],
       registers,
     });
-    this.#updates = counter("inventory_updates_total", "Calls that changed quantities.", ["store_id", ...client]);
-    this.#queries = counter("inventory_products_queried_total", "Calls that looked at products.", [
+    this.#updates = counter("inventory_updates_total", "Requests that changed quantities.", ["store_id", ...client]);
+    this.#queries = counter("inventory_products_queried_total", "Requests that read products.", [
       "operation",
       ...client,
     ]);
-    this.#events = counter("inventory_events_retrieved_total", "Events that were given out.", client);
+    this.#events = counter("inventory_events_retrieved_total", "Events returned to clients.", client);
   }
 
   answered({ method, route, status, address, storeId, events, seconds }: StockCall): void {
-    const client_ip = known(this.#addresses, address);
-    const client_ip_type = kindOf(address);
+    const client_ip = boundedLabel(this.#addresses, address);
+    const client_ip_type = addressType(address);
     const endpoint = route.replace(/:(\w+)/g, "{$1}");
     const call = { method, endpoint, status_code: String(status), client_ip_type };
     this.#duration.observe(call, seconds);
@@ -90,20 +93,20 @@ export class StockMetrics {
     const operation = method === "GET" ? QUERIES.get(route) : undefined;
     if (operation !== undefined) this.#queries.inc({ ...client, operation });
     if (method === "POST" && route === "/v1/inventory/updates") {
-      this.#updates.inc({ ...client, store_id: known(this.#stores, storeId) });
+      this.#updates.inc({ ...client, store_id: boundedLabel(this.#stores, storeId) });
     }
     if (events > 0) this.#events.inc(client, events);
   }
 }
 
-function known(values: Set<string>, value: string): string {
+function boundedLabel(values: Set<string>, value: string): string {
   if (values.has(value)) return value;
   if (values.size >= VALUES_MAX) return OTHER;
   values.add(value);
   return value;
 }
 
-function kindOf(address: string): string {
+function addressType(address: string): string {
   const plain = address.replace(/^::ffff:(?=\d+\.)/i, "");
   const version = isIP(plain);
   if (version === 0) return plain === "" ? "unknown" : "invalid";

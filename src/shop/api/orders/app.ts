@@ -36,7 +36,7 @@ export interface ServiceOptions extends ListenerOptions, Reporting, UnknownField
   readonly tokens?: LoginTokens | undefined;
   /** Verifies tokens from the node's other ports; undefined if they are not accepted. */
   readonly callers?: ClusterCallers | undefined;
-  /** Logs refused changes. */
+  /** Logs denied changes. */
   readonly refusals?: DenialLog | undefined;
   /** undefined: calls are not limited. */
   readonly limit: RateLimiter | undefined;
@@ -45,7 +45,7 @@ export interface ServiceOptions extends ListenerOptions, Reporting, UnknownField
   readonly version: string;
 }
 
-const SILENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 const DRAIN_MS = 5000;
 const REQUEST_ID_LENGTH_MAX = 200;
 
@@ -64,7 +64,7 @@ const CORS = {
 export async function buildServiceApp(options: ServiceOptions): Promise<RestApp> {
   const { service } = options;
   const app = createPluginApp({
-    silenceMs: SILENCE_MS,
+    idleTimeoutMs: IDLE_TIMEOUT_MS,
     notFound: "404 page not found",
     routerOptions: { ignoreTrailingSlash: true },
     genReqId: ({ headers }) => requestIdOf(headers["x-request-id"]),
@@ -81,12 +81,12 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
   startUserChecks(app, options);
   const metrics = countCalls(app, service.replaceAll("-", "_"), options.directory);
   await describe(app, { title: TITLES[service], version: options.version, hasKeys: false });
-  app.get("/health", { schema: { summary: "Whether this port answers" } }, async () => ({
+  app.get("/health", { schema: { summary: "Health check" } }, async () => ({
     status: "healthy",
     service,
   }));
   const onRequest = requireMonitoringKey(options.monitors);
-  app.get("/metrics", { onRequest, schema: { summary: "For Prometheus" } }, async (_request, reply) =>
+  app.get("/metrics", { onRequest, schema: { summary: "Get Prometheus metrics" } }, async (_request, reply) =>
     reply.type(metrics.contentType).send(await metrics.metrics()),
   );
   await app.register(calls(options), { prefix: "/api/v1" });
@@ -116,14 +116,14 @@ export function serviceLimiter(perSecond: number, now: () => number): RateLimite
 }
 
 function requestIdOf(given: string | string[] | undefined): string {
-  const isGood = typeof given === "string" && given !== "" && given.length <= REQUEST_ID_LENGTH_MAX;
-  return isGood ? given : randomUUID();
+  const isValid = typeof given === "string" && given !== "" && given.length <= REQUEST_ID_LENGTH_MAX;
+  return isValid ? given : randomUUID();
 }
 
 const TITLES: Readonly<Record<ServiceName, string>> = {
   "user-service": "Folio: users",
   "order-service": "Folio: orders",
-  "audit-log-service": "Folio: changes of users and orders",
+  "audit-log-service": "Folio: audit log of users and orders",
 };
 
 /** Sets the CORS and request id headers on every response, and applies the rate limit. */
@@ -148,7 +148,7 @@ function countCalls(app: RestApp, prefix: string, directory: UserDirectory | und
   if (directory !== undefined) {
     new Gauge({
       name: `${prefix}_circuit_breaker_state`,
-      help: "0: the service is asked, 1: tried again, 2: not asked.",
+      help: "The circuit breaker's state: 0 closed, 1 half-open, 2 open.",
       labelNames: ["service"],
       registers,
       collect() {
@@ -158,19 +158,19 @@ function countCalls(app: RestApp, prefix: string, directory: UserDirectory | und
   }
   const requests = new Counter({
     name: `${prefix}_requests_total`,
-    help: "Calls answered.",
+    help: "Requests served.",
     labelNames: ["method", "path", "status"],
     registers,
   });
   const duration = new Histogram({
     name: `${prefix}_request_duration_seconds`,
-    help: "From the first byte of a call to the last of its answer.",
+    help: "Time from the first byte of a request to the last byte of its response.",
     labelNames: ["method", "path"],
     registers,
   });
   const errors = new Counter({
     name: `${prefix}_errors_total`,
-    help: "Calls that were refused or failed.",
+    help: "Requests that were rejected or failed.",
     labelNames: ["type"],
     registers,
   });

@@ -8,8 +8,8 @@ import { cursorPage, cursorQuery, windowOf } from "../wire/paging.js";
 import type { OrdersPort } from "./backend.js";
 import { RESPONSES } from "./responses.js";
 
-const text = (most: number) =>
-  Type.Optional(described(Type.String({ maxLength: most }), `a text of at most ${most} characters`));
+const text = (maxLength: number) =>
+  Type.Optional(described(Type.String({ maxLength }), `a string of at most ${maxLength} characters`));
 
 const listQuery = Type.Object({
   ...cursorQuery,
@@ -30,7 +30,7 @@ export function auditEndpoints(orders: OrdersPort): readonly DialectEndpoint[] {
       access: "reader",
       config: { tokenRoles: ["admin", "user"] },
       tag: "audit",
-      summary: "List changes of users and orders, newest first",
+      summary: "List changes to users and orders, newest first",
       query: listQuery,
       responses: RESPONSES.audits,
       handler: async ({ query }) => {
@@ -40,7 +40,7 @@ export function auditEndpoints(orders: OrdersPort): readonly DialectEndpoint[] {
           status === "deleted"
             ? { items: [], total: 0, newer: 0 }
             : await orders.auditEntries({ search, actor, action, resource, resourceId }, windowOf(query));
-        return cursorPage(query, page, shownEntry);
+        return cursorPage(query, page, entryJson);
       },
     }),
     defineEndpoint({
@@ -49,19 +49,19 @@ export function auditEndpoints(orders: OrdersPort): readonly DialectEndpoint[] {
       access: "reader",
       config: { tokenRoles: ["admin", "user"] },
       tag: "audit",
-      summary: "One change of a user or an order",
+      summary: "Get one change to a user or an order",
       params: idParams,
       responses: RESPONSES.audit,
       handler: async ({ params: { id } }) => {
         const entry = await orders.auditEntry(Number(id));
         if (entry === undefined) throw new Problem("NOT_FOUND", `there is no audit log ${id}`);
-        return shownEntry(entry);
+        return entryJson(entry);
       },
     }),
   ];
 }
 
-function shownEntry(entry: AuditEntry): object {
+function entryJson(entry: AuditEntry): object {
   const { id, actor, action, resource, resourceId, description, time, messageId, requestId } = entry;
   const at = instantText(time);
   return {

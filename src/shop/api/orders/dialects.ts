@@ -9,7 +9,7 @@ import { lineResponses } from "./invoice.js";
 import type { DialectResponses } from "./responses.js";
 
 /** A validated body or query. */
-type Given = object;
+type Input = object;
 
 /**
  * One of the older services' two dialects. They differ in some fields of users and orders, and in whether callers have
@@ -24,10 +24,10 @@ export interface ServiceDialect extends DialectResponses {
   readonly instead: Readonly<Record<"user" | "order", Readonly<Record<string, string>>>>;
   /** The initial values of new records. */
   readonly starts: Readonly<Record<"user" | "order", Readonly<Record<string, unknown>>>>;
-  readonly activeIn: (given: Given) => boolean | undefined;
-  readonly statusIn: (given: Given) => OrderStatus | undefined;
+  readonly activeIn: (input: Input) => boolean | undefined;
+  readonly statusIn: (input: Input) => OrderStatus | undefined;
   /** Whether the query asks for deleted records. */
-  readonly asksForDeleted: (given: Given) => boolean;
+  readonly asksForDeleted: (input: Input) => boolean;
   readonly user: (user: User) => object;
   readonly userOfOrder: (user: UserSummary) => object;
   readonly order: (order: Order) => object;
@@ -47,20 +47,20 @@ export const PLAIN: ServiceDialect = {
   },
   instead: { user: { status: "active" }, order: { order_status: "status" } },
   starts: { user: { active: true }, order: { status: "pending" } },
-  answers: {
+  responseFields: {
     user: { active: Type.Boolean() },
     userOfOrder: { active: Type.Boolean() },
     order: { status: Type.String() },
   },
-  activeIn: (given) => {
-    const { active } = given as { readonly active?: boolean | string };
+  activeIn: (input) => {
+    const { active } = input as { readonly active?: boolean | string };
     return active === undefined ? undefined : String(active) === "true";
   },
-  statusIn: (given) => (given as { readonly status?: OrderStatus }).status,
+  statusIn: (input) => (input as { readonly status?: OrderStatus }).status,
   asksForDeleted: () => false,
-  user: ({ active, ...user }) => ({ ...callerName(user), active, ...timesOf(user) }),
-  userOfOrder: ({ active, ...user }) => ({ ...callerName(user), active }),
-  order: (order) => ({ ...whatWasOrdered(order), status: order.status, ...timesOf(order), ...invoiceOf(order) }),
+  user: ({ active, ...user }) => ({ ...userFields(user), active, ...timeFields(user) }),
+  userOfOrder: ({ active, ...user }) => ({ ...userFields(user), active }),
+  order: (order) => ({ ...orderFields(order), status: order.status, ...timeFields(order), ...invoiceFields(order) }),
 };
 
 const authors = { created_by: Type.String(), updated_by: Type.String() };
@@ -73,36 +73,36 @@ export const WITH_TOKENS: ServiceDialect = {
     userQuery: { status: word("active", "inactive", "deleted") },
     changedOrder: {
       order_status: Type.Optional(orderStatus()),
-      status: Type.Optional(described(Type.Enum(["active"]), "active; order_status says how the order stands")),
+      status: Type.Optional(described(Type.Enum(["active"]), "active (use order_status for the order's progress)")),
     },
     orderQuery: { order_status: Type.Optional(orderStatus()), status: word("active", "deleted") },
   },
   instead: { user: { active: "status" }, order: {} },
   starts: { user: { status: "active" }, order: { order_status: "pending", status: "active" } },
-  answers: {
+  responseFields: {
     user: { status: Type.String(), ...authors },
     userOfOrder: { status: Type.String() },
     order: { order_status: Type.String(), status: Type.String(), ...authors },
   },
-  activeIn: (given) => {
-    const { status } = given as { readonly status?: string };
+  activeIn: (input) => {
+    const { status } = input as { readonly status?: string };
     return status === undefined || status === "deleted" ? undefined : status === "active";
   },
-  statusIn: (given) => (given as { readonly order_status?: OrderStatus }).order_status,
-  asksForDeleted: (given) => (given as { readonly status?: string }).status === "deleted",
-  user: (user) => ({ ...callerName(user), status: stateOf(user), ...authorsOf(user), ...timesOf(user) }),
-  userOfOrder: (user) => ({ ...callerName(user), status: stateOf(user) }),
+  statusIn: (input) => (input as { readonly order_status?: OrderStatus }).order_status,
+  asksForDeleted: (input) => (input as { readonly status?: string }).status === "deleted",
+  user: (user) => ({ ...userFields(user), status: stateOf(user), ...authorFields(user), ...timeFields(user) }),
+  userOfOrder: (user) => ({ ...userFields(user), status: stateOf(user) }),
   order: (order) => ({
-    ...whatWasOrdered(order),
+    ...orderFields(order),
     order_status: order.status,
     status: order.deleted ? "deleted" : "active",
-    ...authorsOf(order),
-    ...timesOf(order),
-    ...invoiceOf(order),
+    ...authorFields(order),
+    ...timeFields(order),
+    ...invoiceFields(order),
   }),
 };
 
-function callerName({ id, email, name, age }: Omit<UserSummary, "active">) {
+function userFields({ id, email, name, age }: Omit<UserSummary, "active">) {
   return { id, email, name, age };
 }
 
@@ -111,22 +111,22 @@ function stateOf({ active, deleted = false }: UserSummary & { readonly deleted?:
   return active ? "active" : "inactive";
 }
 
-function whatWasOrdered({ id, userId, productId, quantity, totalPrice }: Order) {
+function orderFields({ id, userId, productId, quantity, totalPrice }: Order) {
   return { id, user_id: userId, product_id: productId, quantity, total_price: totalPrice };
 }
 
-function timesOf({ createdAt, updatedAt }: { readonly createdAt: number; readonly updatedAt: number }) {
+function timeFields({ createdAt, updatedAt }: { readonly createdAt: number; readonly updatedAt: number }) {
   return { created_at: instantText(createdAt), updated_at: instantText(updatedAt) };
 }
 
-function authorsOf({ createdBy, updatedBy }: { readonly createdBy: string; readonly updatedBy: string }) {
+function authorFields({ createdBy, updatedBy }: { readonly createdBy: string; readonly updatedBy: string }) {
   return { created_by: createdBy, updated_by: updatedBy };
 }
 
 /** The fields that Folio adds to an order of the older services. */
-function invoiceOf(order: Order) {
+function invoiceFields(order: Order) {
   const { cart, hold, cancellation } = order;
-  const notes = order.creditNotes.map(({ number }, place) => ({ id: place + 1, number }));
+  const notes = order.creditNotes.map(({ number }, index) => ({ id: index + 1, number }));
   return {
     invoice_number: order.invoiceNumber,
     ...(cart && { currency: cart.currency, taxes_included: cart.taxesIncluded }),

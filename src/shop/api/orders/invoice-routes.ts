@@ -64,10 +64,10 @@ class Html {
 type Part = string | number | Html | readonly Html[];
 
 function html(markup: TemplateStringsArray, ...parts: readonly Part[]): Html {
-  return new Html(markup.map((text, place) => text + markupOf(parts[place] ?? "")).join(""));
+  return new Html(markup.map((text, index) => text + toMarkup(parts[index] ?? "")).join(""));
 }
 
-function markupOf(part: Part): string {
+function toMarkup(part: Part): string {
   if (part instanceof Html) return part.text;
   if (typeof part === "object") return part.map(({ text }) => text).join("");
   return String(part).replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
@@ -106,7 +106,7 @@ function lineRow(line: LineResponse, money: (amount: number) => string): Html {
 <td>${discount === 0 ? "" : money(discount)}</td><td>${rate === undefined ? "" : `${rate}%`}</td><td>${money(amount)}</td></tr>`;
 }
 
-const noteParams = Type.Object({ ...idParams.properties, note: integerParameter("a whole number from 1 on") });
+const noteParams = Type.Object({ ...idParams.properties, note: integerParameter("a positive integer") });
 const credited = Type.Object({ line: positiveInteger(), quantity: positiveInteger() });
 const newNote = Type.Object(
   {
@@ -126,11 +126,11 @@ export function invoiceEndpoints(
   userOf: (id: number) => Promise<UserLookup>,
 ): readonly DialectEndpoint[] {
   /** Builds the invoice, or one of its credit notes. */
-  const documentOf = async (order: Order, note?: CreditNote): Promise<DocumentResponse> => {
+  const buildDocument = async (order: Order, note?: CreditNote): Promise<DocumentResponse> => {
     const found = order.customer === undefined ? await userOf(order.userId) : undefined;
     const customer = found?.kind === "known" ? found.user : null;
-    const shown = note === undefined ? invoiceDocument(order, customer) : creditDocument(order, note, customer);
-    return { ...shown, date: (await orders.dateOf(order, shown.number)) ?? shown.issued_at.slice(0, 10) };
+    const document = note === undefined ? invoiceDocument(order, customer) : creditDocument(order, note, customer);
+    return { ...document, date: (await orders.dateOf(order, document.number)) ?? document.issued_at.slice(0, 10) };
   };
   const reading = {
     access: "reader",
@@ -144,22 +144,22 @@ export function invoiceEndpoints(
       ...reading,
       name: "getInvoice",
       route: "GET /orders/:id/invoice",
-      summary: "An order's invoice, as JSON or as a page",
+      summary: "Get an order's invoice, as JSON or printable HTML",
       params: idParams,
       handler: async ({ params }, reply) =>
-        negotiate(reply, await documentOf(await invoicedOrder(orders, Number(params.id)))),
+        negotiate(reply, await buildDocument(await invoicedOrder(orders, Number(params.id)))),
     }),
     defineEndpoint({
       ...reading,
       name: "getCreditNote",
       route: "GET /orders/:id/credit-notes/:note",
-      summary: "One of an order's credit notes",
+      summary: "Get one of an order's credit notes",
       params: noteParams,
       handler: async ({ params }, reply) => {
         const order = await invoicedOrder(orders, Number(params.id));
         const note = order.creditNotes[Number(params.note) - 1];
         if (note === undefined) throw new Problem("NOT_FOUND", `order ${params.id} has no credit note ${params.note}`);
-        return negotiate(reply, await documentOf(order, note));
+        return negotiate(reply, await buildDocument(order, note));
       },
     }),
     defineEndpoint({
@@ -168,7 +168,7 @@ export function invoiceEndpoints(
       access: "drawer",
       config: { tokenRoles: ["admin"] },
       tag: "orders",
-      summary: "Credit some of an invoice, or all that is left, under a number of its own",
+      summary: "Issue a credit note with its own number, for part or all of an invoice",
       params: idParams,
       headers: keyFields.headers,
       body: newNote,
@@ -180,8 +180,8 @@ export function invoiceEndpoints(
         const credit = { lines, reason, reference, restocks };
         const { order } = accepted(await orders.credit(Number(request.params.id), credit, authorOf(request)));
         const note = order?.creditNotes.find((one) => one.reference === reference);
-        if (order === undefined || note === undefined) throw new Error("a credit ends with a note");
-        return documentOf(order, note);
+        if (order === undefined || note === undefined) throw new Error("the credit returned no credit note");
+        return buildDocument(order, note);
       },
     }),
   ];
@@ -191,7 +191,7 @@ export function invoiceEndpoints(
 async function invoicedOrder(orders: OrdersPort, id: number): Promise<Order> {
   const order = await orders.placedOrder(id);
   if (order === undefined) throw new Problem("NOT_FOUND", `there is no order ${id}`);
-  if (order.invoiceNumber === "") throw new Problem("NOT_FOUND", `order ${id} has no invoice before it is confirmed`);
+  if (order.invoiceNumber === "") throw new Problem("NOT_FOUND", `order ${id} has no invoice until it is confirmed`);
   return order;
 }
 

@@ -22,14 +22,14 @@ type Pieces = readonly CreditedLine[];
 export function lineResponses(cart: Cart, pieces: Pieces = allOf(cart), before: Pieces = []): LineResponse[] {
   const { lines, currency } = cart;
   const counted = creditedPieces(cart, before);
-  return pieces.flatMap(({ line: place, quantity }) => {
-    const line = lines[place - 1];
+  return pieces.flatMap(({ line: number, quantity }) => {
+    const line = lines[number - 1];
     if (line === undefined) return [];
-    const from = counted[place - 1] ?? 0;
-    counted[place - 1] = from + quantity;
+    const from = counted[number - 1] ?? 0;
+    counted[number - 1] = from + quantity;
     const amount = lineAmount(line, from + quantity) - lineAmount(line, from);
     return {
-      line: place,
+      line: number,
       product_id: line.productId,
       name: line.name,
       quantity,
@@ -42,7 +42,7 @@ export function lineResponses(cart: Cart, pieces: Pieces = allOf(cart), before: 
 }
 
 function allOf({ lines }: Cart): Pieces {
-  return lines.map(({ quantity }, place) => ({ line: place + 1, quantity }));
+  return lines.map(({ quantity }, index) => ({ line: index + 1, quantity }));
 }
 
 /** Builds an order's invoice. @param customer used for orders from before level 5, which don't store one */
@@ -53,10 +53,10 @@ export function invoiceDocument(order: Order, customer: DocumentResponse["custom
     number: invoiceNumber,
     issued_at: instantText(invoicedAt),
     ...partiesOf(order, customer),
-    ...(cart === undefined ? whole : { lines: lineResponses(cart), ...shownTotals(totalsOf(cart), cart) }),
+    ...(cart === undefined ? whole : { lines: lineResponses(cart), ...totalsJson(totalsOf(cart), cart) }),
     void: order.status === CANCELLED,
-    credit_notes: order.creditNotes.map((note, place) => {
-      return { id: place + 1, number: note.number, total_price: totalOfNote(order, note).total_price };
+    credit_notes: order.creditNotes.map((note, index) => {
+      return { id: index + 1, number: note.number, total_price: totalOfNote(order, note).total_price };
     }),
   };
 }
@@ -79,9 +79,9 @@ function onlyLine({ productId, quantity, totalPrice }: Order): LineResponse {
   return { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };
 }
 
-function partiesOf({ id, seller = "", cart, customer: then }: Order, customer: DocumentResponse["customer"]) {
+function partiesOf({ id, seller = "", cart, customer: stored }: Order, customer: DocumentResponse["customer"]) {
   const { billingAddress = "", currency = "", taxesIncluded = false } = cart ?? {};
-  const known = then ?? customer;
+  const known = stored ?? customer;
   return {
     order_id: id,
     seller,
@@ -99,10 +99,10 @@ function creditedBefore({ creditNotes }: Order, note: CreditNote): Pieces {
 function totalOfNote(order: Order, note: CreditNote) {
   const { cart } = order;
   if (cart === undefined) return { taxes: [], total_price: order.totalPrice };
-  return shownTotals(creditTotals(cart, { before: creditedBefore(order, note), credited: note.lines }), cart);
+  return totalsJson(creditTotals(cart, { before: creditedBefore(order, note), credited: note.lines }), cart);
 }
 
-function shownTotals({ taxes, total }: Totals, { currency }: Cart) {
+function totalsJson({ taxes, total }: Totals, { currency }: Cart) {
   const shown = taxes.map(({ taxRate, net, tax }) => {
     return { tax_rate: taxRate / TAX_RATE_UNIT, net: decimalOf(net, currency), tax: decimalOf(tax, currency) };
   });

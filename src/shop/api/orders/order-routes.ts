@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import type { FastifyReply } from "fastify";
 import { type Static, Type } from "typebox";
-import { timeOf } from "../../../api/audit/filter.js";
+import { parseTime } from "../../../api/audit/filter.js";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { requireIfMatch, versionTag } from "../../../api/rest/etag.js";
 import { instantField, reasonField } from "../../../api/schema/fields.js";
@@ -17,19 +17,19 @@ import {
   described,
   dialectFields,
   eitherBody,
+  expectedVersion,
   idParams,
   integerParameter,
   keyFields,
   keyOf,
   positiveInteger,
-  seenVersion,
   versionHeaders,
 } from "../wire/field-schemas.js";
 import { cursorPage, cursorQuery, windowOf } from "../wire/paging.js";
 import type { OrdersPort } from "./backend.js";
 import type { ServiceDialect } from "./dialects.js";
 import { invoiceEndpoints } from "./invoice-routes.js";
-import { requireSentBack, requireStart, strayRules } from "./read-only-fields.js";
+import { requireInitialValues, requireReadOnlyUnchanged, unknownFieldRules } from "./read-only-fields.js";
 import { orderResponses, RESPONSES } from "./responses.js";
 
 const newOrder = () =>
@@ -58,8 +58,8 @@ export function orderEndpoints(parts: OrderParts): readonly DialectEndpoint[] {
 
 function placeEndpoint(parts: OrderParts): DialectEndpoint {
   const { orders, directory, dialect } = parts;
-  const strays = strayRules("order", dialect);
-  const either = eitherBody(withUnknownFields(newCart(), strays.cart), withUnknownFields(newOrder(), strays.created));
+  const rules = unknownFieldRules("order", dialect);
+  const either = eitherBody(withUnknownFields(newCart(), rules.cart), withUnknownFields(newOrder(), rules.created));
   return defineEndpoint({
     name: "placeOrder",
     route: "POST /orders",
@@ -67,9 +67,9 @@ function placeEndpoint(parts: OrderParts): DialectEndpoint {
     config: { tokenRoles: ["admin", "user"] },
     tag: "orders",
     summary:
-      "Place an order, of one product or with lines: it gets its invoice's number and takes its pieces from stock in the same step",
+      "Place an order for one product or several lines; drawing the invoice number and reducing stock happen atomically",
     headers: keyFields.headers,
-    body: withUnknownFields(either, strays.created),
+    body: withUnknownFields(either, rules.created),
     status: 201,
     responses: orderResponses(dialect).created,
     handler: async (request, reply) => {
@@ -78,7 +78,7 @@ function placeEndpoint(parts: OrderParts): DialectEndpoint {
       // An order with lines is returned with its first line's product and quantity, so those may be sent back.
       const { product_id, quantity } = hasLines(body) ? (body.lines[0] ?? {}) : body;
       const chosen = { id: undefined, invoice_number: undefined, held_until: undefined };
-      requireStart(body, { ...chosen, product_id, quantity, ...dialect.starts.order });
+      requireInitialValues(body, { ...chosen, product_id, quantity, ...dialect.starts.order });
       const reference = keyOf(request) ?? `order ${randomUUID()}`;
       const foreignUser = directory !== undefined;
       // Local users are checked by apply, in the entry that places the order.
@@ -101,9 +101,9 @@ function readEndpoints(parts: OrderParts): readonly DialectEndpoint[] {
   const { orders, dialect } = parts;
   const total = () => Type.Optional(described(Type.String({ pattern: "^[0-9]{1,15}([.][0-9]{1,4})?$" }), "an amount"));
   const filters = {
-    user_id: Type.Optional(integerParameter("a whole number")),
+    user_id: Type.Optional(integerParameter("an integer")),
     product_id: Type.Optional(productId()),
-    invoice_number: Type.Optional(described(Type.String({ minLength: 1, maxLength: 200 }), "an invoice's number")),
+    invoice_number: Type.Optional(described(Type.String({ minLength: 1, maxLength: 200 }), "an invoice number")),
     from: Type.Optional(instantField),
     to: Type.Optional(instantField),
     min_total: total(),
@@ -124,8 +124,8 @@ function readEndpoints(parts: OrderParts): readonly DialectEndpoint[] {
           userId: read(query.user_id, Number),
           productId: query.product_id,
           invoiceNumber: query.invoice_number,
-          from: read(query.from, (text) => timeOf("from", text)),
-          to: read(query.to, (text) => timeOf("to", text)),
+          from: read(query.from, (text) => parseTime("from", text)),
+          to: read(query.to, (text) => parseTime("to", text)),
           totalMin: read(query.min_total, Number),
           totalMax: read(query.max_total, Number),
           status: dialect.statusIn(query),
@@ -140,7 +140,7 @@ function readEndpoints(parts: OrderParts): readonly DialectEndpoint[] {
       route: "GET /orders/:id",
       access: "reader",
       config: { tokenRoles: ["admin", "user"] },
-      summary: "One order",
+      summary: "Get an order",
       responses: orderResponses(dialect).one,
       handler: async ({ params, headers }, reply) => {
         const order = await existingOrder(orders, Number(params.id));
@@ -152,8 +152,8 @@ function readEndpoints(parts: OrderParts): readonly DialectEndpoint[] {
 }
 
 function changeEndpoints({ orders, dialect }: OrderParts): readonly DialectEndpoint[] {
-  const revisionMeant = (headers: IncomingHttpHeaders, id: number) =>
-    seenVersion(headers, async () => (await existingOrder(orders, id)).revision);
+  const expectedRevision = (headers: IncomingHttpHeaders, id: number) =>
+    expectedVersion(headers, async () => (await existingOrder(orders, id)).revision);
   // The reason only applies to a cancellation.
   const fields = { reason: Type.Optional(reasonField), ...dialectFields(dialect.fields.changedOrder) };
   return [
@@ -163,14 +163,16 @@ function changeEndpoints({ orders, dialect }: OrderParts): readonly DialectEndpo
       route: "PUT /orders/:id",
       access: "drawer",
       config: { tokenRoles: ["admin"] },
-      summary: "Change an order's status: cancelling voids its number and puts its pieces back",
-      body: withUnknownFields(Type.Object(fields), strayRules("order", dialect).changed),
+      summary: "Change an order's status; cancelling voids its invoice number and restocks its items",
+      body: withUnknownFields(Type.Object(fields), unknownFieldRules("order", dialect).changed),
       responses: orderResponses(dialect).one,
       handler: async (request, reply) => {
         const id = Number(request.params.id);
-        await requireSentBack("order", request.body, async () => dialect.order(await existingOrder(orders, id)));
+        await requireReadOnlyUnchanged("order", request.body, async () =>
+          dialect.order(await existingOrder(orders, id)),
+        );
         const status = dialect.statusIn(request.body);
-        const revision = await revisionMeant(request.headers, id);
+        const revision = await expectedRevision(request.headers, id);
         if (status === undefined) {
           const order = await existingOrder(orders, id);
           requireIfMatch(order.revision, request.headers);
@@ -187,11 +189,11 @@ function changeEndpoints({ orders, dialect }: OrderParts): readonly DialectEndpo
       route: "DELETE /orders/:id",
       access: "drawer",
       config: { tokenRoles: ["admin"] },
-      summary: "Delete an order: its number stays taken. Cancel it first to put its pieces back",
+      summary: "Delete an order. Its invoice number stays in use; cancel it first to restock its items",
       responses: RESPONSES.message,
       handler: async (request) => {
         const id = Number(request.params.id);
-        const revision = await revisionMeant(request.headers, id);
+        const revision = await expectedRevision(request.headers, id);
         accepted(await orders.change({ $case: "deleteOrder", value: { id, revision } }, authorOf(request)));
         return { message: "Order deleted successfully" };
       },
@@ -206,7 +208,7 @@ function orderResponse(
   order: Order | undefined,
   found?: UserLookup,
 ): object {
-  if (order === undefined) throw new Error("a command for an order ends with one");
+  if (order === undefined) throw new Error("the command returned no order");
   reply.header("etag", versionTag(order.revision));
   return { ...dialect.order(order), ...(found?.kind === "known" && { user: dialect.userOfOrder(found.user) }) };
 }
@@ -245,13 +247,13 @@ function requireActive(found: UserLookup, id: number): UserLookup {
 const QUANTITY_MAX = 1_000_000_000;
 const HOLD_SECONDS_MAX = 366 * 86_400;
 
-const productId = () => described(Type.String({ minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
-const amount = () => described(Type.Number({ minimum: 0 }), "an amount from 0 on");
+const productId = () => described(Type.String({ minLength: 1, maxLength: 200 }), "a string of 1 to 200 characters");
+const amount = () => described(Type.Number({ minimum: 0 }), "a non-negative amount");
 
 const line = withUnknownFields(
   Type.Object({
     product_id: productId(),
-    quantity: described(Type.Integer({ minimum: 1, maximum: QUANTITY_MAX }), "a whole number from 1 to 1000000000"),
+    quantity: described(Type.Integer({ minimum: 1, maximum: QUANTITY_MAX }), "an integer from 1 to 1000000000"),
     unit_price: Type.Optional(amount()),
     discount: Type.Optional(amount()),
     tax_rate: Type.Optional(described(Type.Number({ minimum: 0, maximum: 100 }), "a percentage from 0 to 100")),
@@ -273,15 +275,12 @@ const newCart = () =>
     {
       lines: described(Type.Array(line, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
       user_id: positiveInteger(),
-      currency: described(Type.Enum([...Intl.supportedValuesOf("currency")]), "a currency of ISO 4217, such as EUR"),
+      currency: described(Type.Enum([...Intl.supportedValuesOf("currency")]), "an ISO 4217 currency code, such as EUR"),
       taxes_included: Type.Optional(described(Type.Boolean(), "true or false")),
       total_price: Type.Optional(amount()),
-      billing_address: Type.Optional(described(Type.String({ maxLength: 500 }), "a text of at most 500 characters")),
+      billing_address: Type.Optional(described(Type.String({ maxLength: 500 }), "a string of at most 500 characters")),
       hold_seconds: Type.Optional(
-        described(
-          Type.Integer({ minimum: 1, maximum: HOLD_SECONDS_MAX }),
-          `a whole number from 1 to ${HOLD_SECONDS_MAX}`,
-        ),
+        described(Type.Integer({ minimum: 1, maximum: HOLD_SECONDS_MAX }), `an integer from 1 to ${HOLD_SECONDS_MAX}`),
       ),
       ...keyFields.body,
     },

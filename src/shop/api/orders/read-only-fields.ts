@@ -17,14 +17,14 @@ const VOLATILE = {
 };
 const SYNONYMS = { user: [], order: ["status state", "idempotency_key key"] };
 const ELSEWHERE = {
-  hold_seconds: "only a new order with lines is held",
-  idempotency_key: "only a new order takes a key",
+  hold_seconds: "only a new order with lines can be held",
+  idempotency_key: "only a new order accepts an idempotency key",
 };
 
-export function strayRules(kind: keyof typeof FIXED, dialect: ServiceDialect) {
+export function unknownFieldRules(kind: keyof typeof FIXED, dialect: ServiceDialect) {
   const [synonyms, instead] = [SYNONYMS[kind], { ...ELSEWHERE, ...dialect.instead[kind] }];
   const sentBack = [...FIXED[kind], ...VOLATILE[kind], ...Object.keys(dialect.starts[kind])];
-  const reason = "a reason belongs to a change of an order";
+  const reason = "a reason can only be sent when changing an order";
   return {
     created: { older: { synonyms, instead: { ...instead, reason } }, sentBack },
     cart: { sentBack },
@@ -33,7 +33,7 @@ export function strayRules(kind: keyof typeof FIXED, dialect: ServiceDialect) {
 }
 
 /** @throws Problem if the call would lose a change */
-export async function requireSentBack(kind: keyof typeof FIXED, given: object, read: () => Promise<object>) {
+export async function requireReadOnlyUnchanged(kind: keyof typeof FIXED, given: object, read: () => Promise<object>) {
   if (!FIXED[kind].some((field) => field in given)) return;
   const stored = comparable(await read());
   const lost = lostChanges(comparable(given), stored, FIXED[kind]).filter(({ field }) => field in stored);
@@ -48,19 +48,17 @@ function comparable(record: object): Readonly<Record<string, unknown>> {
 }
 
 /** The values that programs send for an unset field. */
-const NOTHING: readonly unknown[] = [undefined, null, 0, ""];
+const UNSET: readonly unknown[] = [undefined, null, 0, ""];
 
 /**
  * Rejects a new record whose fields differ from their fixed initial values.
  * @param start the initial values; undefined for those that Folio chooses
  * @throws Problem VALIDATION_ERROR
  */
-export function requireStart(given: object, start: Readonly<Record<string, unknown>>): void {
+export function requireInitialValues(given: object, start: Readonly<Record<string, unknown>>): void {
   const sent: Readonly<Record<string, unknown>> = { ...given };
-  const lost = Object.entries(start).filter(
-    ([field, first]) => !NOTHING.includes(sent[field]) && sent[field] !== first,
-  );
+  const lost = Object.entries(start).filter(([field, first]) => !UNSET.includes(sent[field]) && sent[field] !== first);
   if (lost.length === 0) return;
-  const words = lost.map(([field, first]) => `${field}: expected ${first === undefined ? "" : `${first}, or `}nothing`);
+  const words = lost.map(([field, first]) => `${field}: expected ${first === undefined ? "" : `${first} or `}no value`);
   throw new Problem("VALIDATION_ERROR", words.join("; "));
 }

@@ -18,9 +18,9 @@ const order = {
 };
 const note = { id: Type.Integer(), number: Type.String() };
 const line = {
-  line: Type.Integer({ description: "Its place, from 1 on" }),
+  line: Type.Integer({ description: "The line number, starting at 1" }),
   product_id: Type.String(),
-  name: Type.String({ description: "As the product was called on that day" }),
+  name: Type.String({ description: "The product's name when the order was placed" }),
   quantity: Type.Integer(),
   unit_price: Type.Optional(Type.Number()),
   discount: Type.Optional(Type.Number()),
@@ -50,9 +50,9 @@ const document = Type.Object({
   lines: Type.Array(Type.Object(line)),
   taxes: Type.Array(Type.Object({ tax_rate: Type.Number(), net: Type.Number(), tax: Type.Number() })),
   total_price: Type.Number(),
-  void: Type.Optional(Type.Boolean({ description: "Of an invoice: its order was cancelled" })),
+  void: Type.Optional(Type.Boolean({ description: "For an invoice: whether its order was cancelled" })),
   credit_notes: Type.Optional(Type.Array(Type.Object({ ...note, total_price: Type.Number() }))),
-  invoice_number: Type.Optional(Type.String({ description: "Of a credit note: what it credits" })),
+  invoice_number: Type.Optional(Type.String({ description: "For a credit note: the invoice that it credits" })),
   reason: Type.Optional(Type.String()),
 });
 /** An invoice or a credit note. An order without lines has no currency, unit price or taxes. */
@@ -70,12 +70,12 @@ const TYPES = { text: Type.String, count: Type.Integer, amount: Type.Number };
 const product = Type.Object({
   ...byName(({ kind, purpose }) => TYPES[kind]({ description: purpose })),
   updated_at: timeField(),
-  version: Type.Integer({ description: "Each change adds 1" }),
-  set_aside: Type.Integer({ description: "For stores, beside what is available" }),
+  version: Type.Integer({ description: "Increases by 1 with each change" }),
+  set_aside: Type.Integer({ description: "The quantity allotted to stores, which is not included in `available`" }),
 });
 const productResult = Type.Object({
   product_id: Type.String(),
-  result: Type.String({ description: "created, changed, kept (it was there already) or refused" }),
+  result: Type.String({ description: "created, changed, kept (it already existed) or refused" }),
   message: Type.Optional(Type.String()),
 });
 const changedStock = Type.Object({
@@ -83,8 +83,10 @@ const changedStock = Type.Object({
   available: Type.Integer(),
   version: Type.Integer(),
   updated_at: timeField(),
-  pieces: Type.Optional(Type.Integer({ description: "Of a count: how many more there are than was known" })),
-  held: Type.Optional(Type.Integer({ description: "Of a count: how many belong to orders that have not shipped" })),
+  pieces: Type.Optional(Type.Integer({ description: "For a stock count: the difference from the recorded quantity" })),
+  held: Type.Optional(
+    Type.Integer({ description: "For a stock count: how many pieces belong to orders that have not shipped" }),
+  ),
 });
 const pieces = (description: string) => Type.Union([Type.Integer(), Type.Null()], { description });
 const stockChange = Type.Object({
@@ -92,16 +94,16 @@ const stockChange = Type.Object({
   time: timeField(),
   product_id: Type.String(),
   kind: Type.String({ description: MOVEMENT_KINDS.join(", ") }),
-  pieces: pieces("How many more are available than before; null: an earlier version did not keep it"),
-  set_aside: pieces("How many more are set aside for stores"),
-  available: Type.Integer({ description: "Afterwards" }),
-  by: Type.String({ description: "Whose key it was" }),
-  generated_by: Type.String({ description: "On whose behalf" }),
+  pieces: pieces("The change in the available quantity; null if an older version of Folio didn't record it"),
+  set_aside: pieces("The change in the quantity set aside for stores"),
+  available: Type.Integer({ description: "The available quantity after the change" }),
+  by: Type.String({ description: "The name of the API key that made the change" }),
+  generated_by: Type.String({ description: "The person on whose behalf the change was made" }),
   store_id: Type.String(),
-  reference: Type.String({ description: "What it was for, such as order 7" }),
+  reference: Type.String({ description: "What the change was for, such as order 7" }),
   reason: Type.String(),
-  document_number: Type.String({ description: "What was drawn in the same step" }),
-  moved: Type.Optional(Type.Integer({ description: "How many went from from_store to to_store" })),
+  document_number: Type.String({ description: "The number that was drawn in the same transaction" }),
+  moved: Type.Optional(Type.Integer({ description: "How many pieces were moved from from_store to to_store" })),
   from_store: Type.Optional(Type.String()),
   to_store: Type.Optional(Type.String()),
 });
@@ -116,7 +118,7 @@ const audit = Type.Object({
   resource_type: Type.String(),
   resource_id: Type.String(),
   description: Type.String(),
-  metadata: Type.String({ description: "JSON: where the journal has it, and the request's id" }),
+  metadata: Type.String({ description: "JSON with the change's message_id and request_id" }),
   status: Type.String(),
   created_by: Type.String(),
   updated_by: Type.String(),
@@ -130,7 +132,7 @@ const meta = Type.Object({
   total_count: Type.Integer(),
 });
 const cursor = (direction: string) =>
-  Type.Optional(Type.String({ description: `The cursor of the ${direction} page; absent: there is none` }));
+  Type.Optional(Type.String({ description: `The cursor of the ${direction} page; absent if there is none` }));
 const metaWithCursors = Type.Object({
   ...meta.properties,
   previous_cursor: cursor("newer"),
@@ -141,56 +143,60 @@ const fault = Type.Object({
   error: Type.Object({ code: Type.String(), message: Type.String() }),
 });
 
-function answers(status: number, data: TSchema, refusals: readonly number[]): Readonly<Record<number, TSchema>> {
+function withErrors(
+  status: number,
+  data: TSchema,
+  errorStatuses: readonly number[],
+): Readonly<Record<number, TSchema>> {
   const success = Type.Object({ success: Type.Literal(true), data });
-  const faults = [...refusals, 429, 503].map((code) => [code, fault]);
+  const faults = [...errorStatuses, 429, 503].map((code) => [code, fault]);
   return { [status]: success, ...Object.fromEntries(faults) };
 }
 
-function list(item: TSchema, place: TSchema = metaWithCursors): Readonly<Record<number, TSchema>> {
-  const success = Type.Object({ success: Type.Literal(true), data: Type.Array(item), meta: place });
+function list(item: TSchema, pageMeta: TSchema = metaWithCursors): Readonly<Record<number, TSchema>> {
+  const success = Type.Object({ success: Type.Literal(true), data: Type.Array(item), meta: pageMeta });
   return { 200: success, 400: fault, 429: fault, 503: fault };
 }
 
 export interface DialectResponses {
   /** The response fields in which the dialects differ. */
-  readonly answers: Readonly<Record<"user" | "userOfOrder" | "order", TProperties>>;
+  readonly responseFields: Readonly<Record<"user" | "userOfOrder" | "order", TProperties>>;
 }
 
-export function userResponses({ answers: own }: DialectResponses) {
+export function userResponses({ responseFields: own }: DialectResponses) {
   const whole = Type.Object({ ...user, ...own.user, ...times });
   return {
-    one: answers(200, whole, [400, 404]),
-    created: answers(201, whole, [400, 409]),
+    one: withErrors(200, whole, [400, 404]),
+    created: withErrors(201, whole, [400, 409]),
     all: list(whole),
   };
 }
 
-export function orderResponses({ answers: own }: DialectResponses) {
+export function orderResponses({ responseFields: own }: DialectResponses) {
   const whole = { ...order, ...own.order, ...times, ...cart };
   const withUser = Type.Object({ ...whole, user: Type.Optional(Type.Object({ ...user, ...own.userOfOrder })) });
   return {
-    one: answers(200, withUser, [400, 404, 409]),
-    created: answers(201, withUser, [400, 404, 409]),
+    one: withErrors(200, withUser, [400, 404, 409]),
+    created: withErrors(201, withUser, [400, 404, 409]),
     all: list(Type.Object(whole)),
   };
 }
 
 /** The responses for invoices and credit notes. */
 export const documentResponses = {
-  one: answers(200, document, [400, 404]),
-  created: answers(201, document, [400, 404, 409]),
+  one: withErrors(200, document, [400, 404]),
+  created: withErrors(201, document, [400, 404, 409]),
 } as const;
 
 export const RESPONSES = {
-  login: answers(200, login, [400, 401, 403]),
-  audit: answers(200, audit, [400, 404]),
+  login: withErrors(200, login, [400, 401, 403]),
+  audit: withErrors(200, audit, [400, 404]),
   audits: list(audit),
-  product: answers(200, product, [400, 404]),
-  productCreated: answers(201, Type.Pick(product, ["product_id", "name", "available", "price"]), [400, 409]),
+  product: withErrors(200, product, [400, 404]),
+  productCreated: withErrors(201, Type.Pick(product, ["product_id", "name", "available", "price"]), [400, 409]),
   products: list(product, Type.Object({ ...meta.properties, next_cursor: cursor("next") })),
-  productsPut: answers(200, Type.Array(productResult), [400, 401, 403]),
-  stockChanged: answers(200, changedStock, [400, 401, 403, 404, 409, 412]),
+  productsPut: withErrors(200, Type.Array(productResult), [400, 401, 403]),
+  stockChanged: withErrors(200, changedStock, [400, 401, 403, 404, 409, 412]),
   stockChanges: list(stockChange, Type.Object({ page_size: Type.Integer(), next_cursor: cursor("older") })),
-  message: answers(200, Type.Object({ message: Type.String() }), [400, 404]),
+  message: withErrors(200, Type.Object({ message: Type.String() }), [400, 404]),
 } as const;

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
-import { timeOf } from "../../../api/audit/filter.js";
+import { parseTime } from "../../../api/audit/filter.js";
 import { defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { readIdempotencyKey, untilClosed } from "../../../api/rest/request-context.js";
@@ -34,29 +34,31 @@ const storeId = (description: string) => Type.Optional(described(Type.String({ m
 const changeBody = Type.Object(
   {
     product_id: productId,
-    pieces: Type.Optional(described(Type.Integer(whole), "a whole number: how many come, or below 0 how many leave")),
+    pieces: Type.Optional(described(Type.Integer(whole), "an integer: the quantity to add, or to remove if negative")),
     counted: Type.Optional(
-      described(Type.Integer({ ...whole, minimum: 0 }), "a whole number from 0 on: how many are on the shelf"),
+      described(Type.Integer({ ...whole, minimum: 0 }), "a non-negative integer: the quantity on the shelf"),
     ),
     subtract_unshipped: Type.Optional(
       described(
         Type.Boolean(),
-        "with counted: whether sold pieces that haven't shipped are on the shelf; by default true once an order has shipped",
+        "true or false: whether counted includes sold pieces that haven't shipped yet (default: true once any order has shipped)",
       ),
     ),
-    from_store: storeId("the store that the pieces come from; with to_store alone they were available to all"),
-    to_store: storeId("the store that gets the pieces; with from_store alone they become available to all"),
-    force: Type.Optional(described(Type.Boolean(), "true: move them even if from_store may have sold them offline")),
+    from_store: storeId("the store to move the pieces from; omit it to take them from central stock"),
+    to_store: storeId("the store to move the pieces to; omit it to return them to central stock"),
+    force: Type.Optional(
+      described(Type.Boolean(), "true to move the pieces even if from_store may have sold them offline"),
+    ),
     version: Type.Optional(
       described(
         Type.Integer({ ...whole, minimum: 1 }),
-        "the product's, as you saw it: nothing changes if it is another",
+        "the product version that you last read; the change is rejected if it is out of date",
       ),
     ),
     reason: Type.Optional(reasonField),
-    reference: Type.Optional({ ...nameField, description: "what it is for, such as the number of a delivery" }),
-    generated_by: Type.Optional({ ...nameField, description: "on whose behalf" }),
-    store_id: storeId("where it happened"),
+    reference: Type.Optional({ ...nameField, description: "what the change is for, such as a delivery number" }),
+    generated_by: Type.Optional({ ...nameField, description: "the person on whose behalf the change is made" }),
+    store_id: storeId("the store where the change happened"),
   },
   { examples: [{ product_id: "SKU-001", pieces: 24, reference: "delivery 4711", generated_by: "Ada" }] },
 );
@@ -66,14 +68,16 @@ const instant = (description: string) =>
   Type.Optional({ ...instantField, description: `${INSTANT_EXPECTED}: ${description}` });
 const historyQuery = Type.Object({
   product_id: Type.Optional(productId),
-  from: instant("changes from then on"),
-  to: instant("changes before then"),
+  from: instant("only changes at or after this time"),
+  to: instant("only changes before this time"),
   page_size: pageQuery.page_size,
-  cursor: Type.Optional(integerParameter("next_cursor of an answer's meta")),
+  cursor: Type.Optional(integerParameter("meta.next_cursor from a previous response")),
   after: Type.Optional(
-    integerParameter("the id of a change: those that came after it, oldest first, instead of a page"),
+    integerParameter("the id of a change; returns the changes after it, oldest first, instead of a page"),
   ),
-  wait_seconds: Type.Optional(integerParameter(`with after, how long to wait for one: 0 to ${WAIT_SECONDS_MAX}`)),
+  wait_seconds: Type.Optional(
+    integerParameter(`0 to ${WAIT_SECONDS_MAX}: how long to wait for a change, when after is set`),
+  ),
 });
 
 /** Registers all of Folio's own stock routes. */
@@ -87,7 +91,7 @@ export function stockRoutes(app: RestApp, stock: StockPort): void {
       route: "GET /stock/changes",
       access: "reader",
       tag: "orders",
-      summary: "Who changed stock, when and why, newest first",
+      summary: "List stock changes with their author, time and reason, newest first",
       query: historyQuery,
       responses: RESPONSES.stockChanges,
       handler: async ({ query }, reply) => {
@@ -96,7 +100,7 @@ export function stockRoutes(app: RestApp, stock: StockPort): void {
         const unread = query.after === undefined ? ["wait_seconds"] : ["from", "to", "cursor"];
         const lost = unread.find((name) => name in query);
         if (lost !== undefined)
-          throw invalidField(lost, "absent: send either after and wait_seconds, or ask for a page");
+          throw invalidField(lost, "omitted: send either after and wait_seconds, or from, to and cursor");
         if (query.after !== undefined) {
           const waitMs = Math.min(Number(query.wait_seconds ?? 0), WAIT_SECONDS_MAX) * 1000;
           // Extends the socket's idle timeout for the long poll.
@@ -107,8 +111,8 @@ export function stockRoutes(app: RestApp, stock: StockPort): void {
         const { changes, next } = await stock.history({
           productId: query.product_id,
           before: Number(cursor ?? Number.MAX_SAFE_INTEGER),
-          from: query.from === undefined ? 0 : timeOf("from", query.from),
-          to: query.to === undefined ? Number.POSITIVE_INFINITY : timeOf("to", query.to),
+          from: query.from === undefined ? 0 : parseTime("from", query.from),
+          to: query.to === undefined ? Number.POSITIVE_INFINITY : parseTime("to", query.to),
           limit,
         });
         const meta = { page_size: limit, ...(next === undefined ? {} : { next_cursor: String(next) }) };
@@ -120,7 +124,7 @@ export function stockRoutes(app: RestApp, stock: StockPort): void {
       route: "POST /stock/changes",
       access: "drawer",
       tag: "orders",
-      summary: "Top up, take out, count or move the pieces of a product",
+      summary: "Add, remove, count or transfer a product's stock",
       headers: keyFields.headers,
       body: changeBody,
       responses: RESPONSES.stockChanged,
@@ -149,7 +153,7 @@ async function changesAfter(
   const { events, end } = await stock.events({ ...page, offset });
   const problem = offsetProblem(offset, end);
   if (problem !== undefined) throw badRequest(problem);
-  const changes = events.map((event, place) => ({ ...event, offset: offset + place }));
+  const changes = events.map((event, index) => ({ ...event, offset: offset + index }));
   return changes.filter(({ product }) => id === undefined || product.productId === id).map(changeResponse);
 }
 
@@ -157,15 +161,17 @@ async function changesAfter(
 function requireOneKind({ pieces, counted, from_store: from, to_store: to, ...body }: ChangeBody): void {
   const isTransfer = (from ?? to) !== undefined;
   if ((pieces === undefined) === (counted === undefined) || (isTransfer && (pieces ?? 0) < 1)) {
-    const expected = isTransfer ? "pieces, from 1 on, to be moved between stores" : "either pieces or counted";
+    const expected = isTransfer
+      ? "a positive number in pieces for a transfer between stores"
+      : "either pieces or counted";
     throw new Problem("VALIDATION_ERROR", `expected ${expected}`);
   }
   if (isTransfer && (from ?? "") === (to ?? "")) {
-    throw new Problem("VALIDATION_ERROR", "to_store: expected another store than from_store");
+    throw new Problem("VALIDATION_ERROR", "to_store: expected a store other than from_store");
   }
-  if (body.force === true && !isTransfer) throw invalidField("force", "absent, unless pieces move between stores");
+  if (body.force === true && !isTransfer) throw invalidField("force", "omitted, except for a transfer between stores");
   if (body.subtract_unshipped !== undefined && counted === undefined) {
-    throw invalidField("subtract_unshipped", "absent, unless counted is sent");
+    throw invalidField("subtract_unshipped", "omitted unless counted is set");
   }
 }
 

@@ -23,7 +23,7 @@ import { numberedPage, pageQuery, windowOf } from "../wire/paging.js";
 
 function schemaOf({ kind, lengthMax = 200, purpose, isDetail }: ProductField): TSchema {
   const expected =
-    kind === "text" ? `a text of ${isDetail ? "at most" : "1 to"} ${lengthMax} characters` : EXPECTED[kind];
+    kind === "text" ? `a string of ${isDetail ? "at most" : "1 to"} ${lengthMax} characters` : EXPECTED[kind];
   const schemas = {
     text: Type.String({ ...(isDetail ? {} : { minLength: 1 }), maxLength: lengthMax }),
     count: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }),
@@ -45,7 +45,10 @@ const newProduct = withUnknownFields(
 const listQuery = {
   ...pageQuery,
   cursor: Type.Optional(
-    described(Type.String({ pattern: "^after-[\\w-]{1,1200}$" }), "next_cursor of an answer's meta, in place of page"),
+    described(
+      Type.String({ pattern: "^after-[\\w-]{1,1200}$" }),
+      "meta.next_cursor from a previous response, instead of page",
+    ),
   ),
 };
 
@@ -60,13 +63,13 @@ const listedProduct = withUnknownFields(
     version: Type.Optional(
       described(
         Type.Integer({ minimum: 1, maximum: INITIAL_VERSION_MAX }),
-        "a whole number from 1 on: a product that is there is changed only if it still has this version",
+        "a positive integer: an existing product is updated only if it still has this version",
       ),
     ),
     set_aside: Type.Optional(
       described(
         Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }),
-        "a whole number from 0 on: of a new product these are available to all",
+        "a non-negative integer: for a new product, this is added to available",
       ),
     ),
   }),
@@ -78,7 +81,7 @@ const productList = Type.Object(
     update: Type.Optional(
       described(
         Type.Boolean(),
-        "true: products that are there get the fields that are sent; otherwise they stay as they are",
+        "true to update existing products with the given fields; otherwise they are left unchanged",
       ),
     ),
     reason: Type.Optional(reasonField),
@@ -94,7 +97,7 @@ export function productEndpoints(stock: StockPort): readonly DialectEndpoint[] {
       route: "GET /products",
       access: "reader",
       tag: "orders",
-      summary: "List products, by id",
+      summary: "List products, sorted by id",
       query: Type.Object(listQuery),
       responses: RESPONSES.products,
       handler: async ({ query }) => {
@@ -116,7 +119,7 @@ export function productEndpoints(stock: StockPort): readonly DialectEndpoint[] {
       route: "GET /products/:product_id",
       access: "reader",
       tag: "orders",
-      summary: "One product",
+      summary: "Get a product",
       params: productParams,
       query: noQuery,
       responses: RESPONSES.product,
@@ -131,7 +134,7 @@ export function productEndpoints(stock: StockPort): readonly DialectEndpoint[] {
       route: "POST /products",
       access: "operator",
       tag: "orders",
-      summary: "Create a product that orders take from stock",
+      summary: "Create a product with tracked stock",
       body: newProduct,
       status: 201,
       responses: RESPONSES.productCreated,
@@ -148,8 +151,8 @@ export function productEndpoints(stock: StockPort): readonly DialectEndpoint[] {
       route: "PUT /products",
       access: "operator",
       tag: "orders",
-      summary: "Create products, or change those that are there",
-      description: "Each product is on its own: the answer says what became of it.",
+      summary: "Create products, or update existing ones",
+      description: "Products are processed independently, and the response has a result for each.",
       body: productList,
       bodyBytesMax: LIST_BYTES_MAX,
       responses: RESPONSES.productsPut,
@@ -166,18 +169,18 @@ async function putProducts(
   const cause = { author, ...(reason === undefined ? {} : { reason }) };
   const known = await Promise.all(products.map(({ product_id: id }) => stock.product(id)));
   // A product that equals the stored one is no conflict, whatever its version.
-  const differing = products.filter((product, place) => {
-    const stored = known[place];
+  const differing = products.filter((product, index) => {
+    const stored = known[index];
     return stored !== undefined && lostChanges(product, { ...productResponse(stored) }, Object.keys(fields)).length > 0;
   });
-  const absent = products.filter((_, place) => known[place] === undefined);
+  const absent = products.filter((_, index) => known[index] === undefined);
   const results = new Map<ListedProduct, object>(products.map((product) => [product, { result: "kept" }]));
   const run = async (items: readonly ListedProduct[], result: string, body: StockCommand["body"]) => {
     if (items.length === 0) return;
     const outcomes = await stock.change({ ...cause, body });
     if (outcomes[0]?.refusal === "unauthenticated") throw new Problem("UNAUTHENTICATED", outcomes[0].detail);
-    for (const [place, item] of items.entries()) {
-      const { refusal = "", detail = "" } = outcomes[place] ?? {};
+    for (const [index, item] of items.entries()) {
+      const { refusal = "", detail = "" } = outcomes[index] ?? {};
       results.set(item, refusal === "" ? { result } : { result: "refused", message: detail });
     }
   };

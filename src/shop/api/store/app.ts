@@ -9,8 +9,8 @@ import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import type { Problem } from "../../../api/schema/problem.js";
 import { authenticate, type KnownCallers, PRESET_KEY } from "../inventory/access.js";
-import { plainApp, refuseOtherMethods } from "../inventory/base-app.js";
-import { JSON_LINE, shownProblem } from "../inventory/responses.js";
+import { plainApp, rejectOtherMethods } from "../inventory/base-app.js";
+import { formatProblem, JSON_LINE } from "../inventory/responses.js";
 import { handleErrors, type Reporting } from "../wire/errors.js";
 import { reportIgnoredFields, type UnknownFieldOptions } from "../wire/unknown-fields.js";
 import type { StorePort } from "./backend.js";
@@ -40,17 +40,21 @@ export async function buildStoreApp(options: StoreServerOptions): Promise<RestAp
   rejectForeignOrigins(app, configuredOriginCheck(options.allowedOrigins ?? []));
   if (hasPage) storePage(app);
   else await document(app, version);
-  app.get("/health", { schema: { summary: "Whether the store hears from the cluster" } }, async (_request, reply) => {
-    const { storeId, isConnected } = store.standing();
-    const status = isConnected ? "healthy" : "unhealthy";
-    const service = `store-${storeId}-api`;
-    return JSON_LINE.send(reply.code(isConnected ? 200 : 503), {
-      status,
-      service,
-      version,
-      timestamp: instantText(Date.now()),
-    });
-  });
+  app.get(
+    "/health",
+    { schema: { summary: "Health check: whether the store is connected to the cluster" } },
+    async (_request, reply) => {
+      const { storeId, isConnected } = store.standing();
+      const status = isConnected ? "healthy" : "unhealthy";
+      const service = `store-${storeId}-api`;
+      return JSON_LINE.send(reply.code(isConnected ? 200 : 503), {
+        status,
+        service,
+        version,
+        timestamp: instantText(Date.now()),
+      });
+    },
+  );
   const calls = collectMethods(app);
   for (const prefix of hasPage ? ["/v1/store", PAGE_CALLS] : ["/v1/store"]) {
     await app.register(
@@ -62,7 +66,7 @@ export async function buildStoreApp(options: StoreServerOptions): Promise<RestAp
       { prefix },
     );
   }
-  refuseOtherMethods(app, calls);
+  rejectOtherMethods(app, calls);
   return app;
 }
 
@@ -70,23 +74,23 @@ async function document(app: RestApp, version: string): Promise<void> {
   await describe(app, {
     version,
     title: "Folio: a store",
-    description: "The stock as one store has it, and its sales, also while the store is cut off from the others.",
+    description: "One store's copy of the stock, and its sales. Both keep working while the store is offline.",
     hasKeys: true,
   });
 }
 
-/** @param otherwise the key of callers that send none */
-function admit(api: RestApp, options: StoreServerOptions, otherwise: string | undefined): void {
+/** @param defaultKey the key of callers that send none */
+function admit(api: RestApp, options: StoreServerOptions, defaultKey: string | undefined): void {
   reportIgnoredFields(api, options);
   api.decorateRequest("principal", "");
   api.decorateRequest("keyId", undefined);
   api.addHook("onRequest", async (request) => {
-    await authenticate(request, options, { needed: request.routeOptions.config.access ?? "drawer", otherwise });
+    await authenticate(request, options, { needed: request.routeOptions.config.access ?? "drawer", defaultKey });
   });
 }
 
 function sendError(reply: FastifyReply, problem: Problem): FastifyReply {
-  const { status, error } = shownProblem(problem, "invalid_request");
+  const { status, error } = formatProblem(problem, "invalid_request");
   return JSON_LINE.send(reply.code(status), { error: status === 401 ? error.message : error });
 }
 

@@ -10,13 +10,13 @@ import {
   NOT_UPDATED,
   pageQuery,
   productParams,
-  refuseList,
-  refuseLostChanges,
+  rejectList,
+  rejectLostChanges,
   storeOfList,
   updateBody,
 } from "../inventory/requests.js";
 import { productResponse, RESPONSES, sendResults } from "../inventory/responses.js";
-import { changeOf, pageOf } from "../inventory/routes.js";
+import { changeOf, readPage } from "../inventory/routes.js";
 import type { StorePort, StoreStatus } from "./backend.js";
 
 /** Statuses by errorType; all others are 500. */
@@ -29,7 +29,7 @@ const STATUSES: ReadonlyMap<string, number> = new Map([
   ["missing_product_id", 400],
 ]);
 
-const standing = Type.Object({
+const syncStatusSchema = Type.Object({
   storeId: Type.String(),
   inProgress: Type.Boolean(),
   lastSyncTime: Type.String({ format: "date-time" }),
@@ -50,19 +50,19 @@ function readEndpoints(store: StorePort): readonly DialectEndpoint[] {
     defineEndpoint({
       route: "GET /inventory",
       access: "reader",
-      summary: "Products as this store has them, by id",
-      description: "The header Age says how many seconds ago the store heard from the cluster.",
+      summary: "List products from this store's copy, sorted by id",
+      description: "The Age header has the seconds since the store last heard from the cluster.",
       query: pageQuery,
       responses: RESPONSES.page,
       handler: ({ query }, reply) => {
         reply.header("age", store.standing().ageSeconds);
-        return pageOf(query, (page) => store.products(page));
+        return readPage(query, (page) => store.products(page));
       },
     }),
     defineEndpoint({
       route: "GET /inventory/:productId",
       access: "reader",
-      summary: "One product as this store has it",
+      summary: "Get a product from this store's copy",
       params: productParams,
       responses: RESPONSES.product,
       handler: async ({ params: { productId } }, reply) => {
@@ -88,29 +88,29 @@ function updateEndpoints(store: StorePort): readonly DialectEndpoint[] {
     defineEndpoint({
       route: "POST /inventory/updates",
       access: "drawer",
-      summary: "Sell, or change a quantity",
+      summary: "Record a sale, or change a quantity",
       body: updateBody,
       responses: RESPONSES.update,
       handler: async (request, reply) => {
         const { body } = request;
-        refuseList(body, "batch-updates");
-        await refuseLostChanges([body], NOT_UPDATED, (productId) => store.product(productId));
+        rejectList(body, "batch-updates");
+        await rejectLostChanges([body], NOT_UPDATED, (productId) => store.product(productId));
         const [outcome] = await update([body], request, body.numberSequence || undefined);
-        if (outcome === undefined) throw new Error("an update has an outcome");
-        if (outcome.refusal === "") return shownSale(body, outcome);
+        if (outcome === undefined) throw new Error("the update returned no outcome");
+        if (outcome.refusal === "") return saleJson(body, outcome);
         reply.code(STATUSES.get(outcome.refusal) ?? 500);
-        return shownRefusal(body, outcome);
+        return rejectionJson(body, outcome);
       },
     }),
     defineEndpoint({
       route: "POST /inventory/batch-updates",
       access: "drawer",
-      summary: "Several changes, each on its own",
+      summary: "Apply several independent updates",
       body: updateBody,
       handler: async (request, reply) => {
         const { updates = [] } = request.body;
         const storeId = storeOfList(request.body);
-        await refuseLostChanges(updates, NOT_UPDATED, (productId) => store.product(productId));
+        await rejectLostChanges(updates, NOT_UPDATED, (productId) => store.product(productId));
         const outcomes = await update(updates, request).catch((error: unknown) => {
           if (!(error instanceof OperatingFailure)) throw error;
           const details = { storeId, updateCount: updates.length, error: error.message };
@@ -121,20 +121,20 @@ function updateEndpoints(store: StorePort): readonly DialectEndpoint[] {
         return sendResults(reply, {
           before: { storeId },
           results: outcomes,
-          shown: (outcome, place) => {
-            const change = updates[place] ?? {};
+          format: (outcome, index) => {
+            const change = updates[index] ?? {};
             return outcome.refusal === ""
-              ? shownSale(change, outcome)
-              : { ...shownRefusal(change, outcome), applied: false };
+              ? saleJson(change, outcome)
+              : { ...rejectionJson(change, outcome), applied: false };
           },
-          behind: { totalCount: outcomes.length, successCount, failureCount: outcomes.length - successCount },
+          after: { totalCount: outcomes.length, successCount, failureCount: outcomes.length - successCount },
         });
       },
     }),
   ];
 }
 
-function shownSale({ productId = "", delta = 0, idempotencyKey = "" }: ChangeBody, outcome: Outcome): object {
+function saleJson({ productId = "", delta = 0, idempotencyKey = "" }: ChangeBody, outcome: Outcome): object {
   const { quantity: newQuantity, version: newVersion, documentNumber } = outcome;
   return {
     productId,
@@ -147,7 +147,7 @@ function shownSale({ productId = "", delta = 0, idempotencyKey = "" }: ChangeBod
   };
 }
 
-function shownRefusal({ productId = "" }: ChangeBody, outcome: Outcome): object {
+function rejectionJson({ productId = "" }: ChangeBody, outcome: Outcome): object {
   const { refusal: errorType, detail: errorMessage, quantity: newQuantity, version, lastUpdated } = outcome;
   return {
     productId,
@@ -164,24 +164,24 @@ function statusEndpoints(store: StorePort): readonly DialectEndpoint[] {
     defineEndpoint({
       route: "GET /sync/status",
       access: "reader",
-      summary: "How old the store's copy is",
-      responses: { 200: standing },
-      handler: async () => shownStanding(store.standing()),
+      summary: "Get the store's sync status",
+      responses: { 200: syncStatusSchema },
+      handler: async () => syncStatusJson(store.standing()),
     }),
     defineEndpoint({
       route: "POST /sync/force",
       access: "drawer",
-      summary: "Ask the cluster what is new, and wait for it",
+      summary: "Sync with the cluster now",
       handler: async () => {
         if (await store.refresh())
-          return { message: "the store is up to date", status: shownStanding(store.standing()) };
+          return { message: "the store is up to date", status: syncStatusJson(store.standing()) };
         throw new Problem("NOT_EXECUTED", CUT_OFF, { older: { status: 500, code: "sync_failed" } });
       },
     }),
     defineEndpoint({
       route: "GET /cache/stats",
       access: "reader",
-      summary: "What the store keeps",
+      summary: "Get statistics about the store's local copy",
       handler: async () => {
         const { products: productCount, asOf, startedAt } = store.standing();
         const { heapUsed, external } = process.memoryUsage();
@@ -200,7 +200,7 @@ function statusEndpoints(store: StorePort): readonly DialectEndpoint[] {
 
 const CUT_OFF = "the cluster cannot be reached";
 
-function shownStanding(known: StoreStatus): object {
+function syncStatusJson(known: StoreStatus): object {
   const { storeId, isConnected, asOf, ageSeconds, products, unsettledSales } = known;
   return {
     storeId,

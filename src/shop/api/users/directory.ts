@@ -20,7 +20,7 @@ export function startUserChecks(app: RestApp, { orders, directory, logger }: Tas
   app.addHook("preClose", async () => directory.close());
   runPeriodically(app, {
     work: () => checkUsers(orders, directory),
-    failure: "the users of orders could not be checked",
+    failure: "failed to verify the users of unchecked orders",
     logger,
   });
 }
@@ -28,7 +28,7 @@ export function startUserChecks(app: RestApp, { orders, directory, logger }: Tas
 /** Periodically cancels orders whose hold has expired, until the app closes. Several nodes may do so at once. */
 export function releaseHeld(app: RestApp, { orders, logger }: Omit<TaskOptions, "directory">): void {
   const work = () => orders.releaseHeld({ principal: "", requestId: randomUUID() });
-  runPeriodically(app, { work, failure: "pieces that orders held could not be released", logger });
+  runPeriodically(app, { work, failure: "failed to release the stock of expired order holds", logger });
 }
 
 interface PeriodicTask extends Pick<TaskOptions, "logger"> {
@@ -74,7 +74,7 @@ export type UserSummary = Pick<User, "id" | "email" | "name" | "age" | "active">
 export type UserLookup =
   | { readonly kind: "known"; readonly user: UserSummary }
   | { readonly kind: "unknown" }
-  /** The user service was unreachable, or its answer was invalid. */
+  /** The user service was unreachable, or its response was invalid. */
   | { readonly kind: "unreachable" };
 
 /** An external user service. */

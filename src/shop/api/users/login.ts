@@ -11,14 +11,14 @@ import type { LoginTokens } from "./token-issuer.js";
 
 declare module "fastify" {
   interface FastifyContextConfig {
-    /** The roles of which a caller who has logged in needs one. */
+    /** A logged-in caller needs one of these roles. */
     readonly tokenRoles?: readonly string[];
   }
 }
 
 const BEARER = /^Bearer ([^\s]+)$/i;
 
-const text = () => described(Type.String({ minLength: 1, maxLength: 200 }), "a text of 1 to 200 characters");
+const text = () => described(Type.String({ minLength: 1, maxLength: 200 }), "a string of 1 to 200 characters");
 const credentials = withUnknownFields(
   Type.Object(
     {
@@ -38,7 +38,7 @@ export function loginEndpoint(tokens: LoginTokens): DialectEndpoint {
     route: "POST /auth/token",
     access: "anyone",
     tag: "users",
-    summary: "Get a token, which all other calls need",
+    summary: "Get the access token that all other requests require",
     body: credentials,
     responses: RESPONSES.login,
     handler: async ({ body: { client_id: id, client_secret: secret, roles } }, reply) => {
@@ -49,7 +49,7 @@ export function loginEndpoint(tokens: LoginTokens): DialectEndpoint {
         return { access_token: token, token_type: "Bearer", expires_at: instantText(expiresAt), roles: granted };
       }
       if (outcome.refusal === "role")
-        throw new Problem("FORBIDDEN", `this client may not have the role ${outcome.role}`);
+        throw new Problem("FORBIDDEN", `this client is not allowed to request the role ${outcome.role}`);
       throw new Problem("UNAUTHENTICATED", "client_id or client_secret is wrong");
     },
   });
@@ -63,14 +63,15 @@ export function requireTokens(app: RestApp, tokens: LoginTokens, callers: Cluste
   app.decorateRequest("principal", "");
   app.decorateRequest("keyId", undefined);
   app.addHook("onRoute", ({ config, method, url }) => {
-    if (config?.tokenRoles === undefined) throw new Error(`${method} ${url} does not say who may call it`);
+    if (config?.tokenRoles === undefined) throw new Error(`${method} ${url} has no access rule`);
   });
   app.addHook("onRequest", async (request) => {
     const token = BEARER.exec(request.headers.authorization ?? "")?.[1];
-    if (token === undefined) throw new Problem("UNAUTHENTICATED", "this call needs Authorization: Bearer and a token");
+    if (token === undefined)
+      throw new Problem("UNAUTHENTICATED", "this request requires a bearer token in the Authorization header");
     const { access = "drawer", tokenRoles: needed = [] } = request.routeOptions.config;
     const bearer = await tokens.bearer(token);
-    if ("fault" in bearer && bearer.hasEnded !== true) {
+    if ("fault" in bearer && bearer.isExpired !== true) {
       const { authorization } = request.headers;
       // The token may come from an identity provider, or stand for an API key.
       const known = await callers?.find({ authorization, key: undefined }, access);
@@ -80,9 +81,9 @@ export function requireTokens(app: RestApp, tokens: LoginTokens, callers: Cluste
         return;
       }
     }
-    if ("fault" in bearer) throw new Problem("UNAUTHENTICATED", `the token does not count: ${bearer.fault}`);
+    if ("fault" in bearer) throw new Problem("UNAUTHENTICATED", `the token is invalid: ${bearer.fault}`);
     if (!bearer.roles.some((role) => needed.includes(role))) {
-      throw new Problem("FORBIDDEN", `this call needs a token with the role ${needed.join(" or ")}`);
+      throw new Problem("FORBIDDEN", `this request requires a token with the role ${needed.join(" or ")}`);
     }
     request.principal = bearer.subject;
   });

@@ -21,7 +21,7 @@ const CALLS_MIN = 3;
 /** The library opens the circuit above this percentage, not at it. */
 const FAILED_PERCENT = 49.9;
 
-const answer = Type.Object({
+const responseSchema = Type.Object({
   data: Type.Object({
     id: Type.Integer(),
     email: Type.String(),
@@ -32,7 +32,7 @@ const answer = Type.Object({
     status: Type.Optional(Type.String()),
   }),
 });
-const check = fieldCheck(answer);
+const check = fieldCheck(responseSchema);
 
 /** Calls a user service through a circuit breaker. An unknown user is a valid response, and never opens the circuit. */
 export class RemoteUsers implements UserDirectory {
@@ -48,23 +48,24 @@ export class RemoteUsers implements UserDirectory {
     { intervalMs, openMs, trials = 1, timeoutMs = TIMEOUT_MS }: CircuitSettings,
     tokens?: Pick<LoginTokens, "ofService">,
   ) {
-    const ask = async (id: number): Promise<UserLookup> => {
+    const fetchUser = async (id: number): Promise<UserLookup> => {
       const signal = AbortSignal.timeout(timeoutMs);
       const headers = tokens === undefined ? {} : { authorization: `Bearer ${await tokens.ofService()}` };
       const response = await fetch(new URL(`/api/v1/users/${id}`, url), { signal, headers });
       if (response.status === 404) return { kind: "unknown" };
       const body: unknown = await response.json();
-      if (!response.ok || check(body).length > 0) throw new Error(`the user service answered ${response.status}`);
-      const { active, status, ...user } = (body as Static<typeof answer>).data;
+      if (!response.ok || check(body).length > 0)
+        throw new Error(`unexpected response from the user service: status ${response.status}`);
+      const { active, status, ...user } = (body as Static<typeof responseSchema>).data;
       return { kind: "known", user: { ...user, active: active ?? status === "active" } };
     };
     // The library closes the circuit after one successful call, so that call makes all the trials.
-    const askSurely = async (id: number): Promise<UserLookup> => {
-      for (let left = this.#breaker.halfOpen ? trials - 1 : 0; left > 0; left--) await ask(id);
-      return ask(id);
+    const fetchWithTrials = async (id: number): Promise<UserLookup> => {
+      for (let left = this.#breaker.halfOpen ? trials - 1 : 0; left > 0; left--) await fetchUser(id);
+      return fetchUser(id);
     };
     this.#create = () => {
-      const breaker = new CircuitBreaker(askSurely, {
+      const breaker = new CircuitBreaker(fetchWithTrials, {
         // The request has its own timeout.
         timeout: false,
         errorThresholdPercentage: FAILED_PERCENT,

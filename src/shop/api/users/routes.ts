@@ -10,31 +10,31 @@ import type { User } from "../../domain/orders/state.js";
 import { versionOf } from "../../domain/orders/users.js";
 import type { OrdersPort } from "../orders/backend.js";
 import type { ServiceDialect } from "../orders/dialects.js";
-import { requireSentBack, requireStart, strayRules } from "../orders/read-only-fields.js";
+import { requireInitialValues, requireReadOnlyUnchanged, unknownFieldRules } from "../orders/read-only-fields.js";
 import { RESPONSES, userResponses } from "../orders/responses.js";
 import { accepted } from "../wire/errors.js";
 import {
   authorOf,
   described,
   dialectFields,
+  expectedVersion,
   idParams,
   noQuery,
-  seenVersion,
   versionHeaders,
 } from "../wire/field-schemas.js";
 import { cursorPage, cursorQuery, windowOf } from "../wire/paging.js";
 
-const name = () => described(Type.String({ minLength: 2, maxLength: 100 }), "a text of 2 to 100 characters");
-const age = () => described(Type.Integer({ minimum: 1, maximum: 150 }), "a whole number from 1 to 150");
+const name = () => described(Type.String({ minLength: 2, maxLength: 100 }), "a string of 2 to 100 characters");
+const age = () => described(Type.Integer({ minimum: 1, maximum: 150 }), "an integer from 1 to 150");
 const email = () =>
-  described(Type.String({ pattern: "^[^\\s@]+@[^\\s@]+\\.[^\\s@]+$", maxLength: 254 }), "an e-mail address");
+  described(Type.String({ pattern: "^[^\\s@]+@[^\\s@]+\\.[^\\s@]+$", maxLength: 254 }), "an email address");
 
 const newUser = () =>
   Type.Object(
     { email: email(), name: name(), age: age() },
     { examples: [{ email: "ada@example.com", name: "Ada Lovelace", age: 36 }] },
   );
-const search = Type.Optional(described(Type.String({ maxLength: 254 }), "a part of a name or an e-mail address"));
+const search = Type.Optional(described(Type.String({ maxLength: 254 }), "part of a name or email address"));
 
 export function userEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly DialectEndpoint[] {
   return [...readEndpoints(orders, dialect), ...writeEndpoints(orders, dialect), ...deletionEndpoints(orders, dialect)];
@@ -68,7 +68,7 @@ function readEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly Di
       route: "GET /users/:id",
       access: "reader",
       config: { tokenRoles: ["admin", "service"] },
-      summary: "One user",
+      summary: "Get a user",
       responses: userResponses(dialect).one,
       handler: async ({ params, headers }, reply) => {
         const user = await existingUser(orders, Number(params.id));
@@ -80,7 +80,7 @@ function readEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly Di
 }
 
 function writeEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly DialectEndpoint[] {
-  const strays = strayRules("user", dialect);
+  const rules = unknownFieldRules("user", dialect);
   const changes = {
     name: Type.Optional(name()),
     age: Type.Optional(age()),
@@ -94,12 +94,12 @@ function writeEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly D
       config: { tokenRoles: ["admin"] },
       tag: "users",
       summary: "Create a user",
-      body: withUnknownFields(newUser(), strays.created),
+      body: withUnknownFields(newUser(), rules.created),
       status: 201,
       responses: userResponses(dialect).created,
       handler: async (request, reply) => {
         const { email, name, age } = request.body;
-        requireStart(request.body, { id: undefined, ...dialect.starts.user });
+        requireInitialValues(request.body, { id: undefined, ...dialect.starts.user });
         const outcome = await orders.change({ $case: "createUser", value: { email, name, age } }, authorOf(request));
         return userResponse(reply, dialect, userOf(outcome));
       },
@@ -110,14 +110,14 @@ function writeEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly D
       route: "PUT /users/:id",
       access: "drawer",
       config: { tokenRoles: ["admin"] },
-      summary: "Change a user",
-      body: withUnknownFields(Type.Object(changes), strays.changed),
+      summary: "Update a user",
+      body: withUnknownFields(Type.Object(changes), rules.changed),
       responses: userResponses(dialect).one,
       handler: async (request, reply) => {
         const { name, age } = request.body;
         const id = Number(request.params.id);
-        await requireSentBack("user", request.body, async () => dialect.user(await existingUser(orders, id)));
-        const revision = await seenVersion(request.headers, async () => versionOf(await existingUser(orders, id)));
+        await requireReadOnlyUnchanged("user", request.body, async () => dialect.user(await existingUser(orders, id)));
+        const revision = await expectedVersion(request.headers, async () => versionOf(await existingUser(orders, id)));
         const value = { id, name, age, active: dialect.activeIn(request.body), revision };
         return userResponse(
           reply,
@@ -137,11 +137,11 @@ function deletionEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonl
       route: "DELETE /users/:id",
       access: "drawer",
       config: { tokenRoles: ["admin"] },
-      summary: "Delete a user: the address stays taken",
+      summary: "Delete a user; their email address can't be reused",
       responses: RESPONSES.message,
       handler: async (request) => {
         const id = Number(request.params.id);
-        const revision = await seenVersion(request.headers, async () => versionOf(await existingUser(orders, id)));
+        const revision = await expectedVersion(request.headers, async () => versionOf(await existingUser(orders, id)));
         accepted(await orders.change({ $case: "deleteUser", value: { id, revision } }, authorOf(request)));
         return { message: "User deleted successfully" };
       },
@@ -152,7 +152,7 @@ function deletionEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonl
       access: "drawer",
       config: { tokenRoles: ["admin"] },
       tag: "users",
-      summary: "Take a deleted user back",
+      summary: "Restore a deleted user",
       params: idParams,
       query: noQuery,
       responses: userResponses(dialect).one,
@@ -183,9 +183,9 @@ async function existingUser(orders: OrdersPort, id: number): Promise<User> {
   return user;
 }
 
-/** @throws Problem if the command was refused */
+/** @throws Problem if the command was rejected */
 function userOf(outcome: Outcome): User {
   const { user } = accepted(outcome);
-  if (user === undefined) throw new Error("a command for a user ends with one");
+  if (user === undefined) throw new Error("the command returned no user");
   return user;
 }

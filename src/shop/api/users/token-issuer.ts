@@ -31,8 +31,8 @@ export type LoginOutcome =
 
 export type TokenBearer =
   | { readonly subject: string; readonly roles: readonly string[] }
-  /** `hasEnded`: the token was issued here and has expired, so no other verifier need be tried. */
-  | { readonly fault: string; readonly hasEnded?: boolean };
+  /** `isExpired`: the token was issued here and has expired, so no other verifier need be tried. */
+  | { readonly fault: string; readonly isExpired?: boolean };
 
 const LOGIN_TOKENS = { type: "JWT", clockToleranceSeconds: 30, lengthMax: 8192 } as const;
 
@@ -54,7 +54,7 @@ export class LoginTokens {
   async login(clientId: string, clientSecret: string, roles?: readonly string[]): Promise<LoginOutcome> {
     const { clientRoles, ...known } = this.#settings;
     // Always compare both, so that timing doesn't reveal which was wrong.
-    const isKnown = [isSame(clientId, known.clientId), isSame(clientSecret, known.clientSecret)].every(Boolean);
+    const isKnown = [safeEqual(clientId, known.clientId), safeEqual(clientSecret, known.clientSecret)].every(Boolean);
     if (!isKnown) return { refusal: "unknown" };
     const foreign = roles?.find((role) => !clientRoles.includes(role));
     if (foreign !== undefined) return { refusal: "role", role: foreign };
@@ -74,13 +74,13 @@ export class LoginTokens {
   async bearer(token: string): Promise<TokenBearer> {
     const verified = await this.#signer.verify(token);
     if ("fault" in verified)
-      return verified.isExpired ? { fault: "it has expired: log in again", hasEnded: true } : verified;
+      return verified.isExpired ? { fault: "it has expired: log in again", isExpired: true } : verified;
     return { subject: verified.payload.sub ?? "", roles: [verified.payload["roles"]].flat().map(String) };
   }
 }
 
 /** A constant-time comparison. */
-function isSame(given: string, known: string): boolean {
-  const [one, other] = [given, known].map((text) => createHash("sha256").update(text).digest());
-  return one !== undefined && other !== undefined && timingSafeEqual(one, other);
+function safeEqual(given: string, known: string): boolean {
+  const [a, b] = [given, known].map((text) => createHash("sha256").update(text).digest());
+  return a !== undefined && b !== undefined && timingSafeEqual(a, b);
 }

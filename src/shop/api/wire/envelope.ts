@@ -1,7 +1,7 @@
 import type { TSchema } from "typebox";
 import type { Dialect } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
-import { rejectStrayQueries } from "../../../api/rest/validator.js";
+import { rejectBodyFieldsInQuery } from "../../../api/rest/validator.js";
 import { type FieldError, Problem } from "../../../api/schema/problem.js";
 import { handleErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
 import { kindsOf } from "./field-schemas.js";
@@ -9,8 +9,8 @@ import { ignoredFields, lenientValidator } from "./unknown-fields.js";
 
 /** Makes this scope's routes validate, respond and fail as the older services for users and orders did. */
 export function useEnvelopes(app: RestApp, reporting: Reporting): void {
-  rejectStrayQueries(app);
-  const compile = lenientValidator(reporting.logger, inOneSentence);
+  rejectBodyFieldsInQuery(app);
+  const compile = lenientValidator(reporting.logger, joinErrors);
   app.setValidatorCompiler<TSchema>((route) => {
     const kinds = kindsOf(route.schema);
     if (kinds === undefined) return compile(route);
@@ -22,14 +22,14 @@ export function useEnvelopes(app: RestApp, reporting: Reporting): void {
     return (value: unknown) => (isSpecial(value) ? checkSpecial : checkUsual)(value);
   });
   // Responses keep their fields in the order of the code, not of the schema.
-  app.setSerializerCompiler(() => (answer) => JSON.stringify(answer));
+  app.setSerializerCompiler(() => (response) => JSON.stringify(response));
   handleErrors(app, reporting, sendError);
 }
 
 /** Joins field errors into one message, since an envelope has no list of errors. */
-function inOneSentence(invalid: readonly FieldError[], strays: readonly FieldError[]): Problem {
+function joinErrors(invalid: readonly FieldError[], unknown: readonly FieldError[]): Problem {
   const expectations = invalid.map(({ field, expected }) => `${field || "body"}: expected ${expected}`);
-  return new Problem("VALIDATION_ERROR", [...expectations, ...strays.map(({ message }) => message)].join("; "));
+  return new Problem("VALIDATION_ERROR", [...expectations, ...unknown.map(({ message }) => message)].join("; "));
 }
 
 /** A page of a list. */

@@ -32,7 +32,7 @@ export function handleErrors(app: RestApp, { logger, crash }: Reporting, write: 
   });
 }
 
-/** The older systems answer 503 whether or not the call may have been executed. */
+/** The older systems return 503 whether or not the call may have been executed. */
 export function isUnavailable({ code }: Problem): boolean {
   return code === "NOT_EXECUTED" || code === "OUTCOME_UNKNOWN";
 }
@@ -56,7 +56,7 @@ export function badRequest(message: string): Problem {
   return new Problem("VALIDATION_ERROR", message, { older: { code: "BAD_REQUEST" } });
 }
 
-/** Maps both machines' refusals to error codes. All others are conflicts. */
+/** Maps both machines' rejections to error codes. All others are conflicts. */
 const CODES: Readonly<Record<string, ProblemCode>> = {
   forbidden: "FORBIDDEN",
   unauthorized: "UNAUTHENTICATED",
@@ -70,11 +70,11 @@ const CODES: Readonly<Record<string, ProblemCode>> = {
   version_conflict: "PRECONDITION_FAILED",
 };
 
-/** Returns a successful outcome. @throws Problem if the command was refused */
+/** Returns a successful outcome. @throws Problem if the command was rejected */
 export function accepted<Outcome extends { readonly refusal: string; readonly detail: string }>(
   outcome: Outcome | undefined,
 ): Outcome {
-  if (outcome === undefined) throw new Error("a command has an outcome");
+  if (outcome === undefined) throw new Error("the command returned no outcome");
   const { refusal, detail } = outcome;
   if (refusal === "") return outcome;
   throw refusal === "bad_request" ? badRequest(detail) : new Problem(CODES[refusal] ?? "CONFLICT", detail);

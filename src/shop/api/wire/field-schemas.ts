@@ -16,12 +16,12 @@ export function integerParameter(description: string) {
 }
 
 export const positiveInteger = () =>
-  described(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), "a whole number from 1 on");
+  described(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), "a positive integer");
 
 /** The schema of routes without query parameters. */
 export const noQuery = Type.Object({});
 
-export const idParams = Type.Object({ id: integerParameter("a whole number") });
+export const idParams = Type.Object({ id: integerParameter("an integer") });
 
 /** Hides the types of fields that only the dialect reads. */
 export function dialectFields(fields: TProperties): object {
@@ -58,7 +58,7 @@ export const keyFields = {
     idempotency_key: Type.Optional(
       described(
         Type.String({ pattern: `^[\\x20-\\x7e]{1,${KEY_LENGTH_MAX}}$` }),
-        `1 to ${KEY_LENGTH_MAX} printable ASCII characters, as in the header Idempotency-Key`,
+        `1 to ${KEY_LENGTH_MAX} printable ASCII characters, like the Idempotency-Key header`,
       ),
     ),
   },
@@ -66,7 +66,7 @@ export const keyFields = {
     "idempotency-key": Type.Optional(
       described(
         Type.String({ minLength: 1, maxLength: KEY_LENGTH_MAX }),
-        `a text of 1 to ${KEY_LENGTH_MAX} characters; a retry with the same key changes nothing`,
+        `a string of 1 to ${KEY_LENGTH_MAX} characters; a retry with the same key changes nothing`,
       ),
     ),
   }),
@@ -77,7 +77,10 @@ export function keyOf(request: FastifyRequest<{ Body: { readonly idempotency_key
   const { idempotency_key: written } = request.body;
   const sent = readIdempotencyKey(request);
   if (written === undefined || sent === undefined || written === sent) return sent ?? written;
-  throw new Problem("VALIDATION_ERROR", `idempotency_key: expected what the header ${KEY_HEADER} has, or nothing`);
+  throw new Problem(
+    "VALIDATION_ERROR",
+    `idempotency_key: expected the same value as the ${KEY_HEADER} header, or no value`,
+  );
 }
 
 /** The author of a command. Only the node's own REST port identifies callers. */
@@ -95,11 +98,14 @@ export function stockAuthorOf(request: FastifyRequest, storeId = "") {
  */
 export const versionHeaders = Type.Object({
   "if-match": Type.Optional(
-    Type.String({ description: "The ETag that was read: 412 if there is another version now" }),
+    Type.String({ description: "The ETag that you last read. Returns 412 if the version has changed" }),
   ),
 });
 
 /** The version that the request's conditions require; undefined for any. @throws Problem */
-export function seenVersion(headers: IncomingHttpHeaders, inForce: () => Promise<number>): Promise<number | undefined> {
-  return resolveExpectedVersion(parseCondition(headers), inForce);
+export function expectedVersion(
+  headers: IncomingHttpHeaders,
+  current: () => Promise<number>,
+): Promise<number | undefined> {
+  return resolveExpectedVersion(parseCondition(headers), current);
 }

@@ -1,10 +1,10 @@
 import type { FastifyRequest, FastifySchemaCompiler } from "fastify";
 import type { TSchema } from "typebox";
 import type { RestApp } from "../../../api/rest/types.js";
-import { strayValidator } from "../../../api/rest/validator.js";
+import { tolerantValidator } from "../../../api/rest/validator.js";
 import { invalidFields } from "../../../api/schema/problem.js";
 import type { OlderService } from "../../../api/schema/unknown-fields.js";
-import { strayLog } from "../../../api/schema/unknown-fields.js";
+import { ignoredFieldLog } from "../../../api/schema/unknown-fields.js";
 import { displayName } from "../../../api/schema/validator.js";
 
 const MONEY = new Set([
@@ -47,7 +47,7 @@ function isCostly(name: string, known: readonly string[]): boolean {
 
 /** The unknown fields that the shop's own calls reject, because ignoring them would change money, pieces or the result. */
 const COSTLY_NAMES: OlderService = {
-  instead: { format: "the Accept header chooses between JSON and a page" },
+  instead: { format: "the Accept header chooses between JSON and HTML" },
   rejects: isCostly,
 };
 
@@ -56,17 +56,17 @@ const IGNORED = new WeakMap<object, readonly string[]>();
 
 /** Compiles a route's schemas. Unknown fields are logged and kept for `ignoredFields`, unless they are probable mistakes. */
 export function lenientValidator(
-  logger: Parameters<typeof strayLog>[0],
-  reject: Parameters<typeof strayValidator>[1],
+  logger: Parameters<typeof ignoredFieldLog>[0],
+  reject: Parameters<typeof tolerantValidator>[1],
 ): FastifySchemaCompiler<TSchema> {
-  const log = strayLog(logger);
+  const log = ignoredFieldLog(logger);
   return (part) => {
     let ignored: string[] = [];
     const onIgnored = (call: string) => (field: string) => {
       ignored.push(field);
       log(call)(field);
     };
-    const validate = strayValidator(onIgnored, reject, COSTLY_NAMES)(part);
+    const validate = tolerantValidator(onIgnored, reject, COSTLY_NAMES)(part);
     return (value: unknown) => {
       ignored = [];
       const result = validate(value);
@@ -102,7 +102,7 @@ export function reportIgnoredFields(app: RestApp, { rejectsUnknownFields }: Unkn
     if (rejectsUnknownFields) {
       const errors = ignored
         .slice(0, 10)
-        .map((field) => ({ field, expected: "absent", message: `${field} is not a field of this call` }));
+        .map((field) => ({ field, expected: "absent", message: `${field} is not a field of this request` }));
       throw invalidFields(errors);
     }
     const escaped = ignored.map((name) =>

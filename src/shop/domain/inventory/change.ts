@@ -15,7 +15,7 @@ export interface ChangeRequest {
 }
 
 /**
- * The refusal of a count if the product changed after the held pieces were added up. The node retries with the same
+ * The rejection code for a count if the product changed after the held pieces were added up. The node retries with the same
  * key.
  */
 export const STALE_COUNT = "stale_count";
@@ -39,26 +39,26 @@ interface Effect {
 /** A change in the number of pieces at a store, or in the available stock if `storeId` is "". */
 interface Move {
   readonly storeId: string;
-  readonly more: number;
+  readonly amount: number;
 }
 
 /**
  * Plans a stock change. The first check that fails decides: product and key are given; the key is new; the product
  * exists; its version matches, if one is given; the stock stays within bounds.
  */
-export function decide(state: StockState, asked: ChangeRequest, context: StockContext): Decision {
-  const { productId, version, idempotencyKey, anyVersion = false, counted, held } = asked.change;
+export function decide(state: StockState, request: ChangeRequest, context: StockContext): Decision {
+  const { productId, version, idempotencyKey, anyVersion = false, counted, held } = request.change;
   if (productId === "") return refuses(refused("missing_product_id", say("stockNeedsProduct")));
   if (idempotencyKey === "") return refuses(refused("invalid_request", say("stockNeedsKey")));
-  const known = replayDecision(state, asked, context);
+  const known = replayDecision(state, request, context);
   if (known !== undefined) return known;
   const product = state.product(productId);
   if (product === undefined) return refuses(refused("product_not_found", say("stockNoProduct", { productId })));
   if (version !== product.version && !anyVersion) return refuses(versionConflict(product, version));
-  const doubt = context.rules.shelves ? shelfProblem(state, asked.change, product) : undefined;
-  if (doubt !== undefined) return refuses(doubt);
-  const moves = movesOf(asked.change, product);
-  const problem = moves.map((move) => problemOf(state, product, move)).find((found) => found !== undefined);
+  const shelfError = context.rules.shelves ? shelfProblem(state, request.change, product) : undefined;
+  if (shelfError !== undefined) return refuses(shelfError);
+  const moves = planMoves(request.change, product);
+  const problem = moves.map((move) => checkMove(state, product, move)).find((found) => found !== undefined);
   if (problem !== undefined) return refuses(problem);
   const after = {
     ...product,
@@ -90,29 +90,29 @@ function shelfProblem(state: StockState, change: Change, { productId, version }:
   return fromStore === "" || force === true || share < delta ? undefined : shareInUse(fromStore, share);
 }
 
-function movesOf({ delta, counted, held, transfer }: Change, { available }: Product): readonly Move[] {
-  const more = counted === undefined ? delta : counted - (held?.pieces ?? 0) - available;
-  if (transfer === undefined) return [{ storeId: "", more }];
+function planMoves({ delta, counted, held, transfer }: Change, { available }: Product): readonly Move[] {
+  const amount = counted === undefined ? delta : counted - (held?.pieces ?? 0) - available;
+  if (transfer === undefined) return [{ storeId: "", amount }];
   return [
-    { storeId: transfer.fromStore, more: -delta },
-    { storeId: transfer.toStore, more: delta },
+    { storeId: transfer.fromStore, amount: -delta },
+    { storeId: transfer.toStore, amount: delta },
   ];
 }
 
-function piecesIn(moves: readonly Move[], isMeant: (storeId: string) => boolean): number {
-  return moves.reduce((sum, { storeId, more }) => (isMeant(storeId) ? sum + more : sum), 0);
+function piecesIn(moves: readonly Move[], isIncluded: (storeId: string) => boolean): number {
+  return moves.reduce((sum, { storeId, amount }) => (isIncluded(storeId) ? sum + amount : sum), 0);
 }
 
-function problemOf(state: StockState, product: Product, { storeId, more }: Move): Outcome | undefined {
+function checkMove(state: StockState, product: Product, { storeId, amount }: Move): Outcome | undefined {
   const { productId, available, setAside } = product;
-  const there = storeId === "" ? available : state.share(storeId, productId);
-  if (there + more < 0) {
-    const counts = { available: there, asked: -more };
+  const inStock = storeId === "" ? available : state.share(storeId, productId);
+  if (inStock + amount < 0) {
+    const counts = { available: inStock, asked: -amount };
     const detail = storeId === "" ? say("stockTooFew", counts) : say("stockTooFewAtStore", { ...counts, storeId });
     return refused("insufficient_inventory", detail);
   }
-  const most = storeId === "" ? there : Math.max(setAside, state.store(storeId).setAside);
-  return Number.isSafeInteger(most + more) ? undefined : refused("invalid_request", say("stockOverflow"));
+  const largest = storeId === "" ? inStock : Math.max(setAside, state.store(storeId).setAside);
+  return Number.isSafeInteger(largest + amount) ? undefined : refused("invalid_request", say("stockOverflow"));
 }
 
 /** The decision for a retry; undefined if the idempotency key is new or has expired. */
@@ -121,13 +121,13 @@ function replayDecision(
   { change, storeId }: ChangeRequest,
   { steadyTime, rules }: StockContext,
 ): Decision | undefined {
-  const kept = findKey(state, { key: change.idempotencyKey, storeId, now: steadyTime });
-  if (kept === undefined) return undefined;
+  const stored = findKey(state, { key: change.idempotencyKey, storeId, now: steadyTime });
+  if (stored === undefined) return undefined;
   const problem = rules.keysMatchRequests
-    ? keyProblem(kept.request, keyedRequest(change, storeId, steadyTime))
+    ? keyProblem(stored.request, keyedRequest(change, storeId, steadyTime))
     : undefined;
   return problem === undefined
-    ? { verdict: "repeats", isKeyTaken: true, outcome: kept.outcome, effect: undefined }
+    ? { verdict: "repeats", isKeyTaken: true, outcome: stored.outcome, effect: undefined }
     : { verdict: "refuses", isKeyTaken: true, outcome: problem, effect: undefined };
 }
 
@@ -136,17 +136,17 @@ function refuses(outcome: Outcome): Decision {
 }
 
 /** Changes the stock, and stores the outcome under the change's idempotency key. */
-export function applyChange(state: StockState, asked: ChangeRequest, context: StockContext): Outcome {
-  const { isKeyTaken, outcome, effect } = decide(state, asked, context);
+export function applyChange(state: StockState, request: ChangeRequest, context: StockContext): Outcome {
+  const { isKeyTaken, outcome, effect } = decide(state, request, context);
   if (effect !== undefined) {
     const { before, after, moves } = effect;
     const { productId } = after;
-    for (const { storeId, more } of moves) if (storeId !== "") changeShare(state, { storeId, productId }, more);
+    for (const { storeId, amount } of moves) if (storeId !== "") changeShare(state, { storeId, productId }, amount);
     const { documentNumber } = outcome;
-    const moved = asked.change.transfer && { ...asked.change.transfer, pieces: asked.change.delta };
-    recordChange(state, { kind: kindOf(asked.change), before, after, documentNumber, moved }, context);
+    const moved = request.change.transfer && { ...request.change.transfer, pieces: request.change.delta };
+    recordChange(state, { kind: kindOf(request.change), before, after, documentNumber, moved }, context);
   }
-  if (!isKeyTaken) keep(state, asked, outcome, context);
+  if (!isKeyTaken) storeOutcome(state, request, outcome, context);
   return outcome;
 }
 
@@ -155,12 +155,12 @@ function kindOf({ counted, transfer }: Change): "changed" | "counted" | "transfe
   return counted === undefined ? "changed" : "counted";
 }
 
-/** Remembers a refusal that another machine decided. */
-export function abortChange(state: StockState, asked: ChangeRequest, why: string, context: StockContext): Outcome {
-  const known = context.rules.keysMatchRequests ? replayDecision(state, asked, context) : undefined;
+/** Remembers a rejection that another machine decided. */
+export function abortChange(state: StockState, request: ChangeRequest, why: string, context: StockContext): Outcome {
+  const known = context.rules.keysMatchRequests ? replayDecision(state, request, context) : undefined;
   if (known !== undefined) return known.outcome;
   const outcome = refused("document_refused", why);
-  keep(state, asked, outcome, context);
+  storeOutcome(state, request, outcome, context);
   return outcome;
 }
 
@@ -168,19 +168,23 @@ export function abortChange(state: StockState, asked: ChangeRequest, why: string
  * Stores an outcome under its key. A request without a product or key is not stored, because its sender will fix it and
  * retry.
  */
-function keep(state: StockState, asked: ChangeRequest, outcome: Outcome, context: StockContext): void {
-  const { change, storeId } = asked;
+function storeOutcome(state: StockState, request: ChangeRequest, outcome: Outcome, context: StockContext): void {
+  const { change, storeId } = request;
   const { productId, idempotencyKey } = change;
   if (productId === "" || idempotencyKey === "" || outcome.refusal === STALE_COUNT) return;
   const { steadyTime, rules } = context;
   // An order guards against repeats itself.
-  if (asked.ofOrder === true && rules.ordersNeedNoKeys) return;
-  const request = rules.keysMatchRequests ? keyedRequest(change, storeId, steadyTime) : undefined;
-  const expires = steadyTime + (rules.keysMatchRequests ? knownMs(asked, outcome) : asked.keyRetentionMs);
-  state.putIdempotencyEntry(idempotencyKey, { outcome: storable(outcome, rules), expires, request }, steadyTime);
+  if (request.ofOrder === true && rules.ordersNeedNoKeys) return;
+  const fingerprint = rules.keysMatchRequests ? keyedRequest(change, storeId, steadyTime) : undefined;
+  const expires = steadyTime + (rules.keysMatchRequests ? keyTtlMs(request, outcome) : request.keyRetentionMs);
+  state.putIdempotencyEntry(
+    idempotencyKey,
+    { outcome: storable(outcome, rules), expires, request: fingerprint },
+    steadyTime,
+  );
 }
 
-function knownMs({ change, keyRetentionMs }: ChangeRequest, { refusal }: Outcome): number {
+function keyTtlMs({ change, keyRetentionMs }: ChangeRequest, { refusal }: Outcome): number {
   if (refusal !== "") return Math.min(keyRetentionMs, REFUSAL_KEY_TTL_MS);
   // A sender that names no version prevents duplicates in another way, so its key may expire sooner.
   return change.anyVersion === true ? keyRetentionMs : Math.max(keyRetentionMs, CHANGE_KEY_TTL_MS);

@@ -36,21 +36,21 @@ export function* applying(
   const context = asked.rules.history ? { ...asked, cause: causeOf(command) } : asked;
   switch (body.$case) {
     case "update": {
-      if (body.value.ofOrder === true) return applyTogether(state, command, context);
+      if (body.value.ofOrder === true) return applyAtomically(state, command, context);
       const problems = context.rules.keysMatchRequests ? keyProblemsIn(body.value.changes) : [];
-      return yield* oneByOne(
+      return yield* applyEach(
         changesOf(command),
-        (change, place) => problems[place] ?? applyChange(state, change, context),
+        (change, index) => problems[index] ?? applyChange(state, change, context),
       );
     }
     case "create":
-      return yield* oneByOne(body.value.products, (product) => createProduct(state, product, context));
+      return yield* applyEach(body.value.products, (product) => createProduct(state, product, context));
     case "set":
-      return yield* oneByOne(body.value.products, (product) => setProduct(state, product, context));
+      return yield* applyEach(body.value.products, (product) => setProduct(state, product, context));
     case "delete":
-      return yield* oneByOne(body.value.productIds, (productId) => deleteProduct(state, productId, context));
+      return yield* applyEach(body.value.productIds, (productId) => deleteProduct(state, productId, context));
     case "allot":
-      return yield* oneByOne(body.value.allotments, (allotment) => allot(state, allotment, context));
+      return yield* applyEach(body.value.allotments, (allotment) => allot(state, allotment, context));
     case "openStore":
       return [openStore(state, body.value)];
     case "settle":
@@ -58,19 +58,19 @@ export function* applying(
   }
 }
 
-function* oneByOne<Item>(
+function* applyEach<Item>(
   items: readonly Item[],
-  apply: (item: Item, place: number) => Outcome,
+  apply: (item: Item, index: number) => Outcome,
 ): Generator<void, Outcome[], void> {
   const outcomes: Outcome[] = [];
-  for (const [place, item] of items.entries()) {
-    if (place > 0) yield;
-    outcomes.push(apply(item, place));
+  for (const [index, item] of items.entries()) {
+    if (index > 0) yield;
+    outcomes.push(apply(item, index));
   }
   return outcomes;
 }
 
-/** Refuses every item because of the sender. No key is stored, since another caller may send the same keys. */
+/** Rejects every item because of the sender. No key is stored, since another caller may send the same keys. */
 export function refuseCommand({ body }: StockCommand, why: string): Outcome[] {
   return Array.from({ length: itemCountOf(body) }, () => refused("unauthenticated", why));
 }
@@ -95,7 +95,7 @@ function itemCountOf(body: StockCommand["body"]): number {
 
 /** Plans a command that is one part of a transaction, without applying it. */
 export function prepareCommand(state: StockState, command: StockCommand, context: StockContext): Decision {
-  const changes = changesTogether(command);
+  const changes = atomicChanges(command);
   const decisions = changes.map((asked) => {
     const decision = decide(state, asked, contextOf(command, context));
     if (decision.verdict === "acts" || changes.length === 1) return decision;
@@ -104,12 +104,12 @@ export function prepareCommand(state: StockState, command: StockCommand, context
     return { ...decision, outcome: { ...decision.outcome, detail } };
   });
   const decisive = decisions.find(({ verdict }) => verdict !== "acts") ?? decisions[0];
-  invariant(decisive !== undefined, "a part changes something");
+  invariant(decisive !== undefined, "a transaction part must have at least one change");
   return decisive;
 }
 
-function applyTogether(state: StockState, command: StockCommand, context: StockContext): Outcome[] {
-  const changes = changesTogether(command);
+function applyAtomically(state: StockState, command: StockCommand, context: StockContext): Outcome[] {
+  const changes = atomicChanges(command);
   const { verdict, outcome } = prepareCommand(state, command, context);
   if (verdict !== "acts") return changes.map(() => outcome);
   return changes.map((asked) => applyChange(state, asked, contextOf(command, context)));
@@ -122,9 +122,9 @@ function contextOf({ body }: StockCommand, context: StockContext): StockContext 
   return { ...context, earlierOutputs: earlierOutputs.slice(0, -1), order: earlierOutputs.at(-1) };
 }
 
-/** Stores another part's refusal under this command's key, which is the key of the whole transaction. */
+/** Stores another part's rejection under this command's key, which is the key of the whole transaction. */
 export function abortCommand(state: StockState, command: StockCommand, why: string, context: StockContext): Outcome[] {
-  return changesTogether(command).map((asked) => abortChange(state, asked, why, context));
+  return atomicChanges(command).map((asked) => abortChange(state, asked, why, context));
 }
 
 function changesOf({ author, body }: StockCommand): readonly ChangeRequest[] {
@@ -134,11 +134,17 @@ function changesOf({ author, body }: StockCommand): readonly ChangeRequest[] {
 }
 
 /** The changes of a transaction's part: exactly one, or those of one order. Other lists are independent changes. */
-function changesTogether(command: StockCommand): readonly ChangeRequest[] {
+function atomicChanges(command: StockCommand): readonly ChangeRequest[] {
   const changes = changesOf(command);
   const isOrder = command.body.$case === "update" && command.body.value.ofOrder === true;
   const products = new Set(changes.map(({ change }) => change.productId));
-  invariant(isOrder || changes.length === 1, "one change goes with other parts");
-  invariant(products.size === changes.length && changes.length > 0, "each product is changed once");
+  invariant(
+    isOrder || changes.length === 1,
+    "a transaction part must have exactly one change, unless it is for an order",
+  );
+  invariant(
+    products.size === changes.length && changes.length > 0,
+    "a transaction part must change each product exactly once",
+  );
   return changes;
 }

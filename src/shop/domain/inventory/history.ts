@@ -43,8 +43,8 @@ interface ProductChange {
 export function recordChange(state: StockState, change: ProductChange, context: StockContext): void {
   const { kind, before, after, documentNumber = "" } = change;
   const { time, cause, order } = context;
-  const isThere = kind !== "deleted";
-  if (isThere) state.putProduct(after, before === undefined);
+  const exists = kind !== "deleted";
+  if (exists) state.putProduct(after, before === undefined);
   const event = { product: after, time, documentNumber };
   if (cause === undefined) {
     state.addEvent({ ...event, kind: EVENT_KINDS[kind] });
@@ -54,12 +54,12 @@ export function recordChange(state: StockState, change: ProductChange, context: 
   const movement = {
     ...by,
     kind,
-    available: (isThere ? after.available : 0) - (before?.available ?? 0),
-    setAside: (isThere ? after.setAside : 0) - (before?.setAside ?? 0),
+    available: (exists ? after.available : 0) - (before?.available ?? 0),
+    setAside: (exists ? after.setAside : 0) - (before?.setAside ?? 0),
     moved: context.rules.shelves ? change.moved : undefined,
   };
   state.addEvent({ ...event, kind: EVENT_KINDS[kind], movement });
-  if (!isThere || !isLow(after) || (before !== undefined && isLow(before))) return;
+  if (!exists || !isLow(after) || (before !== undefined && isLow(before))) return;
   const reorder = { ...by, kind: "reorder", available: 0, setAside: 0 };
   state.addEvent({ ...event, kind: EVENT_KINDS.reorder, movement: reorder });
 }

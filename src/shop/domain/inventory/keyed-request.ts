@@ -7,7 +7,7 @@ export type { KeyedRequest };
 
 /** A client that was cut off may retry a change this much later. */
 export const CHANGE_KEY_TTL_MS = 24 * 3_600_000;
-/** A refusal changed nothing, so its key expires soon and the sender can try again. */
+/** A rejected change has no effect, so its key expires soon and the sender can try again. */
 export const REFUSAL_KEY_TTL_MS = 120_000;
 /**
  * For this long a retry may carry a newer version, as callers of the old system send it. That system forgot keys after
@@ -63,7 +63,7 @@ export function findKey(
     : undefined;
 }
 
-/** Refuses a key that belongs to a different request; undefined if this request is a retry. */
+/** Rejects a key that belongs to a different request; undefined if this request is a retry. */
 export function keyProblem(first: KeyedRequest | undefined, request: KeyedRequest): Outcome | undefined {
   if (first === undefined) return undefined;
   const others = (["storeId", "productId", "delta", "numberSequence", "movement"] as const).filter(
@@ -78,7 +78,7 @@ export function keyProblem(first: KeyedRequest | undefined, request: KeyedReques
   return refused(KEY_REFUSED, say("stockKeyMismatch", { fields }));
 }
 
-/** Refuses each change of a list whose key an earlier change already has: they are two changes, not a retry. */
+/** Rejects each change of a list whose key an earlier change already has: they are two changes, not a retry. */
 export function keyProblemsIn(changes: readonly Change[]): readonly (Outcome | undefined)[] {
   const used = new Set<string>();
   return changes.map(({ productId, idempotencyKey: key }) => {

@@ -1,7 +1,7 @@
 import { defineLevels } from "../../../lib/levels.js";
 
 /**
- * What came with which level for stock (src/raft/state-machine/feature-levels.ts). Every rule is on in a current cluster.
+ * The level that introduced each rule for stock (src/raft/state-machine/feature-levels.ts). Every rule is on in a current cluster.
  * A flag is only off while older members are left, or an old log is replayed.
  */
 const SINCE = {
@@ -26,7 +26,7 @@ const SINCE = {
   /** An order's changes store no idempotency keys, because the order guards against repeats itself. */
   ordersNeedNoKeys: 6,
 
-  /** A refusal is stored as a message id and values, so its wording can change (messages.ts). */
+  /** A rejection is stored as a message id and values, so its wording can change (messages.ts). */
   messageIds: 9,
 } as const;
 

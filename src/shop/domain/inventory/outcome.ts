@@ -12,7 +12,7 @@ export function outcomeOf({ available, version, lastUpdated }: Product): Outcome
   return { refusal: "", detail: "", quantity: available, version, lastUpdated, documentNumber: "" };
 }
 
-/** The refusal of a change whose sender saw another version of the product. */
+/** Rejects a change that was based on another version of the product. */
 export function versionConflict(product: Product, seen: number): Outcome {
   const detail = say("stockVersionConflict", { expected: product.version, seen });
   return { ...outcomeOf(product), refusal: "version_conflict", detail };
@@ -21,7 +21,7 @@ export function versionConflict(product: Product, seen: number): Outcome {
 /** An id in messages.ts, and the values of its placeholders. */
 type Said<Id extends MessageId> = [id: Id, ...ValuesFor<(typeof MESSAGES)[Id]>];
 
-/** An outcome's `detail`, not yet worded. */
+/** An outcome's `detail`, as a message id and values. */
 export function say<Id extends MessageId>(...[id, values]: Said<Id>): string {
   return encodeMessage({ id, values: values ?? {} });
 }

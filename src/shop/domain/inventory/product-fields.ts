@@ -14,7 +14,7 @@ interface FieldRule {
   readonly label: string;
   /** The field's column names in imported lists, in lower case without punctuation, likeliest first. */
   readonly columns: readonly RegExp[];
-  /** The rule that introduced the field. Without it, a command with the field is refused: older nodes would drop it. */
+  /** The rule that introduced the field. Without it, a command with the field is rejected: older nodes would drop it. */
   readonly needs?: Rule;
 }
 
@@ -25,7 +25,7 @@ const BASICS = {
     kind: "text",
     lengthMax: 200,
     purpose: "the product's id",
-    label: "Product's number",
+    label: "Product ID",
     columns: [
       /^(?:productid|productnumber|sku|itemnumber|itemno)$/,
       /^(?:variantsku|articleno|articlenumber|artikelnummer|artikelnr|artnr|produktnummer|referencia|reference|codigo|code)$/,
@@ -36,7 +36,7 @@ const BASICS = {
     name: "name",
     kind: "text",
     lengthMax: 200,
-    purpose: "what invoices call it",
+    purpose: "the name shown on invoices",
     label: "Name",
     columns: [
       /^(?:name|productname|title|itemname)$/,
@@ -56,7 +56,7 @@ const BASICS = {
   price: {
     name: "price",
     kind: "amount",
-    purpose: "what one piece costs",
+    purpose: "the unit price",
     label: "Price",
     columns: [/^(?:price|unitprice|salesprice)$/, /^(?:preis|vk|verkaufspreis|precio|prix|prezzo|prijs)$/],
   },
@@ -68,7 +68,7 @@ const DETAILS = {
     name: "location",
     kind: "text",
     lengthMax: 200,
-    purpose: "where its pieces are stored",
+    purpose: "where the product is stored",
     label: "Location",
     columns: [/^(?:location|shelf|bin|place)$/, /^(?:lagerort|lagerplatz|regal|ubicacion|emplacement)$/],
     needs: "productDetails",
@@ -77,7 +77,7 @@ const DETAILS = {
     name: "supplier",
     kind: "text",
     lengthMax: 200,
-    purpose: "who delivers it",
+    purpose: "the product's supplier",
     label: "Supplier",
     columns: [/^(?:supplier|vendor|lieferant|proveedor|fournisseur|fornitore|leverancier)$/],
     needs: "productDetails",
@@ -85,8 +85,8 @@ const DETAILS = {
   reorderLevel: {
     name: "reorder_level",
     kind: "count",
-    purpose: "an event reports when stock falls to it (0 for none)",
-    label: "Reorder when no more are left than",
+    purpose: "the stock level that triggers a reorder event (0 for none)",
+    label: "Reorder level",
     columns: [/^(?:reorderlevel|reorderpoint|minimumstock|minstock|meldebestand|mindestbestand|stockminimo)$/],
     needs: "productDetails",
   },
@@ -119,7 +119,7 @@ export const PRODUCT_FIELDS: readonly ProductField[] = (Object.keys(RULES) as Ke
   isDetail: key in DETAILS,
 }));
 
-export const EXPECTED = { count: "a whole number from 0 on", amount: "a number from 0 on" } as const;
+export const EXPECTED = { count: "a non-negative integer", amount: "a non-negative number" } as const;
 
 /** Reads a field of a product; "" or 0 if it has none. */
 export function valueIn(product: Partial<ProductChange>, { key, kind }: ProductField): string | number {

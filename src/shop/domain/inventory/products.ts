@@ -9,7 +9,7 @@ export const INITIAL_VERSION_MAX = 2 ** 52;
 
 export function createProduct(state: StockState, created: NewProduct, context: StockContext): Outcome {
   const { productId, name, available, price, version } = created;
-  const problem = problemOf(created);
+  const problem = validateFields(created);
   if (problem !== undefined) return problem;
   if (name === "") return refused("validation_error", say("stockFieldMissing", { field: "name" }));
   if (!Number.isSafeInteger(version) || version > INITIAL_VERSION_MAX) {
@@ -29,7 +29,7 @@ export function setProduct(state: StockState, change: ProductChange, context: St
   const { productId } = change;
   const product = state.product(productId);
   if (product === undefined) return refused("not_found", say("stockNoProduct", { productId }));
-  const problem = problemOf(change);
+  const problem = validateFields(change);
   if (problem !== undefined) return problem;
   const { version = product.version } = change;
   if (version !== product.version && context.rules.checksEditVersions) return versionConflict(product, version);
@@ -54,9 +54,9 @@ export function deleteProduct(state: StockState, productId: string, context: Sto
   }
   state.deleteProduct(productId);
   if (context.rules.remembersDeletions) state.markDeleted(productId, context.time);
-  const gone = { ...product, version: product.version + 1, lastUpdated: context.time };
-  recordChange(state, { kind: "deleted", before: product, after: gone }, context);
-  return outcomeOf(gone);
+  const deleted = { ...product, version: product.version + 1, lastUpdated: context.time };
+  recordChange(state, { kind: "deleted", before: product, after: deleted }, context);
+  return outcomeOf(deleted);
 }
 
 /** Merges a change into a product's optional fields. A product without any stores none. */
@@ -68,10 +68,10 @@ function withDetails(before: ProductDetails | undefined, change: ProductChange):
 }
 
 /**
- * Refuses negative values, whatever the API let through. Counts are checked first: the refusal is replicated, so the
+ * Rejects negative values, whatever the API let through. Counts are checked first: the rejection is replicated, so the
  * order is fixed.
  */
-function problemOf(change: ProductChange): Outcome | undefined {
+function validateFields(change: ProductChange): Outcome | undefined {
   if (change.productId === "") return refused("validation_error", say("stockFieldMissing", { field: "productId" }));
   for (const kind of ["count", "amount"] as const) {
     const isValid = (value: number) => value >= 0 && (kind === "count" ? Number.isSafeInteger : Number.isFinite)(value);

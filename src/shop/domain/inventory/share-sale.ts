@@ -32,14 +32,14 @@ function shareOf({ storeId, journal, state }: StoreView, productId: string): num
  * @returns undefined if the store has no share of the product
  */
 export function productAtStore(
-  knowledge: StoreView,
+  view: StoreView,
   product: Product,
   through = Number.MAX_SAFE_INTEGER,
 ): Product | undefined {
-  const { journal, state, sales } = knowledge;
+  const { journal, state, sales } = view;
   const settled = state.settledSales(journal);
   const open = sales.of(product.productId).filter(({ number }) => number > settled && number <= through);
-  const share = shareOf(knowledge, product.productId);
+  const share = shareOf(view, product.productId);
   if (share === 0 && open.length === 0) return undefined;
   const sold = open.reduce((sum, { quantity }) => sum + quantity, 0);
   return {
@@ -52,7 +52,7 @@ export function productAtStore(
 
 export interface ShareSale {
   readonly outcome: Outcome;
-  /** The new sale; undefined for a refusal or a retry. */
+  /** The new sale; undefined for a rejection or a retry. */
   readonly sold: Omit<Sale, "number"> | undefined;
 }
 
@@ -61,22 +61,22 @@ export interface ShareSale {
  * @param now ms since the epoch
  * @returns undefined: the store has no share of the product
  */
-export function sellFromShare(knowledge: StoreView, change: Change, now: number): ShareSale | undefined {
+export function sellFromShare(view: StoreView, change: Change, now: number): ShareSale | undefined {
   const { productId, delta, version, idempotencyKey } = change;
   if (productId === "") return refuses("missing_product_id", say("stockNeedsProduct"));
   if (idempotencyKey === "") return refuses("invalid_request", say("stockNeedsKey"));
-  const known = replayDecision(knowledge, change, now);
+  const known = replayDecision(view, change, now);
   if (known !== undefined) return { outcome: readable(known), sold: undefined };
-  const product = knowledge.state.product(productId);
+  const product = view.state.product(productId);
   if (product === undefined) return refuses("product_not_found", say("stockNoProduct", { productId }));
-  const here = productAtStore(knowledge, product);
+  const here = productAtStore(view, product);
   if (here === undefined) return undefined;
   if (version !== here.version) return { outcome: readable(versionConflict(here, version)), sold: undefined };
-  if (delta >= 0) return refuses("cut_off", "this store is cut off from the others: it can sell, and nothing else");
+  if (delta >= 0) return refuses("cut_off", "this store is offline, so it can only record sales");
   if (here.available + delta < 0) {
     return refuses(
       "insufficient_inventory",
-      `insufficient inventory: ${here.available} left of this store's share, ${-delta} asked for`,
+      `insufficient inventory: ${here.available} left of this store's share, ${-delta} requested`,
     );
   }
   const after = { ...here, available: here.available + delta, version: version + 1, lastUpdated: now };
@@ -84,11 +84,11 @@ export function sellFromShare(knowledge: StoreView, change: Change, now: number)
 }
 
 /**
- * The earlier outcome of a key, here or in the cluster; undefined if the key is new, or the cluster refused the same
+ * The earlier outcome of a key, here or in the cluster; undefined if the key is new, or the cluster rejected the same
  * request.
  */
-function replayDecision(knowledge: StoreView, change: Change, now: number): Outcome | undefined {
-  const { storeId, state, sales } = knowledge;
+function replayDecision(view: StoreView, change: Change, now: number): Outcome | undefined {
+  const { storeId, state, sales } = view;
   const { productId, idempotencyKey } = change;
   const request = keyedRequest(change, storeId, now);
   const kept = findKey(state, { key: idempotencyKey, storeId, now });
@@ -99,7 +99,7 @@ function replayDecision(knowledge: StoreView, change: Change, now: number): Outc
   const sale = sales.under(idempotencyKey);
   const product = state.product(productId);
   if (sale === undefined || product === undefined) return undefined;
-  const atStore = productAtStore(knowledge, product, sale.number) ?? product;
+  const atStore = productAtStore(view, product, sale.number) ?? product;
   return keyProblem(requestOfSale(sale, storeId), request) ?? outcomeOf(atStore);
 }
 

@@ -14,42 +14,42 @@ export function allot(state: StockState, allotment: Allotment, context: StockCon
   const product = state.product(productId);
   if (product === undefined) return refused("not_found", say("stockNoProduct", { productId }));
   const share = state.share(storeId, productId);
-  const more = quantity - share;
-  if (more === 0) return outcomeOf(product);
-  if (more < 0 && !force) return shareInUse(storeId, share);
-  if (more > product.available) {
-    return refused("insufficient_inventory", say("stockTooFew", { available: product.available, asked: more }));
+  const amount = quantity - share;
+  if (amount === 0) return outcomeOf(product);
+  if (amount < 0 && !force) return shareInUse(storeId, share);
+  if (amount > product.available) {
+    return refused("insufficient_inventory", say("stockTooFew", { available: product.available, asked: amount }));
   }
-  if (!Number.isSafeInteger(Math.max(product.setAside, state.store(storeId).setAside) + more)) {
+  if (!Number.isSafeInteger(Math.max(product.setAside, state.store(storeId).setAside) + amount)) {
     return refused("validation_error", say("stockShareOverflow"));
   }
   const changed = {
     ...product,
-    available: product.available - more,
-    setAside: product.setAside + more,
+    available: product.available - amount,
+    setAside: product.setAside + amount,
     version: product.version + 1,
     lastUpdated: context.time,
   };
-  changeShare(state, { storeId, productId }, more);
-  const moved = { pieces: Math.abs(more), fromStore: more < 0 ? storeId : "", toStore: more > 0 ? storeId : "" };
+  changeShare(state, { storeId, productId }, amount);
+  const moved = { pieces: Math.abs(amount), fromStore: amount < 0 ? storeId : "", toStore: amount > 0 ? storeId : "" };
   recordChange(state, { kind: "set_aside", before: product, after: changed, moved }, context);
   return outcomeOf(changed);
 }
 
-/** The refusal to lower a share without `force`: an offline store may already have sold it. */
+/** Rejects lowering a share without `force`: an offline store may already have sold it. */
 export function shareInUse(storeId: string, share: number): Outcome {
   return refused("share_in_use", say("stockShareInUse", { storeId, share }));
 }
 
-interface SharePlace {
+interface ShareId {
   readonly storeId: string;
   readonly productId: string;
 }
 
-export function changeShare(state: StockState, { storeId, productId }: SharePlace, more: number): void {
+export function changeShare(state: StockState, { storeId, productId }: ShareId, amount: number): void {
   const { journal, setAside } = state.store(storeId);
-  state.putStore(storeId, { journal, setAside: setAside + more });
-  state.putShare(storeId, productId, state.share(storeId, productId) + more);
+  state.putStore(storeId, { journal, setAside: setAside + amount });
+  state.putShare(storeId, productId, state.share(storeId, productId) + amount);
 }
 
 /** Whether another journal sells the store's shares. */
@@ -81,13 +81,13 @@ export function settle(state: StockState, settlement: Settle, context: StockCont
   return settlement.sales.map((sale) => {
     const { journal } = settlement;
     const settled = state.settledSales(journal);
-    if (sale.number <= settled) return NOTHING_LEFT;
+    if (sale.number <= settled) return ALREADY_SETTLED;
     state.putSettledSales(journal, sale.number);
     return settleSale(state, sale, { settlement, context });
   });
 }
 
-const NOTHING_LEFT: Outcome = {
+const ALREADY_SETTLED: Outcome = {
   refusal: "",
   detail: "",
   quantity: 0,

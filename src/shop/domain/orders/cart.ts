@@ -33,15 +33,15 @@ export interface OrderedProduct {
 }
 
 /**
- * Prices a cart, or returns the refusal. @param wares one for each line @param request the request's hash
+ * Prices a cart, or returns the rejection. @param products one for each line @param request the request's hash
  * (`Cart.request`)
  */
-export function pricedCart(asked: CartRequest, wares: readonly OrderedProduct[], request: string): Cart | Outcome {
-  const { currency, taxesIncluded, billingAddress, totalPrice } = asked;
+export function pricedCart(input: CartRequest, products: readonly OrderedProduct[], request: string): Cart | Outcome {
+  const { currency, taxesIncluded, billingAddress, totalPrice } = input;
   const lines: Line[] = [];
-  for (const [place, line] of asked.lines.entries()) {
-    const priced = pricedLine(line, wares[place], currency);
-    if (typeof priced === "string") return refuses("invalid", `lines[${place}].${priced}`).outcome;
+  for (const [index, line] of input.lines.entries()) {
+    const priced = pricedLine(line, products[index], currency);
+    if (typeof priced === "string") return refuses("invalid", `lines[${index}].${priced}`).outcome;
     lines.push(priced);
   }
   const cart = { lines, currency, taxesIncluded, billingAddress, request };
@@ -49,27 +49,30 @@ export function pricedCart(asked: CartRequest, wares: readonly OrderedProduct[],
   if (total > AMOUNT_MAX) return refuses("invalid", "lines: expected a total of at most 15 digits").outcome;
   const sum = decimalOf(total, currency);
   if (totalPrice === undefined || totalPrice === sum) return cart;
-  return refuses("invalid", `total_price: expected ${sum}, which is what the lines come to, or nothing`).outcome;
+  return refuses("invalid", `total_price: expected ${sum} (the total of the lines) or no value`).outcome;
 }
 
 /** Prices a line, or returns an error message. */
-function pricedLine(asked: LineRequest, ware: OrderedProduct | undefined, currency: string): Line | string {
-  const { quantity, taxRate: percent } = asked;
-  const { productId = asked.productId, product } = ware ?? {};
-  const decimals = `with at most ${decimalsOf(currency)} decimals, as ${currency} has them`;
-  const price = asked.unitPrice ?? product?.price;
-  if (price === undefined) return `unit_price: expected an amount, since stock has no product ${productId}`;
+function pricedLine(input: LineRequest, ordered: OrderedProduct | undefined, currency: string): Line | string {
+  const { quantity, taxRate: percent } = input;
+  const { productId = input.productId, product } = ordered ?? {};
+  const decimals = `with at most ${decimalsOf(currency)} decimal places for ${currency}`;
+  const price = input.unitPrice ?? product?.price;
+  if (price === undefined)
+    return `unit_price: expected an amount, because the product ${productId} is not in the inventory`;
   const unitPrice = amountOf(price, currency);
   if (unitPrice === undefined) {
-    return `unit_price: expected an amount ${decimals}${asked.unitPrice === undefined ? `; in stock it is ${price}` : ""}`;
+    return `unit_price: expected an amount ${decimals}${input.unitPrice === undefined ? `; the inventory price is ${price}` : ""}`;
   }
-  const discount = amountOf(asked.discount, currency);
+  const discount = amountOf(input.discount, currency);
   if (discount === undefined) return `discount: expected an amount ${decimals}`;
   const taxRate = Math.round(percent * TAX_RATE_UNIT);
   if (taxRate / TAX_RATE_UNIT !== percent) return "tax_rate: expected a percentage with at most 3 decimals";
   const name = product?.name ?? productId;
   const line = { productId, name, quantity, unitPrice, discount, taxRate, takesStock: product !== undefined };
   const amount = lineAmount(line);
-  if (amount < 0) return "discount: expected no more than the line costs";
-  return amount > AMOUNT_MAX ? "quantity: expected fewer, so that the line costs at most 15 digits" : line;
+  if (amount < 0) return "discount: expected no more than the line's amount";
+  return amount > AMOUNT_MAX
+    ? "quantity: expected a smaller value, so that the line's amount has at most 15 digits"
+    : line;
 }

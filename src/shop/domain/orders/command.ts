@@ -8,11 +8,11 @@ import { planChangeUser, planCreateUser, planDeleteUser, planRestoreUser } from 
 export type OrdersCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
 
 /** The part of the context that comes from the log entry. */
-type Place = Omit<OrdersContext, "by">;
+type EntryContext = Omit<OrdersContext, "by">;
 
 /** Plans a command without applying it. */
-export function decideCommand(state: OrdersState, { author, body }: OrdersCommand, place: Place): Decision {
-  const context = { ...place, by: author?.principal ?? "" };
+export function decideCommand(state: OrdersState, { author, body }: OrdersCommand, entry: EntryContext): Decision {
+  const context = { ...entry, by: author?.principal ?? "" };
   switch (body.$case) {
     case "createUser":
       return planCreateUser(state, body.value, context);
@@ -34,8 +34,8 @@ export function decideCommand(state: OrdersState, { author, body }: OrdersComman
 }
 
 /** Applies a command. Nothing else changes users or orders. */
-export function applyCommand(state: OrdersState, command: OrdersCommand, place: Place): Outcome {
-  const { verdict, outcome } = decideCommand(state, command, place);
+export function applyCommand(state: OrdersState, command: OrdersCommand, entry: EntryContext): Outcome {
+  const { verdict, outcome } = decideCommand(state, command, entry);
   if (verdict !== "acts") return outcome;
   if (outcome.user !== undefined) state.putUser(outcome.user);
   if (outcome.order !== undefined) state.putOrder(outcome.order);

@@ -43,9 +43,9 @@ export function uncreditedLines({ cart, creditNotes, quantity: ordered }: Order)
     cart,
     creditNotes.flatMap((note) => note.lines),
   );
-  const left = cart.lines.map(({ quantity }, place) => ({
-    line: place + 1,
-    quantity: quantity - (pieces[place] ?? 0),
+  const left = cart.lines.map(({ quantity }, index) => ({
+    line: index + 1,
+    quantity: quantity - (pieces[index] ?? 0),
   }));
   return left.filter(({ quantity }) => quantity > 0);
 }
@@ -62,7 +62,7 @@ function creditProblem(order: Order, lines: CreditOrder["lines"], rules: Rules) 
   if (unknown !== undefined) return say("creditNoLine", { id, line: unknown.line });
   const before = creditNotes.flatMap((note) => note.lines);
   const pieces = creditedPieces(cart, [...before, ...lines]);
-  const over = pieces.findIndex((quantity, place) => quantity > (cart.lines[place]?.quantity ?? 0));
+  const over = pieces.findIndex((quantity, index) => quantity > (cart.lines[index]?.quantity ?? 0));
   if (over !== -1) {
     const left = (cart.lines[over]?.quantity ?? 0) - (creditedPieces(cart, before)[over] ?? 0);
     return say("creditTooMany", { id, line: over + 1, left });

@@ -1,7 +1,7 @@
 import { defineLevels } from "../../../lib/levels.js";
 
 /**
- * What came with which level for users and orders (src/raft/state-machine/feature-levels.ts). Every rule is on in a current cluster.
+ * The level that introduced each rule for users and orders (src/raft/state-machine/feature-levels.ts). Every rule is on in a current cluster.
  * A flag is only off while older members are left, or an old log is replayed.
  */
 const SINCE = {
@@ -22,7 +22,7 @@ const SINCE = {
   /** An order keeps the reason for its cancellation, and cancelling an invoice with lines is final. */
   cancellations: 6,
 
-  /** A refusal is stored as a message id and values, so its wording can change (messages.ts). */
+  /** A rejection is stored as a message id and values, so its wording can change (messages.ts). */
   messageIds: 9,
   /** An order without lines can be credited in full, which is the only way to undo it in a hard-closed period. */
   creditsWithoutLines: 9,

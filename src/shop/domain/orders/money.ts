@@ -9,7 +9,7 @@ import type { Cart, CreditedLine, Line } from "./state.js";
 export const AMOUNT_MAX = 999_999_999_999_999;
 /** Tax rates are stored in thousandths of a percent. */
 export const TAX_RATE_UNIT = 1000;
-const WHOLE = 100 * TAX_RATE_UNIT;
+const HUNDRED_PERCENT = 100 * TAX_RATE_UNIT;
 
 /** The currencies of ISO 4217 that don't have two decimals. */
 const DECIMALS: readonly (readonly [number, string])[] = [
@@ -53,22 +53,27 @@ export interface Totals {
 /** The cost of a line, or of its first `pieces`. The differences between its parts add up to the whole line. */
 export function lineAmount({ quantity, unitPrice, discount }: Line, pieces = quantity): number {
   const whole = BigInt(quantity) * BigInt(unitPrice) - BigInt(discount);
-  return Number(rounded(whole * BigInt(pieces), BigInt(quantity)));
+  return Number(divideRounded(whole * BigInt(pieces), BigInt(quantity)));
 }
 
 /** Taxes are computed once for each rate, of the sum of its lines. @param pieces of each line, in their order; default: all */
 export function totalsOf({ lines, taxesIncluded }: Cart, pieces = lines.map(({ quantity }) => quantity)): Totals {
   const sums = new Map<number, number>();
-  for (const [place, line] of lines.entries()) {
-    sums.set(line.taxRate, (sums.get(line.taxRate) ?? 0) + lineAmount(line, pieces[place] ?? 0));
+  for (const [index, line] of lines.entries()) {
+    sums.set(line.taxRate, (sums.get(line.taxRate) ?? 0) + lineAmount(line, pieces[index] ?? 0));
   }
   const taxes = [...sums]
-    .sort(([one], [other]) => one - other)
+    .sort(([a], [b]) => a - b)
     .map(([taxRate, sum]) => {
-      const tax = Number(rounded(BigInt(sum) * BigInt(taxRate), BigInt(taxesIncluded ? WHOLE + taxRate : WHOLE)));
+      const tax = Number(
+        divideRounded(
+          BigInt(sum) * BigInt(taxRate),
+          BigInt(taxesIncluded ? HUNDRED_PERCENT + taxRate : HUNDRED_PERCENT),
+        ),
+      );
       return { taxRate, net: taxesIncluded ? sum - tax : sum, tax };
     });
-  return summedUp(taxes);
+  return sumTaxes(taxes);
 }
 
 /** The totals of a credit note. All notes of a fully credited order add up to exactly its invoice. */
@@ -78,11 +83,11 @@ export function creditTotals(
 ): Totals {
   const earlier = totalsOf(cart, creditedPieces(cart, before)).taxes;
   const later = totalsOf(cart, creditedPieces(cart, [...before, ...credited])).taxes;
-  const taxes = later.map(({ taxRate, net, tax }, place) => {
-    const { net: netBefore = 0, tax: taxBefore = 0 } = earlier[place] ?? {};
+  const taxes = later.map(({ taxRate, net, tax }, index) => {
+    const { net: netBefore = 0, tax: taxBefore = 0 } = earlier[index] ?? {};
     return { taxRate, net: net - netBefore, tax: tax - taxBefore };
   });
-  return summedUp(taxes.filter(({ net, tax }) => net > 0 || tax > 0));
+  return sumTaxes(taxes.filter(({ net, tax }) => net > 0 || tax > 0));
 }
 
 /** The credited pieces of each line. */
@@ -92,13 +97,13 @@ export function creditedPieces({ lines }: Cart, credited: readonly CreditedLine[
   return pieces;
 }
 
-function summedUp(taxes: readonly TaxTotal[]): Totals {
+function sumTaxes(taxes: readonly TaxTotal[]): Totals {
   const net = taxes.reduce((sum, one) => sum + one.net, 0);
   const tax = taxes.reduce((sum, one) => sum + one.tax, 0);
   return { net, tax, total: net + tax, taxes };
 }
 
 /** Divides and rounds half up, as tax offices require. */
-function rounded(dividend: bigint, divisor: bigint): bigint {
+function divideRounded(dividend: bigint, divisor: bigint): bigint {
   return (2n * dividend + divisor) / (2n * divisor);
 }

@@ -68,17 +68,21 @@ function isRepeated(known: Order, created: CreateOrder): boolean {
   if (known.userId !== created.userId || known.cart?.request !== created.cart?.request) return false;
   if (known.cart !== undefined) return true;
   const { quantity, totalPrice } = created;
-  return askedOf(known) === askedOf(created) && known.quantity === quantity && known.totalPrice === totalPrice;
+  return (
+    requestedProductId(known) === requestedProductId(created) &&
+    known.quantity === quantity &&
+    known.totalPrice === totalPrice
+  );
 }
 
 /** The product id as the caller wrote it. Retries are recognised by this, whichever product it matched. */
-function askedOf({ productId, askedProductId }: Pick<Order, "productId" | "askedProductId">): string {
+function requestedProductId({ productId, askedProductId }: Pick<Order, "productId" | "askedProductId">): string {
   return askedProductId || productId;
 }
 
 /**
  * Changes an order's status. The proposer chose the command's other parts (number and stock) for the revision that it
- * saw, so the command is refused if the order has changed since.
+ * saw, so the command is rejected if the order has changed since.
  */
 export function planChangeOrder(state: OrdersState, change: ChangeOrder, context: OrdersContext): Decision {
   const order = liveOrder(state, change.id);
@@ -89,7 +93,8 @@ export function planChangeOrder(state: OrdersState, change: ChangeOrder, context
   const { time, by } = context;
   const isRevived = order.status === CANCELLED && change.status !== CANCELLED;
   const cancellation = isRevived ? undefined : (change.cancellation ?? order.cancellation);
-  const respelled = change.productId === "" ? {} : { productId: change.productId, askedProductId: askedOf(order) };
+  const respelled =
+    change.productId === "" ? {} : { productId: change.productId, askedProductId: requestedProductId(order) };
   return acts({
     order: {
       ...order,
@@ -148,7 +153,7 @@ export function planDeleteOrder(
   return acts({ order: { ...order, deleted: true, updatedAt: time, updatedBy: by, revision: order.revision + 1 } });
 }
 
-/** The refusal of a change that names an old version. */
+/** Rejects a change that names an old version. */
 export function outdated({ id, revision }: Pick<Order, "id" | "revision">): Decision {
   return refuses("outdated", say("orderOutdated", { id, version: revision }));
 }

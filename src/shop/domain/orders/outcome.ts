@@ -29,7 +29,7 @@ export function acts({ user, order }: { readonly user?: User; readonly order?: O
 /** An id in messages.ts, and the values of its placeholders. */
 type Said<Id extends MessageId> = [id: Id, ...ValuesFor<(typeof MESSAGES)[Id]>];
 
-/** An outcome's `detail`, not yet worded. */
+/** An outcome's `detail`, as a message id and values. */
 export function say<Id extends MessageId>(...[id, values]: Said<Id>): string {
   return encodeMessage({ id, values: values ?? {} });
 }

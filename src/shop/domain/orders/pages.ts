@@ -7,7 +7,7 @@ export interface Window {
   readonly beside?: { readonly id: number; readonly direction: "older" | "newer" } | undefined;
 }
 
-/** Is given all matching ids, newest first, and keeps those of one page. */
+/** Receives all matching ids, newest first, and keeps those of one page. */
 export class PageCollector {
   readonly #window: Window;
   #ids: number[] = [];
@@ -21,13 +21,13 @@ export class PageCollector {
 
   add(id: number): void {
     const { limit, offset, beside } = this.#window;
-    const place = this.#total++;
+    const index = this.#total++;
     if (beside?.direction === "newer") {
       if (id > beside.id) this.#addNewer(id);
       return;
     }
-    const isPassedOver = beside === undefined ? place < offset : id >= beside.id;
-    if (isPassedOver) this.#newer++;
+    const isSkipped = beside === undefined ? index < offset : id >= beside.id;
+    if (isSkipped) this.#newer++;
     else if (this.#ids.length < limit) this.#ids.push(id);
   }
 
@@ -97,7 +97,7 @@ export interface AuditEntry {
   readonly description: string;
   /** ms since the epoch. */
   readonly time: number;
-  /** The command's place in the journal. */
+  /** The command's position in the journal. */
   readonly messageId: string;
   readonly requestId: string;
 }

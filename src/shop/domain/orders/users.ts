@@ -33,14 +33,14 @@ export function planCreateUser(state: OrdersState, { email, name, age }: CreateU
 }
 
 export function planChangeUser(state: OrdersState, change: ChangeUser, context: OrdersContext): Decision {
-  return changed(state, change, context, (user) => {
+  return planUpdate(state, change, context, (user) => {
     const { name = user.name, age = user.age, active = user.active } = change;
     return { name, age, active };
   });
 }
 
 export function planDeleteUser(state: OrdersState, deletion: DeleteUser, context: OrdersContext): Decision {
-  return changed(state, deletion, context, () => ({ deleted: true }));
+  return planUpdate(state, deletion, context, () => ({ deleted: true }));
 }
 
 export function planRestoreUser(state: OrdersState, { id }: RestoreUser, context: OrdersContext): Decision {
@@ -52,7 +52,7 @@ export function planRestoreUser(state: OrdersState, { id }: RestoreUser, context
   return acts({ user: { ...user, deleted: false, updatedAt, updatedBy, revision: revisionAfter(user, context) } });
 }
 
-function changed(
+function planUpdate(
   state: OrdersState,
   { id, revision: seen }: DeleteUser,
   context: OrdersContext,
@@ -60,8 +60,8 @@ function changed(
 ): Decision {
   const user = liveUser(state, id);
   if (user === undefined) return noUser(id);
-  const inForce = versionOf(user);
-  if (seen !== undefined && seen !== inForce) return refuses("outdated", say("userOutdated", { id, version: inForce }));
+  const current = versionOf(user);
+  if (seen !== undefined && seen !== current) return refuses("outdated", say("userOutdated", { id, version: current }));
   const { time: updatedAt, by: updatedBy } = context;
   return acts({ user: { ...user, ...change(user), updatedAt, updatedBy, revision: revisionAfter(user, context) } });
 }

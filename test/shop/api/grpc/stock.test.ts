@@ -71,7 +71,7 @@ t.test("a key restricted to sequences can change stock only together with a numb
     await errorOf((done) => client.changeStockBatch({ changes: [one.change], storeId: "" }, key, done)),
     await errorOf((done) => client.deleteProducts({ productIds: ["A"] }, key, done)),
   ]) {
-    t.match(refused, { code: status.PERMISSION_DENIED, details: /restricted to some sequences or sites/ });
+    t.match(refused, { code: status.PERMISSION_DENIED, details: /restricted to specific sequences or sites/ });
   }
   const numbered = { ...one, numberSequence: "DN" };
   const judged = await errorOf((done) => client.changeStock(numbered, key, done));
@@ -121,7 +121,7 @@ t.test("stock is set aside for stores", async (t) => {
   t.match(await errorOf((done) => client.setAllotments(nameless, ADMIN, done)), { code: status.INVALID_ARGUMENT });
 });
 
-t.test("refusals are statuses, and bad input names its field", async (t) => {
+t.test("rejections map to gRPC statuses, and invalid input names its field", async (t) => {
   const client = await stockClient(t);
   const refused = async (wanted: ReturnType<typeof change>) => errorOf((done) => client.changeStock(wanted, done));
   t.match(await refused(change("A", -1n, 7n, "k1")), { code: status.ABORTED, details: /expected 1, got 7/ });
@@ -148,14 +148,14 @@ t.test("a watch delivers every change, from any offset", async (t) => {
   stream.cancel();
   const beyond = client.watchStock({ offset: 4n });
   const [refused] = (await once(beyond, "error")) as [ServiceError];
-  t.match(refused, { code: status.FAILED_PRECONDITION, details: /next event, which is 3/ });
+  t.match(refused, { code: status.FAILED_PRECONDITION, details: /next event \(3\)/ });
 });
 
 t.test("idempotency keys and versions work over gRPC too", async (t) => {
   const client = await stockClient(t);
   await responseOf((done) => client.changeStock(change("A", -1n, 1n, "k1"), done));
   const other = await errorOf((done) => client.changeStock(change("B", -1n, 1n, "k1"), done));
-  t.match(other, { code: status.FAILED_PRECONDITION, details: /another productId: take a new key/ });
+  t.match(other, { code: status.FAILED_PRECONDITION, details: /a different productId: use a new key/ });
   const counted = { productId: "A", name: undefined, available: 5n, price: undefined };
   const set = async (version: bigint) => {
     const products = [{ ...counted, version }];

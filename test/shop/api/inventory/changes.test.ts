@@ -30,7 +30,7 @@ async function start(t: Test, level = NEWEST_LEVEL): Promise<Call> {
   };
 }
 
-t.test("stock is topped up, counted and moved between stores, and its history tells who did it and why", async (t) => {
+t.test("stock can be added, counted and transferred, and its history records who did it and why", async (t) => {
   const ask = await start(t);
   await ask("POST", "products", LAMP);
   const change = (body: object, headers?: object) =>
@@ -92,11 +92,11 @@ t.test("invalid stock changes are rejected with what was expected", async (t) =>
   for (const [body, message] of [
     [{}, /either pieces or counted/],
     [{ pieces: 1, counted: 1 }, /either pieces or counted/],
-    [{ pieces: 1.5 }, /pieces: expected a whole number/],
+    [{ pieces: 1.5 }, /pieces: expected an integer/],
     [{ counted: -1 }, /counted: expected/],
-    [{ pieces: -1, to_store: "s1" }, /from 1 on/],
-    [{ pieces: 1, to_store: "" }, /another store/],
-    [{ quantity: 1 }, /it takes one of product_id, pieces/],
+    [{ pieces: -1, to_store: "s1" }, /a positive number/],
+    [{ pieces: 1, to_store: "" }, /a store other than/],
+    [{ quantity: 1 }, /expected one of product_id, pieces/],
     [{ pieces: 1, from: "s1", to: "s2" }, /^from .*from_store/],
   ] as const) {
     const answer = await ask("POST", "stock/changes", { product_id: "SKU-1", ...body });
@@ -117,7 +117,7 @@ t.test("below level 5, stock counts are unavailable and products are created as 
   t.match(await ask("POST", "products", { ...LAMP, product_id: "B", supplier: "Lux" }), { status: 503 });
 });
 
-t.test("lists of products are written and read a page at a time, also at the port for stock", async (t) => {
+t.test("products are written and read in pages, on the stock port too", async (t) => {
   const edge = await startStockServer(t);
   const atStock: Call = (method, path, body) =>
     edge.call(method, `/api/v1/${path}`, body, method === "PUT" ? "admin-demo" : "demo");

@@ -56,7 +56,7 @@ t.test("cluster tokens and keys work on the stock port, with their roles and lim
   const create = "/v1/admin/products/create";
   t.match(await asked("POST", create, bearer("drawer"), lamp), {
     status: 403,
-    body: { message: /needs the role operator/ },
+    body: { message: /requires the operator role/ },
   });
   t.match(await asked("POST", create, bearer("operator"), lamp), {
     status: 200,
@@ -88,14 +88,14 @@ t.test("cluster tokens and keys work on the stock port, with their roles and lim
   const line = { msg: "change refused", role: "drawer", method: "POST", url: UPDATES, caller: "127.0.0.1" };
   t.match(lines, [
     { ...line, role: "operator", url: create, code: "forbidden", principal: "token:ada" },
-    { ...line, code: "forbidden", detail: /role drawer/, principal: "token:ada" },
+    { ...line, code: "forbidden", detail: /drawer role/, principal: "token:ada" },
     { ...line, code: "unauthorized", principal: undefined },
     { ...line, detail: /restricted to/, principal: "held" },
     { ...line, code: "unauthorized", principal: undefined },
   ]);
 });
 
-t.test("a change whose key is revoked in flight is logged as refused", async (t) => {
+t.test("a change whose key is revoked in flight is logged as denied", async (t) => {
   const { asked, lines, replica } = await start(t);
   replica.sequence.tables.putKeyRing(new KeyRing([], true));
   const refused = await asked("POST", UPDATES, { "x-api-key": "erp" }, one(1));

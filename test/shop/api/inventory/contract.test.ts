@@ -28,7 +28,7 @@ t.test("a single update returns its non-empty fields as compact JSON with a trai
   });
 });
 
-t.test("refusals say why by errorType; the status depends on the version that was sent", async (t) => {
+t.test("errorType gives the reason for a rejected update, and the status depends on the version sent", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["A", 5]);
   const update = async (body: object) => await edge.call("POST", UPDATES, { productId: "A", version: 1, ...body });
@@ -146,7 +146,7 @@ t.test("events have consecutive offsets, and a caught-up reader waits for the ne
     const lost = await edge.call("GET", `/v1/inventory/events?${query}`);
     t.match(
       lost,
-      { status: 410, body: { code: "EVENTS_ERROR", message: /go on from 2$/ } },
+      { status: 410, body: { code: "EVENTS_ERROR", message: /continue from 2$/ } },
       "of a cluster that is lost",
     );
   }
@@ -159,7 +159,7 @@ t.test("events have consecutive offsets, and a caught-up reader waits for the ne
   t.match(await last, { events: null, nextOffset: 3 }, "whoever waits is let go when the node ends");
 });
 
-t.test("administrators create, set and delete; a request with a fault changes nothing", async (t) => {
+t.test("administrators create, update and delete products; an invalid request changes nothing", async (t) => {
   const edge = await startStockServer(t);
   const created = await edge.call("POST", "/v1/admin/products/create", {
     products: [
@@ -212,7 +212,7 @@ t.test("administrators create, set and delete; a request with a fault changes no
   });
 });
 
-t.test("stock is set aside for stores, and never twice", async (t) => {
+t.test("stock can be set aside for stores, and repeating the request changes nothing", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["A", 10], ["B/ä", 1]);
   const set = async (...allotments: object[]) => await edge.call("PUT", "/v1/admin/allotments/set", { allotments });
@@ -240,7 +240,7 @@ t.test("stock is set aside for stores, and never twice", async (t) => {
   });
 });
 
-t.test("calls are measured under the names that dashboards read", async (t) => {
+t.test("requests are measured under the metric names that legacy dashboards use", async (t) => {
   const registry = new Registry();
   const edge = await startStockServer(t, { metrics: new StockMetrics(registry) });
   await create(edge, ["A", 3]);
@@ -264,7 +264,7 @@ t.test("calls are measured under the names that dashboards read", async (t) => {
   }
 });
 
-t.test("keys of callers and of administrators are told apart", async (t) => {
+t.test("client keys and administrator keys are not interchangeable", async (t) => {
   const edge = await startStockServer(t);
   const reset = "/v1/admin/rate-limit/reset";
   for (const [url, key, status, code] of [

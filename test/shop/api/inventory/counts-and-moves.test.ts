@@ -20,7 +20,7 @@ t.test("a count leaves out the pieces on the shelf that belong to orders", async
   t.match((await change({ counted: 4 })).body, { data: { available: 3, held: 1, pieces: -1 } });
 });
 
-t.test("a count notices an order that overtakes it on the way to the log", async (t) => {
+t.test("a stock count accounts for an order that commits just before it", async (t) => {
   const { place, change, replica } = await openShop(t);
   const propose = replica.propose.bind(replica);
   replica.propose = (...count) => {
@@ -30,13 +30,13 @@ t.test("a count notices an order that overtakes it on the way to the log", async
   t.match((await change({ counted: 10 })).body, { data: { available: 8, held: 2 } });
 });
 
-t.test("a move needs known stores, and force to lower a share; its history names both stores", async (t) => {
+t.test("a transfer requires known stores, and force to lower a share; its history names both stores", async (t) => {
   const { change, history, stock } = await openShop(t);
   const allotments = ["hamburg", "berlin"].map((storeId) => ({ storeId, productId: "LAMP", quantity: 5 }));
   await stock.call("PUT", "/v1/admin/allotments/set", { allotments });
   const move = { pieces: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" };
-  t.match(await change(move), refused(409, /may be sold already: force/));
-  t.match(await change({ ...move, to_store: undefined }), refused(409, /may be sold already: force/));
+  t.match(await change(move), refused(409, /may have sold some of it offline: use force/));
+  t.match(await change({ ...move, to_store: undefined }), refused(409, /may have sold some of it offline: use force/));
   t.match(await change({ ...move, force: true, to_store: "berlim" }), refused(404, /no store berlim/));
   t.match(await change({ ...move, force: true, from_store: "hamburk" }), refused(404, /no store hamburk/));
   t.match(await change({ pieces: 1, force: true }), refused(400, /^force/));
@@ -47,7 +47,7 @@ t.test("a move needs known stores, and force to lower a share; its history names
   ]);
 });
 
-t.test("below level 6 moves work as before, and a count that would be wrong has to wait", async (t) => {
+t.test("below level 6, transfers are unchecked and a count that would be wrong is rejected", async (t) => {
   const { change, history, place } = await openShop(t, { level: 5 });
   t.match(await change({ pieces: 4, to_store: "new" }), { status: 200 });
   t.match(await change({ pieces: 4, from_store: "new" }), { status: 200 });
@@ -69,7 +69,7 @@ t.test("from level 6 on, orders leave no idempotency keys in stock", async (t) =
   t.strictSame([await keysAt(5), await keysAt(6)], [3, 0]);
 });
 
-t.test("sold pieces are on the shelf only in a shop that ships, or on request", async (t) => {
+t.test("a stock count subtracts sold pieces only if the shop tracks shipping, or on request", async (t) => {
   const { place, setStatus, change } = await openShop(t);
   const count = async (more = {}) => Object((await change({ counted: 6, ...more })).body["data"]).available;
   for (const order of [CART, CART, SINGLE]) await place(order);
@@ -81,7 +81,7 @@ t.test("sold pieces are on the shelf only in a shop that ships, or on request", 
   t.match(await change({ pieces: 1, subtract_unshipped: true }), refused(400, /^subtract_unshipped/));
 });
 
-t.test("a late confirmation leaves a shipped order shipped, unless it names the version", async (t) => {
+t.test("a late confirmation doesn't revert a shipped order, unless it sends the current version", async (t) => {
   const { place, setStatus, orders } = await openShop(t);
   for (const order of [CART, SINGLE]) await place(order);
   const { headers } = await setStatus(1, "shipped");

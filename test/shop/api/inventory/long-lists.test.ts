@@ -30,7 +30,7 @@ t.test("a long list returns all results in order, and other calls can overtake i
   );
 });
 
-t.test("parts of long lists take turns, and other changes do not wait for them", async (t) => {
+t.test("chunks of long lists are interleaved, and don't block other changes", async (t) => {
   const node = new LoneReplica(NEWEST_LEVEL);
   const underWay: (() => void)[] = [];
   const stock = stockOf(node, {
@@ -62,23 +62,26 @@ t.test("parts of long lists take turns, and other changes do not wait for them",
   }
 });
 
-t.test("a long list has more time than a single change, and each of its parts as much", async (t) => {
-  const node = new LoneReplica(NEWEST_LEVEL);
-  let now = performance.now();
-  t.intercept(performance, "now", { value: () => now });
-  const deadlines: number[] = [];
-  const stock = stockOf(node, {
-    level: node.level,
-    read: (deadlineMs, waiter) => node.read(deadlineMs, waiter),
-    propose: (command, deadlineMs, waiter) => {
-      deadlines.push(deadlineMs);
-      now += 150;
-      node.propose(command, deadlineMs, waiter);
-    },
-  });
-  const products = Array.from({ length: 1200 }, (_, place) => {
-    return { productId: `${place}`, name: "A", available: 1, price: 1, version: 0 };
-  });
-  await stock.change({ author: undefined, body: { $case: "create", value: { products } } });
-  t.same(deadlines, [1000, 1000, 1000, 1000, 1000, 1000, 1000, 950, 800, 650, 500, 350]);
-});
+t.test(
+  "a long list gets a longer deadline than a single change, and each chunk gets the full single-change deadline",
+  async (t) => {
+    const node = new LoneReplica(NEWEST_LEVEL);
+    let now = performance.now();
+    t.intercept(performance, "now", { value: () => now });
+    const deadlines: number[] = [];
+    const stock = stockOf(node, {
+      level: node.level,
+      read: (deadlineMs, waiter) => node.read(deadlineMs, waiter),
+      propose: (command, deadlineMs, waiter) => {
+        deadlines.push(deadlineMs);
+        now += 150;
+        node.propose(command, deadlineMs, waiter);
+      },
+    });
+    const products = Array.from({ length: 1200 }, (_, place) => {
+      return { productId: `${place}`, name: "A", available: 1, price: 1, version: 0 };
+    });
+    await stock.change({ author: undefined, body: { $case: "create", value: { products } } });
+    t.same(deadlines, [1000, 1000, 1000, 1000, 1000, 1000, 1000, 950, 800, 650, 500, 350]);
+  },
+);

@@ -11,13 +11,13 @@ t.test("a key reused for another request is rejected with advice to use a new on
   const first = { storeId: "s1", productId: "MUG", delta: -1, version: 1, idempotencyKey: "7" };
   const applied = await edge.call("POST", UPDATES, first);
   const other = { ...first, storeId: "s2", productId: "CUP", delta: -2 };
-  const refused = { errorType: "invalid_idempotency_key", errorMessage: /take a new key$/ };
+  const refused = { errorType: "invalid_idempotency_key", errorMessage: /use a new key$/ };
   t.match(await edge.call("POST", UPDATES, other), { status: 409, body: refused });
   t.match(await edge.call("POST", UPDATES, { ...first, numberSequence: "DN" }), { status: 409, body: refused });
   const { body } = await edge.call("POST", UPDATES, { storeId: "s1", updates: [{ ...first, delta: -2 }, first] });
   t.match(body["results"], [
     { applied: false, ...refused },
-    { applied: false, errorMessage: /above/ },
+    { applied: false, errorMessage: /an earlier change/ },
   ]);
   t.same(
     (await edge.call("POST", UPDATES, { ...first, version: 2 })).body,
@@ -84,7 +84,7 @@ t.test("a product can be sent back as it was read, with one change, to any call"
   t.match((await edge.call("GET", "/v1/inventory/CUP")).body, { available: 2, price: 9, version: record["version"] });
 });
 
-t.test("a list may name its store in each update, if all name the same", async (t) => {
+t.test("a batch can repeat the store id in each update, if they all match", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   const sell = (...stores: readonly (string | undefined)[]) => {

@@ -225,7 +225,7 @@ t.test(
   },
 );
 
-t.test("a call that needs no body may still say that it sends JSON", async (t) => {
+t.test("a request without a body may still send a JSON content type", async (t) => {
   const { client, users } = await start(t);
   const json = { "content-type": "application/json" };
   await client("POST", "users", USER);

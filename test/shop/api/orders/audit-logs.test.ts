@@ -5,7 +5,7 @@ import { startServices, stockUp } from "./services.js";
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
 const ORDER = { user_id: 1, product_id: "P", quantity: 2, total_price: 5 };
 
-t.test("each change of a user or an order is listed, as the journal has it", async (t) => {
+t.test("the audit log lists every journalled change to a user or an order", async (t) => {
   const services = await startServices(t);
   const { users, orders, audits } = services;
   await stockUp(services, { P: 10 });

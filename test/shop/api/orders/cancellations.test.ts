@@ -7,7 +7,7 @@ const RESET = { kind: "reset", newValue: 0, reason: "test", force: true, scope: 
 const DELETE = { kind: "delete", reason: "test", force: true };
 const WIDER = { kind: "configure", change: { template: "{PREFIX}-{SEQ}" }, ifAbsent: false };
 
-t.test("a repeated webhook doesn't sell a cancelled invoice again", async (t) => {
+t.test("a repeated payment webhook doesn't reopen a cancelled invoice", async (t) => {
   const { place, setStatus, lamps } = await openShop(t);
   await place({ ...CART, hold_seconds: 60 });
   await setStatus(1, "confirmed");
@@ -22,28 +22,34 @@ t.test("a repeated webhook doesn't sell a cancelled invoice again", async (t) =>
   t.match((await setStatus(2, "confirmed")).body, { data: { invoice_number: "INV000003" } }, "without lines it may");
 });
 
-t.test("an order is cancelled although its number is gone, and another order's number stays valid", async (t) => {
-  const { place, setStatus, lamps, operate, audits, numbers } = await openShop(t);
-  let id = 0;
-  for (const commands of [[DELETE], [RESET], [RESET, WIDER]]) {
-    for (const isDrawnAgain of [false, true]) {
-      await place(SINGLE);
-      const cancelled = ++id;
-      commands.forEach(operate);
-      if (isDrawnAgain) await place({ ...SINGLE, product_id: `other ${++id}` });
-      const answer = await setStatus(cancelled, "cancelled");
-      const history = await audits("GET", "/api/v1/audit-logs?search=gone");
-      const found = await numbers.run({ kind: "gaps", prefix: "INV", after: undefined, limit: 9, states: ["void"] }, 0);
-      t.match(
-        [answer.body.data, lamps(), history.body.data, Object(found).gaps?.length ?? 0],
-        [{ cancellation: { number_gone: true } }, 10, [{ resource_id: `${cancelled}` }], 0],
-      );
-      if (isDrawnAgain || commands[0] !== DELETE) operate(DELETE);
+t.test(
+  "an order can be cancelled after its number was reset away, without voiding another order's number",
+  async (t) => {
+    const { place, setStatus, lamps, operate, audits, numbers } = await openShop(t);
+    let id = 0;
+    for (const commands of [[DELETE], [RESET], [RESET, WIDER]]) {
+      for (const isDrawnAgain of [false, true]) {
+        await place(SINGLE);
+        const cancelled = ++id;
+        commands.forEach(operate);
+        if (isDrawnAgain) await place({ ...SINGLE, product_id: `other ${++id}` });
+        const answer = await setStatus(cancelled, "cancelled");
+        const history = await audits("GET", "/api/v1/audit-logs?search=gone");
+        const found = await numbers.run(
+          { kind: "gaps", prefix: "INV", after: undefined, limit: 9, states: ["void"] },
+          0,
+        );
+        t.match(
+          [answer.body.data, lamps(), history.body.data, Object(found).gaps?.length ?? 0],
+          [{ cancellation: { number_gone: true } }, 10, [{ resource_id: `${cancelled}` }], 0],
+        );
+        if (isDrawnAgain || commands[0] !== DELETE) operate(DELETE);
+      }
     }
-  }
-});
+  },
+);
 
-t.test("the histories of stock and orders say why pieces came back", async (t) => {
+t.test("the stock and order histories record why pieces were returned", async (t) => {
   const { place, setStatus, history, audits, orders, replica, backend } = await openShop(t);
   for (const hold of [60, 60, undefined]) await place({ ...CART, hold_seconds: hold });
   const cancellation = { reason: "wrong colour", number_gone: false };
@@ -101,7 +107,7 @@ t.test("an order of a hard-closed month is credited instead of cancelled, even w
   for (const attempt of ["first", "retry"]) {
     t.match(await credit({ restock: true, idempotency_key: "k" }), { status: 201, body: { data: note } }, attempt);
   }
-  t.match(await credit({}), { status: 409, body: { error: { message: /was credited/ } } });
+  t.match(await credit({}), { status: 409, body: { error: { message: /fully credited/ } } });
   t.match((await orders("GET", "/api/v1/orders/1")).body, { data: { fully_credited: true } });
   t.equal(lamps(), 10);
 });

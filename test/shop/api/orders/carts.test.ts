@@ -49,20 +49,29 @@ t.test("a cart is one order with one number, and takes all of its pieces or none
 t.test("line totals are computed and checked against the caller's total", async (t) => {
   const { orders } = await start(t);
   for (const [change, message] of [
-    [{ total_price: 99.81 }, "total_price: expected 99.8, which is what the lines come to, or nothing"],
-    [{ lines: [{ product_id: "LAMP", quantity: 1, unit_price: 39.999 }] }, /lines\[0\].unit_price: .* 2 decimals/],
-    [{ currency: "JPY" }, /lines\[0\].unit_price: expected an amount with at most 0 decimals/],
+    [{ total_price: 99.81 }, "total_price: expected 99.8 (the total of the lines) or no value"],
+    [
+      { lines: [{ product_id: "LAMP", quantity: 1, unit_price: 39.999 }] },
+      /lines\[0\].unit_price: .* 2 decimal places/,
+    ],
+    [{ currency: "JPY" }, /lines\[0\].unit_price: expected an amount with at most 0 decimal places/],
     [{ lines: [{ product_id: "LAMP", quantity: 1, discount: 2 }] }, /lines\[0\].discount: expected no more/],
-    [{ lines: [{ product_id: "BULB", quantity: 1 }] }, /lines\[0\].unit_price: expected an amount, since stock has no/],
+    [
+      { lines: [{ product_id: "BULB", quantity: 1 }] },
+      /lines\[0\].unit_price: expected an amount, because the product BULB is not in the inventory/,
+    ],
     [{ lines: [{ product_id: "LAMP", quantity: 1, tax_rate: 8.87512 }] }, /lines\[0\].tax_rate/],
-    [{ lines: [{ product_id: "LAMP", quantity: 1e9, unit_price: 1e9 }] }, /lines\[0\].quantity: expected fewer/],
+    [
+      { lines: [{ product_id: "LAMP", quantity: 1e9, unit_price: 1e9 }] },
+      /lines\[0\].quantity: expected a smaller value/,
+    ],
     [{ lines: [] }, /^lines: expected a list of 1 to 100 lines/],
-    [{ currency: "EURO" }, /^currency: expected a currency of ISO 4217/],
+    [{ currency: "EURO" }, /^currency: expected an ISO 4217 currency/],
     [{ tax_included: true }, /^tax_included .*taxes_included/],
     [{ discount: 5 }, /^discount is not a field/],
     [{ hold_minutes: 15 }, /^hold_minutes .*hold_seconds/],
     [{ lines: [{ ...CART.lines[0], vat_rate: 7, discount_percent: 5 }] }, /\].vat_rate .*\].discount_percent/],
-    [{ quantity: 3 }, "quantity: expected 2, or nothing"],
+    [{ quantity: 3 }, "quantity: expected 2 or no value"],
   ] as const) {
     const refused = { status: 400, body: { error: { code: "VALIDATION_ERROR", message } } };
     t.match(await orders("POST", "/api/v1/orders", { ...CART, ...change }), refused, JSON.stringify(change));
@@ -122,7 +131,7 @@ t.test("after delivery an order is credited, line by line and never by more than
   await orders("PUT", "/api/v1/orders/1", { status: "delivered" });
   t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }), {
     status: 409,
-    body: { error: { message: "order 1 was delivered: credit what comes back" } },
+    body: { error: { message: "order 1 was already delivered: issue a credit note for returned items" } },
   });
   const notes = "/api/v1/orders/1/credit-notes";
   const broken = { lines: [{ line: 1, quantity: 1 }], reason: "it arrived broken" };
@@ -136,7 +145,7 @@ t.test("after delivery an order is credited, line by line and never by more than
   t.equal((await orders("POST", notes, { ...broken, reason: "another" }, key)).status, 409);
   t.match(await orders("POST", notes, { lines: [{ line: 1, quantity: 2 }] }), {
     status: 409,
-    body: { error: { message: "line 1 of order 1 has 1 pieces left to credit" } },
+    body: { error: { message: "line 1 of order 1 has only 1 pieces left to credit" } },
   });
   // Longer than any list can be.
   const nowhere = await orders("POST", notes, { lines: [{ line: 5_000_000_000, quantity: 1 }] });
@@ -147,7 +156,7 @@ t.test("after delivery an order is credited, line by line and never by more than
   t.strictSame(left(services), [3, 1], "what is broken is not sold again");
   t.match((await orders("POST", notes, { restock: true })).body, { data: { number: "INV000003", total_price: 59.9 } });
   t.strictSame(left(services), [4, 2]);
-  t.match((await orders("POST", notes, {})).body, { error: { message: "all of order 1 was credited" } });
+  t.match((await orders("POST", notes, {})).body, { error: { message: "order 1 is already fully credited" } });
   t.match((await orders("GET", "/api/v1/orders/1/invoice")).body, {
     data: { total_price: 99.8, credit_notes: [{ id: 1, number: "INV000002", total_price: 39.9 }, { id: 2 }] },
   });

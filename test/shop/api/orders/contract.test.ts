@@ -14,7 +14,7 @@ async function available({ replica }: Services, productId: string): Promise<numb
   return replica.inventory.tables.product(productId)?.available;
 }
 
-t.test("a user's lifecycle", async (t) => {
+t.test("a user can be created, read, updated and deleted", async (t) => {
   const { users } = await startServices(t);
   const times = { created_at: TIME, updated_at: TIME };
   const created = await users("POST", "/api/v1/users", USER);
@@ -65,13 +65,13 @@ t.test("a full flow works with the returned ids, and excess calls are rate limit
 t.test("invalid input is a 400 that names the field and what was expected", async (t) => {
   const { users, orders } = await startServices(t);
   for (const [call, method, url, body, message] of [
-    [users, "POST", "/api/v1/users", { ...USER, email: "ada" }, "email: expected an e-mail address"],
-    [users, "POST", "/api/v1/users", { ...USER, age: "36" }, "age: expected a whole number from 1 to 150"],
+    [users, "POST", "/api/v1/users", { ...USER, email: "ada" }, "email: expected an email address"],
+    [users, "POST", "/api/v1/users", { ...USER, age: "36" }, "age: expected an integer from 1 to 150"],
     [users, "POST", "/api/v1/users", { email: USER.email }, /name: .*; age: /],
-    [users, "PUT", "/api/v1/users/1", { name: "" }, "name: expected a text of 2 to 100 characters"],
+    [users, "PUT", "/api/v1/users/1", { name: "" }, "name: expected a string of 2 to 100 characters"],
     [users, "PUT", "/api/v1/users/1", { age: 0 }, /age/],
-    [users, "GET", "/api/v1/users/ada", undefined, "id: expected a whole number"],
-    [users, "GET", "/api/v1/users?page_size=101", undefined, /page_size: expected a whole number from 1 to 100/],
+    [users, "GET", "/api/v1/users/ada", undefined, "id: expected an integer"],
+    [users, "GET", "/api/v1/users?page_size=101", undefined, /page_size: expected an integer from 1 to 100/],
     [orders, "POST", "/api/v1/orders", { ...ORDER, total_price: 0 }, "total_price: expected a number above 0"],
     [orders, "POST", "/api/v1/orders", { ...ORDER, quantity: 0 }, /quantity/],
     [orders, "PUT", "/api/v1/orders/1", { status: "lost" }, /status: expected one of pending, confirmed/],
@@ -140,44 +140,47 @@ t.test("lists are newest first, paged and filtered", async (t) => {
   t.strictSame(await ids(orders, "/api/v1/orders?product_id=nothing"), [[], 0]);
 });
 
-t.test("an order takes its pieces and its invoice's number in one step; cancelled, it gives both back", async (t) => {
-  const services = await startServices(t);
-  const { users, orders, numbers } = services;
-  await users("POST", "/api/v1/users", USER);
-  await stockUp(services, { "PROD-001": 5 });
-  const placed = await orders("POST", "/api/v1/orders", ORDER);
-  t.match(placed, {
-    status: 201,
-    body: {
-      data: {
-        id: 1,
-        ...ORDER,
-        status: "pending",
-        created_at: TIME,
-        user: { id: 1, ...USER, active: true },
-        invoice_number: "INV000001",
+t.test(
+  "placing an order takes stock and an invoice number atomically; cancelling returns the stock and voids the number",
+  async (t) => {
+    const services = await startServices(t);
+    const { users, orders, numbers } = services;
+    await users("POST", "/api/v1/users", USER);
+    await stockUp(services, { "PROD-001": 5 });
+    const placed = await orders("POST", "/api/v1/orders", ORDER);
+    t.match(placed, {
+      status: 201,
+      body: {
+        data: {
+          id: 1,
+          ...ORDER,
+          status: "pending",
+          created_at: TIME,
+          user: { id: 1, ...USER, active: true },
+          invoice_number: "INV000001",
+        },
       },
-    },
-  });
-  t.equal(await available(services, "PROD-001"), 3);
-  t.match(await orders("POST", "/api/v1/orders", { ...ORDER, quantity: 4 }), {
-    status: 409,
-    body: { error: { code: "CONFLICT", message: /insufficient inventory/ } },
-  });
-  const cancelled = await orders("PUT", "/api/v1/orders/1", { status: "cancelled" });
-  t.match(cancelled, { status: 200, body: { data: { status: "cancelled", invoice_number: "INV000001" } } });
-  t.notOk("user" in Object(cancelled.body.data));
-  t.equal(await available(services, "PROD-001"), 5);
-  const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, Date.now());
-  t.match(found, { numbers: [{ state: "void", changes: [{ reason: "order 1 was cancelled" }] }] });
-  t.match(await orders("PUT", "/api/v1/orders/1", { status: "confirmed" }), {
-    body: { data: { status: "confirmed", invoice_number: "INV000002" } },
-  });
-  t.equal(await available(services, "PROD-001"), 3, "nothing was drawn or taken for what was refused");
-  t.match(await orders("PUT", "/api/v1/orders/1", {}), { status: 200, body: { data: { status: "confirmed" } } });
-});
+    });
+    t.equal(await available(services, "PROD-001"), 3);
+    t.match(await orders("POST", "/api/v1/orders", { ...ORDER, quantity: 4 }), {
+      status: 409,
+      body: { error: { code: "CONFLICT", message: /insufficient inventory/ } },
+    });
+    const cancelled = await orders("PUT", "/api/v1/orders/1", { status: "cancelled" });
+    t.match(cancelled, { status: 200, body: { data: { status: "cancelled", invoice_number: "INV000001" } } });
+    t.notOk("user" in Object(cancelled.body.data));
+    t.equal(await available(services, "PROD-001"), 5);
+    const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, Date.now());
+    t.match(found, { numbers: [{ state: "void", changes: [{ reason: "order 1 was cancelled" }] }] });
+    t.match(await orders("PUT", "/api/v1/orders/1", { status: "confirmed" }), {
+      body: { data: { status: "confirmed", invoice_number: "INV000002" } },
+    });
+    t.equal(await available(services, "PROD-001"), 3, "nothing was drawn or taken for what was refused");
+    t.match(await orders("PUT", "/api/v1/orders/1", {}), { status: 200, body: { data: { status: "confirmed" } } });
+  },
+);
 
-t.test("an order with a key is placed once, whatever else happens", async (t) => {
+t.test("an order with an idempotency key is placed exactly once", async (t) => {
   const services = await startServices(t);
   const { users, orders } = services;
   await users("POST", "/api/v1/users", USER);
@@ -218,7 +221,7 @@ t.test("a number that a forced reset gave to another order stays with that order
   t.match(found, { numbers: [{}, { state: "issued", changes: [] }] });
 });
 
-t.test("an order for an unknown user, and one for a product that stock does not know", async (t) => {
+t.test("an order for an unknown user is a 404, but an unstocked product can be ordered", async (t) => {
   const { users, orders } = await startServices(t);
   t.match(await orders("POST", "/api/v1/orders", ORDER), { status: 404, body: { error: { code: "NOT_FOUND" } } });
   await users("POST", "/api/v1/users", USER);
@@ -239,7 +242,7 @@ t.test("two orders with the same request id are separate orders", async (t) => {
   t.equal(await available(services, "PROD-001"), 5);
 });
 
-t.test("many buy the last pieces at once: each piece is sold once", async (t) => {
+t.test("concurrent orders for the last pieces never oversell", async (t) => {
   const services = await startServices(t);
   await services.users("POST", "/api/v1/users", USER);
   await stockUp(services, { "PROD-001": 7 });

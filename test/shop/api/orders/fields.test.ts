@@ -20,21 +20,27 @@ const refused = (message: RegExp) => ({
 t.test("a field that a call would ignore is rejected with a suggestion", async (t) => {
   const { users, orders } = await start(t);
   for (const [call, method, url, body, message] of [
-    [orders, "PUT", "/api/v1/orders/1", { quantity: 1 }, /quantity cannot be changed/],
+    [orders, "PUT", "/api/v1/orders/1", { quantity: 1 }, /quantity is read-only/],
     [orders, "PUT", "/api/v1/orders/1", { Status: "cancelled" }, /did you mean status\?/],
     [orders, "PUT", "/api/v1/orders/1", { order_status: "cancelled" }, /did you mean status\?/],
-    [orders, "PUT", "/api/v1/orders/1", { status: "shipped", idempotency_key: "k" }, /only a new order takes a key/],
-    [orders, "POST", "/api/v1/orders", { ...ORDER, status: "shipped" }, /status: expected pending, or nothing/],
-    [orders, "POST", "/api/v1/orders", { ...ORDER, id: 77 }, /id: expected nothing/],
-    [orders, "POST", "/api/v1/orders", { ...ORDER, invoice_number: "A-1" }, /invoice_number: expected nothing/],
+    [
+      orders,
+      "PUT",
+      "/api/v1/orders/1",
+      { status: "shipped", idempotency_key: "k" },
+      /only a new order accepts an idempotency key/,
+    ],
+    [orders, "POST", "/api/v1/orders", { ...ORDER, status: "shipped" }, /status: expected pending or no value/],
+    [orders, "POST", "/api/v1/orders", { ...ORDER, id: 77 }, /id: expected no value/],
+    [orders, "POST", "/api/v1/orders", { ...ORDER, invoice_number: "A-1" }, /invoice_number: expected no value/],
     [orders, "POST", "/api/v1/orders", { ...ORDER, idempotencyKey: "k" }, /did you mean idempotency_key\?/],
-    [users, "PUT", "/api/v1/users/1", { email: "eve@example.com" }, /email cannot be changed/],
+    [users, "PUT", "/api/v1/users/1", { email: "eve@example.com" }, /email is read-only/],
     [users, "PUT", "/api/v1/users/1", { status: "inactive" }, /did you mean active\?/],
     [users, "POST", "/api/v1/users", { ...USER, email: "b@example.com", active: false }, /active: expected true/],
     [orders, "GET", "/api/v1/orders?userid=999", undefined, /did you mean user_id\?/],
-    [orders, "GET", "/api/v1/orders?id=999", undefined, /it takes one of .*user_id, product_id/],
-    [orders, "GET", "/api/v1/orders?limit=5", undefined, /it takes one of page, page_size/],
-    [users, "GET", "/api/v1/users?email=ada", undefined, /it takes one of .*search/],
+    [orders, "GET", "/api/v1/orders?id=999", undefined, /expected one of .*user_id, product_id/],
+    [orders, "GET", "/api/v1/orders?limit=5", undefined, /expected one of page, page_size/],
+    [users, "GET", "/api/v1/users?email=ada", undefined, /expected one of .*search/],
     [orders, "GET", "/api/v1/orders?invoice_nr=X", undefined, /^invoice_nr .*invoice_number/],
     [orders, "GET", "/api/v1/orders/1/invoice?format=pdf", undefined, /^format/],
     [users, "PUT", "/api/v1/users/1", { emial: "eve@example.com" }, /^emial/],
@@ -59,7 +65,7 @@ t.test(
     t.match(await users("PUT", "/api/v1/users/1", { ...Object(user), age: 37 }), { status: 200 });
     t.match(await users("PUT", "/api/v1/users/1", { ...Object(user), active: false }), { status: 200 });
     const moved = { ...Object(order), user_id: 2, created_at: "2025-01-01T00:00:00Z" };
-    t.match(await orders("PUT", "/api/v1/orders/1", moved), refused(/user_id cannot .*created_at cannot/));
+    t.match(await orders("PUT", "/api/v1/orders/1", moved), refused(/user_id is read-only .*created_at is read-only/));
   },
 );
 
@@ -100,7 +106,7 @@ t.test("with login enabled, status is the record's status and order_status is th
   const headers = { authorization: `Bearer ${Object(login.body.data).access_token}` };
   await users("POST", "/api/v1/users", USER, headers);
   const { data } = (await orders("POST", "/api/v1/orders", ORDER, headers)).body;
-  t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }, headers), refused(/order_status says/));
+  t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }, headers), refused(/use order_status/));
   const sent = { ...Object(data), order_status: "shipped" };
   t.match(await orders("PUT", "/api/v1/orders/1", sent, headers), { body: { data: { order_status: "shipped" } } });
 });

@@ -16,7 +16,7 @@ t.test("prices from stock only apply in the shop's currency", async (t) => {
   await (await openShop(t)).place({ ...CART, currency: "JPY" });
 });
 
-t.test("invoices and credit notes are dated by their sequence's day, even after it is deleted", async (t) => {
+t.test("invoices and credit notes are dated in their sequence's time zone, even after it is deleted", async (t) => {
   const { orders, place, operate, replica } = await openShop(t);
   const zone = { timeZone: "Pacific/Honolulu", zoneTransitions: [{ from: 0, offsetSeconds: -36_000 }] };
   operate({ kind: "configure", ifAbsent: false, change: { template: "{PREFIX}-{YYYY}{MM}{DD}-{SEQ}", ...zone } });
@@ -28,7 +28,7 @@ t.test("invoices and credit notes are dated by their sequence's day, even after 
   t.match((await orders("GET", INVOICE, undefined, HTML)).text, "<p>2026-11-19 · ");
 });
 
-t.test("a credit note and its invoice lead to each other", async (t) => {
+t.test("a credit note and its invoice link to each other", async (t) => {
   const { orders, place, numbers } = await openShop(t);
   await place();
   const find = async (number: string) => (await orders("GET", `/api/v1/orders?invoice_number=${number}`)).body;
@@ -46,7 +46,7 @@ t.test("a credit note and its invoice lead to each other", async (t) => {
   t.match((await orders("GET", `${NOTES}/2`, undefined, HTML)).text, `<a href="${INVOICE}">INV000001</a>`);
 });
 
-t.test("the part that repeats on each printed page names the invoice and has no total", async (t) => {
+t.test("the header that repeats on each printed page names the invoice and has no total", async (t) => {
   const { orders, place } = await openShop(t);
   await place();
   const { text } = await orders("GET", INVOICE, undefined, HTML);

@@ -80,7 +80,7 @@ t.test("a shop can be limited to products that exist in stock", async (t) => {
   t.match(await order("cup"), { status: 201 });
 });
 
-t.test("below level 4 products are found by their exact id only, as nodes of the version before do", async (t) => {
+t.test("below level 4, products are matched by exact id only, as on older nodes", async (t) => {
   const shop = await startShop(t, { level: 3 });
   t.match(await shop.order("cup"), { status: 201, body: { data: { product_id: "cup" } } });
   t.equal(shop.left("CUP"), 5);

@@ -36,7 +36,7 @@ async function untilCircuit(users: RemoteUsers, state: number): Promise<void> {
 
 for (const level of [4, 5]) {
   t.test(
-    `orders go on while the user service is down, and their users are checked later, at level ${level}`,
+    `level ${level}: orders are accepted while the user service is down, and their users are checked later`,
     async (t) => {
       const { service, url } = await userService(t);
       const directory = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
@@ -145,7 +145,7 @@ t.test("the circuit closes after the required number of successful calls", async
   t.equal(service.calls, calls + 4);
 });
 
-t.test("a slow service holds up the first orders only", async (t) => {
+t.test("a slow user service delays only the first orders", async (t) => {
   const { service, url } = await userService(t);
   service.isSilent = true;
   // Counted at the caller: on a busy machine, a request can time out before the service has seen it.

@@ -85,7 +85,7 @@ t.test("tokens from the node's other ports are accepted alongside login tokens",
   t.match(await reader.users("GET", "/api/v1/users"), { status: 200 });
   t.match(await reader.users("POST", "/api/v1/users", USER), {
     status: 403,
-    body: { error: { code: "FORBIDDEN", message: /needs the role drawer/ } },
+    body: { error: { code: "FORBIDDEN", message: /requires the drawer role/ } },
   });
   t.match(await nobody.users("GET", "/api/v1/users"), { status: 401, body: { error: { message: /none of theirs/ } } });
 });

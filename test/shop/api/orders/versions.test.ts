@@ -77,7 +77,7 @@ t.test("calls reject preconditions that they don't support instead of ignoring t
   t.match((await users("GET", "/api/v1/users")).body, { data: [{ age: 36 }], meta: { total_count: 1 } });
 });
 
-t.test("an order's idempotency key can be sent in its body", async (t) => {
+t.test("an order's idempotency key can be sent in the request body", async (t) => {
   const { orders } = await start(t);
   const written = { ...ORDER, idempotency_key: "cart" };
   const { body } = await orders("POST", "/api/v1/orders", written);
@@ -89,7 +89,7 @@ t.test("an order's idempotency key can be sent in its body", async (t) => {
   t.match(await orders("POST", "/api/v1/orders", { ...written, idempotency_key: "" }), { status: 400 });
 });
 
-t.test("of two orders with one key, either they are the same request, or the second is refused", async (t) => {
+t.test("a second order with the same idempotency key is either a replay or rejected", async (t) => {
   const services = await start(t);
   await services.users("POST", "/api/v1/users", { ...USER, email: "b@example.com" });
   const { app } = await startTestServer(t, {

@@ -9,7 +9,7 @@ function saleBy(principal: string): StockCommand {
   return { author, body: { $case: "update", value: { changes: [change], keyRetentionMs: 1000 } } };
 }
 
-t.test("a refusal caused by a revoked API key isn't stored for a change that draws a number", async (t) => {
+t.test("a rejection caused by a revoked API key isn't stored for a change that draws a number", async (t) => {
   const world = new World(new MemoryDisk(), ({ principal }) => (principal === "old" ? "the key has ended" : undefined));
   world.create("A", 5);
   // The number's part is refused for the same reason, and before this one.
@@ -17,7 +17,7 @@ t.test("a refusal caused by a revoked API key isn't stored for a change that dra
   t.match(world.run(saleBy("new")), [{ refusal: "", quantity: 4 }], "the same sale under the new key");
 });
 
-t.test("a change whose number itself was refused stays refused under its key", async (t) => {
+t.test("if the draw is rejected, a retry of the stock change with the same key is rejected too", async (t) => {
   const world = new World();
   world.create("A", 5);
   world.abort(saleBy("new"), "no number is left");

@@ -33,7 +33,7 @@ t.test("a key identifies one request; any other request with it is rejected and 
     [{ productId: "CUP", delta: -2 }, "s2", "storeId and productId and delta"],
   ] as const) {
     const refused = stock.update(taking(change), { storeId });
-    t.match(refused, { refusal: TAKEN, detail: new RegExp(`another ${differs}: take a new key`) });
+    t.match(refused, { refusal: TAKEN, detail: new RegExp(`a different ${differs}: use a new key`) });
   }
   t.match(stock.update(taking({}), { storeId: "s1" }), { refusal: "", quantity: 4, version: 2 }, "still its own");
   t.match(stock.machine.tables.product("CUP"), { available: 5 });
@@ -45,7 +45,7 @@ t.test("a request differing only in version replays for two minutes, an identica
   stock.time += 2 * MINUTE_MS - 1;
   t.match(stock.update(taking({ version: 2 })), { refusal: "", quantity: 4 });
   stock.time += 1;
-  t.match(stock.update(taking({ version: 2 })), { refusal: TAKEN, detail: /another version/ });
+  t.match(stock.update(taking({ version: 2 })), { refusal: TAKEN, detail: /a different version/ });
   stock.time += 24 * 60 * MINUTE_MS - 2 * MINUTE_MS - 1;
   t.match(stock.update(taking({})), { refusal: "", quantity: 4 });
   stock.time += 1;
@@ -57,12 +57,12 @@ t.test("each change of a list has its own key", async (t) => {
   const changes = [taking({}), taking({ version: 2 }), taking({ productId: "CUP", idempotencyKey: "8" })];
   const command = { author: undefined, body: { $case: "update" as const, value: { changes, keyRetentionMs: 1000 } } };
   for (const _time of ["at first", "and again"]) {
-    t.match(stock.run(command), [{ refusal: "" }, { refusal: TAKEN, detail: /above/ }, { refusal: "" }]);
+    t.match(stock.run(command), [{ refusal: "" }, { refusal: TAKEN, detail: /an earlier change/ }, { refusal: "" }]);
   }
   t.match(stock.machine.tables.product("MUG"), { available: 4 });
 });
 
-t.test("a number that is refused takes nothing from the request that has the key", async (t) => {
+t.test("a rejected draw doesn't overwrite the stored result of an existing idempotency key", async (t) => {
   const stock = world();
   const command = (change: Change) => ({
     author: undefined,
@@ -84,7 +84,7 @@ t.test("below level 4, any request with a known key is a replay, as it is for ke
   t.match(stock.machine.tables.product("CUP"), { available: 4 });
 });
 
-t.test("of any two changes with one key, either they are the same request or the second is refused", async (t) => {
+t.test("a second change with the same idempotency key is either a replay or rejected", async (t) => {
   const asked = fc.record({
     change: fc.record({
       productId: fc.constantFrom("MUG", "CUP"),

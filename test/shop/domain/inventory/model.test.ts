@@ -301,7 +301,7 @@ t.test("a sale with insufficient stock takes what is left and reports the shortf
   const sales = [{ number: 1, productId: "A", quantity: 5, idempotencyKey: "k", time: 0 }];
   const value = { storeId: "s1", journal: "j", sales, keyRetentionMs: RETENTION_MS };
   const [outcome] = world.run({ author: undefined, body: { $case: "settle", value } });
-  t.match(outcome, { refusal: "", quantity: 0, version: 5, detail: /^2 of 5 / });
+  t.match(outcome, { refusal: "", quantity: 0, version: 5, detail: /^2 of the 5 / });
   t.match(world.machine.tables.product("A"), { available: 0, setAside: 0 });
   t.equal(world.machine.tables.share("s1", "A"), 0);
   const again = world.update({ productId: "A", delta: -5, version: 4, idempotencyKey: "k" }, { storeId: "s1" });

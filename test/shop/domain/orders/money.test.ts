@@ -35,7 +35,7 @@ const cart: fc.Arbitrary<Cart> = fc.record({
 });
 const RUNS = { seed: 33, numRuns: 1000 };
 
-t.test("an invoice adds up to the smallest unit, and each tax is right to half a unit", (t) => {
+t.test("invoice totals are exact in the smallest currency unit, and each tax is within half a unit", (t) => {
   const run = (ordered: Cart) => {
     const { net, tax, total, taxes } = totalsOf(ordered);
     const sum = ordered.lines.reduce((all, one) => all + lineAmount(one), 0);

@@ -38,7 +38,7 @@ export class InventoryMachine implements Machine {
 
   /**
    * @param senderProblem checks a command's sender; by default everyone is allowed
-   * @param otherMessages the wording of other machines' refusals, which this one passes on
+   * @param otherMessages the wording of other machines' rejections, which this one passes on
    */
   constructor(state: StateStore, senderProblem: SenderCheck = () => undefined, otherMessages: Catalog = {}) {
     this.#catalog = { ...otherMessages, ...MESSAGES };
@@ -69,7 +69,7 @@ export class InventoryMachine implements Machine {
   abort(payload: Uint8Array, context: CommandContext, why: string): Applied {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
-    // The other part may have been refused for the same sender, and another caller may still use the key.
+    // The other part may have been rejected for the same sender, and another caller may still use the key.
     if (problem !== undefined) return this.#applied(refuseCommand(command, problem), context);
     return this.#applied(abortCommand(this.tables, command, why, withRules(context)), context);
   }
@@ -124,6 +124,6 @@ export function encodeCommand(command: StockCommand): Uint8Array {
 
 export function decodeCommand(payload: Uint8Array): StockCommand {
   const { body, ...command } = Command.decode(payload);
-  invariant(body !== undefined, "a command has a kind that this node knows");
+  invariant(body !== undefined, "unknown command type");
   return { ...command, body };
 }

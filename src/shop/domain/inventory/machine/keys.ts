@@ -13,7 +13,7 @@ import type { RowRange } from "../../../../raft/state-machine/state-machine.js";
  * | m2/e/offset | StoredEvent |
  * | m2/h/product/offset | nothing: the product has that event; from level 5 on |
  * | m2/k/hash of a key | StoredKey |
- * | m2/o/place | StoredKeyPlace: keys in the order in which they came |
+ * | m2/o/position | StoredKeyPlace: idempotency keys in insertion order |
  * | m2/a/store/product | StoredShare |
  * | m2/s/store | StoredStore |
  * | m2/j/journal | StoredJournal |
@@ -89,7 +89,7 @@ export function shareRange(storeId: string): RowRange {
 }
 
 /** Extracts store and product from a share's key. */
-export function sharePlaceOf(key: string): { readonly storeId: string; readonly productId: string } {
+export function parseShareKey(key: string): { readonly storeId: string; readonly productId: string } {
   const [, , storeId = "", productId = ""] = key.split("/");
   return { storeId: textOf(storeId), productId: textOf(productId) };
 }
@@ -108,6 +108,6 @@ export function idempotencyRowKey(key: string): string {
   return `m2/k/${hash("sha256", key, "hex")}`;
 }
 
-export function keyPlaceKey(place: number): string {
-  return `m2/o/${indexKey(place)}`;
+export function keyQueueKey(position: number): string {
+  return `m2/o/${indexKey(position)}`;
 }

@@ -11,11 +11,11 @@ import {
   eventRange,
   eventsBefore,
   offsetOf,
+  parseShareKey,
   productEventRange,
   productIdOf,
   productKey,
   productRange,
-  sharePlaceOf,
   shareRange,
 } from "./keys.js";
 import { productOf } from "./stock-tables.js";
@@ -59,9 +59,9 @@ export class InventoryQueries {
     const { tables } = this.#machine;
     if (tables.product(productId) !== undefined) return { kind: "known", productId };
     const like = (await this.#readSpellings()).like(productId);
-    const there = like.filter((id) => tables.product(id) !== undefined);
-    const [only, ...others] = there;
-    if (others.length > 0) return { kind: "ambiguous", productIds: there };
+    const existing = like.filter((id) => tables.product(id) !== undefined);
+    const [only, ...others] = existing;
+    if (others.length > 0) return { kind: "ambiguous", productIds: existing };
     if (only !== undefined) return { kind: "known", productId: only };
     const deleted = like.find((id) => tables.isDeleted(id));
     return deleted === undefined ? { kind: "unknown" } : { kind: "deleted", productId: deleted };
@@ -69,7 +69,7 @@ export class InventoryQueries {
 
   #readSpellings(): Promise<ProductSpellings> {
     if (this.#spellings !== undefined) return this.#spellings;
-    const reading = this.#spelled();
+    const reading = this.#buildSpellings();
     this.#spellings = reading;
     // The next query tries again.
     reading.catch(() => {
@@ -78,7 +78,7 @@ export class InventoryQueries {
     return reading;
   }
 
-  async #spelled(): Promise<ProductSpellings> {
+  async #buildSpellings(): Promise<ProductSpellings> {
     const { tables } = this.#machine;
     const spellings = new ProductSpellings();
     tables.observer = {
@@ -124,13 +124,13 @@ export class InventoryQueries {
   /** The shares of a store, or of all stores if `storeId` is "". @throws StorageFailure */
   async shares(storeId: string): Promise<readonly Share[]> {
     const rows = await scanRows(this.#state, { ...shareRange(storeId), limit: SHARES_MAX });
-    return rows.map(({ key, value }) => ({ ...sharePlaceOf(key), quantity: StoredShare.decode(value).quantity }));
+    return rows.map(({ key, value }) => ({ ...parseShareKey(key), quantity: StoredShare.decode(value).quantity }));
   }
 
   /** A page of stock changes, newest first. @throws StorageFailure */
-  async history({ from, to, limit, ...place }: HistoryFilter): Promise<HistoryPage> {
+  async history({ from, to, limit, ...filter }: HistoryFilter): Promise<HistoryPage> {
     const found: PastChange[] = [];
-    for await (const change of this.#changesBefore(place)) {
+    for await (const change of this.#changesBefore(filter)) {
       // Times ascend unless an operator set the clock back, and even then the rest happened earlier.
       if (change.time < from) break;
       if (change.time >= to) continue;
@@ -150,8 +150,8 @@ export class InventoryQueries {
       for (const { key, value } of rows) {
         end = offsetOf(key);
         const row = productId === undefined ? value : this.#state.get(eventKey(end));
-        invariant(row !== undefined, () => `event ${end} is there`);
-        yield { ...eventOf(StoredEvent.decode(row)), offset: end };
+        invariant(row !== undefined, () => `stock event ${end} is missing`);
+        yield { ...toEvent(StoredEvent.decode(row)), offset: end };
       }
       if (rows.length < HISTORY_ROWS_PER_SCAN) return;
     }
@@ -162,22 +162,22 @@ export class InventoryQueries {
     const end = this.#machine.tables.eventCount;
     if (offset >= end) return { events: [], end };
     const rows = await scanRows(this.#state, { ...eventRange(offset), limit: Math.min(limit, end - offset) });
-    return { events: rows.map(({ value }) => eventOf(StoredEvent.decode(value))), end };
+    return { events: rows.map(({ value }) => toEvent(StoredEvent.decode(value))), end };
   }
 }
 
-function eventOf({ kind, productId, product, time, documentNumber, movement }: StoredEvent): StockEvent {
-  invariant(product !== undefined, "an event has a product");
+function toEvent({ kind, productId, product, time, documentNumber, movement }: StoredEvent): StockEvent {
+  invariant(product !== undefined, "a stock event must have a product");
   // Only the domain writes events, so the kind is valid.
   return { kind: kind as EventKind, product: productOf(productId, product), time, documentNumber, movement };
 }
 
 /** Spaces, hyphens and dashes of every width, and invisible characters. */
-const PASSED_OVER = /[\s\p{Dash_Punctuation}\p{Format}\u2212]/gu;
+const IGNORED_CHARACTERS = /[\s\p{Dash_Punctuation}\p{Format}\u2212]/gu;
 
 /** Normalizes a product id: no case, spaces or hyphens. */
 function spellingOf(productId: string): string {
-  return productId.normalize("NFC").replace(PASSED_OVER, "").toLowerCase();
+  return productId.normalize("NFC").replace(IGNORED_CHARACTERS, "").toLowerCase();
 }
 
 /**

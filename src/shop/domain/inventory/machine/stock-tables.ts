@@ -20,7 +20,7 @@ import {
   eventKey,
   idempotencyRowKey,
   journalKey,
-  keyPlaceKey,
+  keyQueueKey,
   productEventKey,
   productKey,
   shareKey,
@@ -29,11 +29,11 @@ import {
 
 /** The value of index rows, whose keys say everything. */
 const NOTHING = new Uint8Array();
-const PRODUCTS_KEPT = 20_000;
+const PRODUCT_CACHE_SIZE = 20_000;
 /** Each new idempotency key removes up to this many expired ones, so they never pile up. */
-const FORGOTTEN_PER_KEY = 2;
+const EVICTIONS_PER_KEY = 2;
 
-/** Is told about new products during apply. No result depends on it. */
+/** Notified of new products during apply. No result depends on it. */
 export interface ProductObserver {
   created(productId: string): void;
   /** The store's content was replaced. */
@@ -56,7 +56,7 @@ export class StockTables implements StockState {
   constructor(state: Pick<StateStore, "get" | "put" | "delete">) {
     this.#state = state;
     this.#products = new Table({
-      capacity: PRODUCTS_KEPT,
+      capacity: PRODUCT_CACHE_SIZE,
       load: (productId) => {
         const bytes = state.get(productKey(productId));
         return bytes && productOf(productId, StoredProduct.decode(bytes));
@@ -100,7 +100,7 @@ export class StockTables implements StockState {
   }
 
   /** Returns the counts for a change, and marks their row for the next flush. */
-  #counted(): StoredCounts {
+  #mutableCounts(): StoredCounts {
     this.#countsAreDirty = true;
     return this.#counts;
   }
@@ -115,13 +115,13 @@ export class StockTables implements StockState {
   }
 
   #added(productId: string): void {
-    this.#counted().products++;
+    this.#mutableCounts().products++;
     if (this.isDeleted(productId)) this.#state.delete(deletionKey(productId));
     this.observer?.created(productId);
   }
 
   deleteProduct(productId: string): void {
-    this.#counted().products--;
+    this.#mutableCounts().products--;
     this.#products.remove(productId);
     this.#state.delete(productKey(productId));
   }
@@ -139,25 +139,25 @@ export class StockTables implements StockState {
     const bytes = this.#state.get(idempotencyRowKey(key));
     if (bytes === undefined) return undefined;
     const { outcome, expires, request } = StoredKey.decode(bytes);
-    invariant(outcome !== undefined, "a key has an outcome");
+    invariant(outcome !== undefined, "a stored idempotency key must have an outcome");
     return { outcome, expires, request };
   }
 
   putIdempotencyEntry(key: string, kept: IdempotencyEntry, now: number): void {
-    for (let looked = 0; looked < FORGOTTEN_PER_KEY; looked++) this.#forgetOldest(now);
-    const place = this.#counted().nextKey++;
+    for (let looked = 0; looked < EVICTIONS_PER_KEY; looked++) this.#evictOldest(now);
+    const place = this.#mutableCounts().nextKey++;
     if (key === this.#oldestKey?.key) this.#oldestKey = undefined;
     this.#state.put(idempotencyRowKey(key), StoredKey.encode({ ...kept, place }, this.#writer).finish());
-    this.#state.put(keyPlaceKey(place), StoredKeyPlace.encode({ key }, this.#writer).finish());
+    this.#state.put(keyQueueKey(place), StoredKeyPlace.encode({ key }, this.#writer).finish());
   }
 
-  /** Deletes the oldest key if it has expired. A key that was used again has a later place in the queue. */
-  #forgetOldest(now: number): void {
+  /** Deletes the oldest key if it has expired. A key that was used again has a later position in the queue. */
+  #evictOldest(now: number): void {
     const { firstKey, nextKey } = this.#counts;
     if (firstKey === nextKey || (this.#oldestKey !== undefined && this.#oldestKey.expires > now)) return;
     this.#oldestKey = undefined;
-    const bytes = this.#state.get(keyPlaceKey(firstKey));
-    invariant(bytes !== undefined, () => `place ${firstKey} has a key`);
+    const bytes = this.#state.get(keyQueueKey(firstKey));
+    invariant(bytes !== undefined, () => `the idempotency key queue has no entry at position ${firstKey}`);
     const { key } = StoredKeyPlace.decode(bytes);
     const row = idempotencyRowKey(key);
     const stored = this.#state.get(row);
@@ -169,13 +169,13 @@ export class StockTables implements StockState {
       }
       this.#state.delete(row);
     }
-    this.#state.delete(keyPlaceKey(firstKey));
-    this.#counted().firstKey++;
+    this.#state.delete(keyQueueKey(firstKey));
+    this.#mutableCounts().firstKey++;
   }
 
   addEvent({ product, ...event }: StockEvent): void {
     const { productId } = product;
-    const offset = this.#counted().events++;
+    const offset = this.#mutableCounts().events++;
     this.#state.put(eventKey(offset), StoredEvent.encode({ ...event, productId, product }, this.#writer).finish());
     if (event.movement !== undefined) this.#state.put(productEventKey(productId, offset), NOTHING);
   }

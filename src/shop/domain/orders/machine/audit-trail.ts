@@ -46,7 +46,7 @@ const ENTRIES_PER_TURN = 50_000;
 
 /**
  * Indexes the changes of users and orders in the journal. The first call reads the whole journal, later ones only what
- * is new. Each change's place and filter fields stay in memory: about 25 MB for a million.
+ * is new. Each change's position and filter fields stay in memory: about 25 MB for a million.
  */
 export class AuditTrail {
   readonly #state: StateStore;
@@ -57,7 +57,7 @@ export class AuditTrail {
   readonly #kinds = new GrowingColumn((length) => new Uint8Array(length));
   readonly #resources = new GrowingColumn((length) => new Float64Array(length));
   readonly #actors = new GrowingColumn((length) => new Uint32Array(length));
-  readonly #actorPlaces = new Map<string, number>();
+  readonly #actorCodes = new Map<string, number>();
   /** The reasons of cancellations, which their descriptions end with. */
   readonly #remarks = new Map<number, string>();
   #newest = 0;
@@ -73,7 +73,7 @@ export class AuditTrail {
   /** A page of entries, newest first. @throws StorageFailure */
   async page(filter: AuditFilter, window: Window): Promise<Page<AuditEntry>> {
     await this.#catchUp();
-    const actor = filter.actor === undefined ? undefined : (this.#actorPlaces.get(filter.actor) ?? Number.NaN);
+    const actor = filter.actor === undefined ? undefined : (this.#actorCodes.get(filter.actor) ?? Number.NaN);
     const search = filter.search?.toLowerCase();
     const kinds = KINDS.map(
       ({ action, resource }) => (filter.action ?? action) === action && (filter.resource ?? resource) === resource,
@@ -82,15 +82,15 @@ export class AuditTrail {
       if (kinds[this.#kinds.values[id] ?? 0] !== true) return false;
       if (actor !== undefined && this.#actors.values[id] !== actor) return false;
       if (filter.resourceId !== undefined && String(this.#resources.values[id]) !== filter.resourceId) return false;
-      return search === undefined || this.#described(id).toLowerCase().includes(search);
+      return search === undefined || this.#describe(id).toLowerCase().includes(search);
     };
     const found = new PageCollector(window);
     for (let id = this.#newest; id > 0; id--) {
       if (id % ENTRIES_PER_TURN === 0) await this.#pause();
       if (isWanted(id)) found.add(id);
     }
-    const { ids, ...place } = found.page;
-    return { items: ids.flatMap((id) => this.#read(id) ?? []), ...place };
+    const { ids, ...counts } = found.page;
+    return { items: ids.flatMap((id) => this.#read(id) ?? []), ...counts };
   }
 
   /** @throws StorageFailure */
@@ -131,28 +131,28 @@ export class AuditTrail {
       (one) => one.action === action && (action !== "order.update" || one.phrase === phrase),
     );
     const actor = author?.principal ?? "";
-    const place = this.#actorPlaces.get(actor) ?? this.#actorPlaces.size + 1;
-    this.#actorPlaces.set(actor, place);
+    const actorCode = this.#actorCodes.get(actor) ?? this.#actorCodes.size + 1;
+    this.#actorCodes.set(actor, actorCode);
     const id = ++this.#newest;
     this.#entries.set(id, index);
     this.#ordinals.set(id, command.ordinal);
     this.#kinds.set(id, kind);
     this.#resources.set(id, resource.id);
-    this.#actors.set(id, place);
+    this.#actors.set(id, actorCode);
     if (action !== "order.update" || order?.cancellation === undefined) return;
     const { reason, numberGone } = order.cancellation;
     const gone = numberGone ? ` (its number ${order.invoiceNumber} is gone from the sequence, and was not voided)` : "";
     this.#remarks.set(id, `${reason && `: ${reason}`}${gone}`);
   }
 
-  #described(id: number): string {
+  #describe(id: number): string {
     const { resource, phrase } = this.#kindOf(id);
     return `${resource === "user" ? "User" : "Order"} ${this.#resources.values[id]} ${phrase}${this.#remarks.get(id) ?? ""}`;
   }
 
   #kindOf(id: number): Kind {
     const kind = KINDS[this.#kinds.values[id] ?? 0];
-    if (kind === undefined) throw new Error("each change is of a kind");
+    if (kind === undefined) throw new Error("an audit entry has an unknown kind");
     return kind;
   }
 
@@ -164,9 +164,15 @@ export class AuditTrail {
     const { author } = Command.decode(command.payload);
     const { resource, action } = this.#kindOf(id);
     return {
-      ...{ id, action, resource, resourceId: this.#resources.values[id] ?? 0, description: this.#described(id) },
-      ...{ actor: author?.principal ?? "", requestId: author?.requestId ?? "" },
-      ...{ time: entry.time, messageId: `${index}-${ordinal}` },
+      id,
+      action,
+      resource,
+      resourceId: this.#resources.values[id] ?? 0,
+      description: this.#describe(id),
+      actor: author?.principal ?? "",
+      requestId: author?.requestId ?? "",
+      time: entry.time,
+      messageId: `${index}-${ordinal}`,
     };
   }
 }

@@ -17,7 +17,7 @@ export class OrderList {
   readonly #statuses = new GrowingColumn((length) => new Uint8Array(length));
   readonly #users = new GrowingColumn((length) => new Float64Array(length));
   readonly #products = new GrowingColumn((length) => new Uint32Array(length));
-  readonly #productPlaces = new Map<string, number>();
+  readonly #productCodes = new Map<string, number>();
   /** The products of each order's second and later lines. */
   readonly #moreProducts = new Map<number, readonly number[]>();
   readonly #times = new GrowingColumn((length) => new Float64Array(length));
@@ -48,16 +48,16 @@ export class OrderList {
     if (others.length > 0)
       this.#moreProducts.set(
         id,
-        others.map((line) => this.#placeOf(line.productId)),
+        others.map((line) => this.#productCode(line.productId)),
       );
     this.#newest = Math.max(this.#newest, id);
     if (order.hold === undefined) this.#held.delete(id);
     else this.#held.add(id);
     const before = ALL_STATUSES[((this.#statuses.values[id] ?? UNKNOWN) % DELETED) - 1] ?? "";
     if (order.cart !== undefined) this.#shipped += Number(hasShipped(order)) - Number(hasShipped({ status: before }));
-    this.#statuses.set(id, statusPlace(status) + (deleted ? DELETED : 0));
+    this.#statuses.set(id, statusCode(status) + (deleted ? DELETED : 0));
     this.#users.set(id, userId);
-    this.#products.set(id, this.#placeOf(productId));
+    this.#products.set(id, this.#productCode(productId));
     this.#times.set(id, order.createdAt);
     this.#totals.set(id, order.totalPrice);
     this.#invoices.set(id, hashOf(order.invoiceNumber));
@@ -81,18 +81,18 @@ export class OrderList {
 
   /**
    * Pieces on the shelf that belong to orders.
-   * @param withSold whether sold pieces count beside those of unpaid carts. By default only in a shop that marks orders as shipped:
-   * in any other they have long gone.
+   * @param withSold whether to count sold pieces as well as those of unpaid carts. By default, only if the shop
+   * marks orders as shipped; otherwise sold pieces are assumed to have left.
    */
   unshipped(productId: string, withSold = this.#shipped > 0): number {
     const orders = [...(this.#unshipped.get(productId) ?? [])];
     return orders.reduce((sum, [id, pieces]) => (withSold || this.#held.has(id) ? sum + pieces : sum), 0);
   }
 
-  #placeOf(productId: string): number {
-    const place = this.#productPlaces.get(productId) ?? this.#productPlaces.size + 1;
-    this.#productPlaces.set(productId, place);
-    return place;
+  #productCode(productId: string): number {
+    const code = this.#productCodes.get(productId) ?? this.#productCodes.size + 1;
+    this.#productCodes.set(productId, code);
+    return code;
   }
 
   /** Adds an order from a scan, unless `put` has stored a newer state meanwhile. */
@@ -104,7 +104,7 @@ export class OrderList {
   page(filter: OrderFilter, window: Window): IdPage {
     const { userId, productIds, status, deleted = false, invoiceNumber } = filter;
     const { from = 0, to = Number.POSITIVE_INFINITY, totalMin = 0, totalMax = Number.POSITIVE_INFINITY } = filter;
-    const places = productIds && new Set(productIds.map((productId) => this.#productPlaces.get(productId)));
+    const codes = productIds && new Set(productIds.map((productId) => this.#productCodes.get(productId)));
     const invoice = invoiceNumber === undefined ? undefined : hashOf(invoiceNumber);
     const isWanted = statusTest(status, deleted);
     const [statuses, users, products] = [this.#statuses.values, this.#users.values, this.#products.values];
@@ -116,8 +116,8 @@ export class OrderList {
       if (invoice !== undefined && invoices[id] !== invoice && !this.#creditNotes.get(id)?.includes(invoice)) continue;
       const [time = 0, total = 0] = [times[id], totals[id]];
       if (time < from || time >= to || total < totalMin || total > totalMax) continue;
-      const isOrdered = places?.has(products[id]) !== false;
-      if (!isOrdered && !this.#moreProducts.get(id)?.some((place) => places?.has(place))) continue;
+      const isOrdered = codes?.has(products[id]) !== false;
+      if (!isOrdered && !this.#moreProducts.get(id)?.some((code) => codes?.has(code))) continue;
       found.add(id);
     }
     return found.page;
@@ -127,17 +127,17 @@ export class OrderList {
 /** FNV-1a. */
 function hashOf(text: string): number {
   let hash = 0x811c9dc5;
-  for (let place = 0; place < text.length; place++) hash = Math.imul(hash ^ text.charCodeAt(place), 0x01000193);
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   return hash >>> 0;
 }
 
 function statusTest(status: string | undefined, deleted: boolean): (stored: number) => boolean {
   if (status === undefined) return (stored) => stored !== UNKNOWN && stored >= DELETED === deleted;
-  const wanted = statusPlace(status) + (deleted ? DELETED : 0);
+  const wanted = statusCode(status) + (deleted ? DELETED : 0);
   return (stored) => stored === wanted;
 }
 
-function statusPlace(status: string): number {
+function statusCode(status: string): number {
   return ALL_STATUSES.indexOf(status) + 1;
 }
 

@@ -40,7 +40,7 @@ export class OrdersMachine implements Machine {
 
   /**
    * @param senderProblem checks a command's sender; by default everyone is allowed
-   * @param otherMessages the wording of `senderProblem`'s refusals
+   * @param otherMessages the wording of `senderProblem`'s rejections
    */
   constructor(state: StateStore, senderProblem: SenderCheck = () => undefined, otherMessages: Catalog = {}) {
     this.#catalog = { ...otherMessages, ...MESSAGES };
@@ -52,7 +52,7 @@ export class OrdersMachine implements Machine {
     const command = decodeCommand(payload);
     const rules = rulesAt(context.level);
     const decided =
-      this.#refusalOf(command, context)?.outcome ?? applyCommand(this.tables, command, { ...context, rules });
+      this.#checkSender(command, context)?.outcome ?? applyCommand(this.tables, command, { ...context, rules });
     const outcome = storable(decided, rules);
     return { result: readable(outcome, this.#catalog), record: Outcome.encode(outcome).finish() };
   }
@@ -61,14 +61,14 @@ export class OrdersMachine implements Machine {
     const command = decodeCommand(payload);
     const rules = rulesAt(context.level);
     const { verdict, outcome } =
-      this.#refusalOf(command, context) ?? decideCommand(this.tables, command, { ...context, rules });
+      this.#checkSender(command, context) ?? decideCommand(this.tables, command, { ...context, rules });
     const { order, detail } = storable(outcome, rules);
     // The stock's history records which order took the pieces.
     const namesOrder = verdict === "acts" && order !== undefined && rules.invoices;
     return { verdict, output: namesOrder ? `order ${order.id}` : detail };
   }
 
-  #refusalOf({ author }: OrdersCommand, { steadyTime, level }: CommandContext): Decision | undefined {
+  #checkSender({ author }: OrdersCommand, { steadyTime, level }: CommandContext): Decision | undefined {
     const problem = author && this.#senderProblem(author, steadyTime, level);
     return problem === undefined ? undefined : refuses("unauthorized", problem);
   }
@@ -97,13 +97,13 @@ export function encodeCommand(command: OrdersCommand): Uint8Array {
 
 function decodeCommand(payload: Uint8Array): OrdersCommand {
   const { author, body } = Command.decode(payload);
-  invariant(body !== undefined, "a command has a kind that this node knows");
+  invariant(body !== undefined, "unknown command type");
   return { author, body };
 }
 
-const ROWS_KEPT = 20_000;
+const ROW_CACHE_SIZE = 20_000;
 
-/** Is told about every changed user and order during apply. No result depends on it. */
+/** Notified of every changed user and order during apply. No result depends on it. */
 export interface OrdersObserver {
   user(user: User): void;
   order(order: Order): void;
@@ -126,12 +126,12 @@ class OrdersTables implements OrdersState {
   constructor(state: Pick<StateStore, "get" | "put" | "delete">) {
     this.#state = state;
     this.#users = new Table({
-      capacity: ROWS_KEPT,
+      capacity: ROW_CACHE_SIZE,
       load: (key) => decoded(state.get(key), User),
       store: (key, user) => state.put(key, User.encode(user).finish()),
     });
     this.#orders = new Table({
-      capacity: ROWS_KEPT,
+      capacity: ROW_CACHE_SIZE,
       load: (key) => decoded(state.get(key), Order),
       store: (key, order) => state.put(key, Order.encode(order).finish()),
     });

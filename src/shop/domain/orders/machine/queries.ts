@@ -11,7 +11,7 @@ import type { OrdersMachine } from "./orders-machine.js";
 
 const ROWS_PER_SCAN = 5000;
 /** The window for a search by invoice number, which matches one order unless a forced reset repeated it. */
-const FEW: Window = { offset: 0, limit: 100 };
+const INVOICE_WINDOW: Window = { offset: 0, limit: 100 };
 
 interface Lists {
   readonly users: UserList;
@@ -54,17 +54,17 @@ export class OrdersQueries {
   /** @throws StorageFailure */
   async users(filter: UserFilter, window: Window): Promise<Page<User>> {
     const { users } = await this.#readLists();
-    const { ids, ...place } = await users.page(filter, window, this.#pause);
-    return { items: ids.flatMap((id) => this.#machine.tables.user(id) ?? []), ...place };
+    const { ids, ...counts } = await users.page(filter, window, this.#pause);
+    return { items: ids.flatMap((id) => this.#machine.tables.user(id) ?? []), ...counts };
   }
 
   /** @throws StorageFailure */
   async orders(filter: OrderFilter, window: Window): Promise<Page<Order>> {
     const { orders } = await this.#readLists();
     const { invoiceNumber } = filter;
-    const { ids, ...place } = orders.page(filter, invoiceNumber === undefined ? window : FEW);
+    const { ids, ...counts } = orders.page(filter, invoiceNumber === undefined ? window : INVOICE_WINDOW);
     const items = ids.flatMap((id) => this.#machine.tables.order(id) ?? []);
-    if (invoiceNumber === undefined) return { items, ...place };
+    if (invoiceNumber === undefined) return { items, ...counts };
     const exact = items.filter(
       (order) =>
         order.invoiceNumber === invoiceNumber || order.creditNotes.some(({ number }) => number === invoiceNumber),
