@@ -60,7 +60,7 @@ export function makeFolders(folder: string): readonly string[] {
   while (!isFolder(current, folder)) {
     missing.unshift(current);
     // Stop at the root, which is its own parent.
-    if (dirname(current) === current) throw cannot(folder, `${current} is not there`);
+    if (dirname(current) === current) throw folderFailure(folder, `${current} does not exist`);
     current = dirname(current);
   }
   return missing.filter((each) => make(each, folder));
@@ -73,7 +73,7 @@ function make(each: string, folder: string): boolean {
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "EEXIST" && isFolder(each, folder)) return false;
-    throw cannot(folder, (error as Error).message);
+    throw folderFailure(folder, (error as Error).message);
   }
 }
 
@@ -81,7 +81,7 @@ function absolute(folder: string): string {
   try {
     return resolve(folder);
   } catch {
-    throw cannot(folder, "the working directory is not there any more");
+    throw folderFailure(folder, "the working directory no longer exists");
   }
 }
 
@@ -91,13 +91,13 @@ function isFolder(path: string, wanted: string): boolean {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === "ENOENT" || code === "ENOTDIR") return false;
-    throw cannot(wanted, message);
+    throw folderFailure(wanted, message);
   }
-  throw cannot(wanted, `${path} is no folder`);
+  throw folderFailure(wanted, `${path} is not a folder`);
 }
 
-function cannot(folder: string, why: string): FolderFailure {
-  return new FolderFailure(`the folder ${folder} cannot be made: ${why}`);
+function folderFailure(folder: string, why: string): FolderFailure {
+  return new FolderFailure(`the folder ${folder} cannot be created: ${why}`);
 }
 
 /**

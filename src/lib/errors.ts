@@ -1,6 +1,6 @@
 /**
  * The codes of operating errors: the request failed because of where and when it arrived, not because of its content.
- * Domain refusals are replicated values (src/sequence/result.ts), not errors.
+ * Domain rejections are replicated values (src/sequence/result.ts), not errors.
  */
 export type FailureCode =
   /** The request was not executed, so it is safe to retry. */
@@ -32,8 +32,8 @@ export function listenFailure(what: string, address: string, cause: Error): List
 }
 
 function reasonOf(message: string): string {
-  if (message.includes("EADDRINUSE")) return "another process listens there (EADDRINUSE)";
+  if (message.includes("EADDRINUSE")) return "the address is already in use (EADDRINUSE)";
   if (message.includes("EADDRNOTAVAIL")) return "this machine has no such address (EADDRNOTAVAIL)";
-  if (message.includes("EACCES")) return "this user may not listen there (EACCES)";
+  if (message.includes("EACCES")) return "permission denied (EACCES)";
   return message;
 }

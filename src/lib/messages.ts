@@ -7,11 +7,11 @@ export interface Message {
   readonly values: MessageValues;
 }
 
-/** Data, never English: a phrase is a message of its own. A list is shown with commas. */
+/** Data, never English: a phrase is a separate message. A list is shown with commas. */
 type MessageValue = string | number | Message | readonly MessageValue[];
 type MessageValues = Readonly<Record<string, MessageValue>>;
 
-/** Sentences by id. A placeholder starts with a small letter, as in `{prefix}`, so `{SEQ}` is plain text. */
+/** Sentences by id. A placeholder starts with a lowercase letter, as in `{prefix}`, so `{SEQ}` is plain text. */
 export type Catalog = Readonly<Record<string, string>>;
 
 type Placeholders<Text> = Text extends `${string}{${infer Name}}${infer Rest}`

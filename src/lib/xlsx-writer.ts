@@ -92,7 +92,7 @@ export function workbookOf([names = [], ...rows]: readonly Row[]): Uint8Array {
 
 function relations(type: string, targets: readonly string[]): string {
   const all = targets.map(
-    (target, place) => `<Relationship Id="r${place + 1}" Type="${OFFICE}/${type}" Target="${target}"/>`,
+    (target, index) => `<Relationship Id="r${index + 1}" Type="${OFFICE}/${type}" Target="${target}"/>`,
   );
   return `<Relationships xmlns="${PACKAGE}/relationships">${all.join("")}</Relationships>`;
 }

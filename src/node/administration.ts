@@ -18,7 +18,7 @@ import {
   type SnapshotResponse,
 } from "../raft/transport/transport.js";
 import type { NodeBackend } from "./backend.js";
-import { type AskNode, askLeader, type LeaderAnswer } from "./join/leader-client.js";
+import { type AskNode, askLeader, type LeaderResult } from "./join/leader-client.js";
 
 /** The parts of this node that administration uses. */
 export interface AdministeredNode {
@@ -32,7 +32,7 @@ export interface AdministeredNode {
   /** Resolves when it has applied everything that was committed before the call. */
   readonly caughtUp: (deadlineMs: number) => Promise<void>;
   /** Opens a copy of the state, which the caller must close. `done` is called once. */
-  readonly openSnapshot: (done: (answer: SnapshotResponse) => void) => void;
+  readonly openSnapshot: (done: (result: SnapshotResponse) => void) => void;
 }
 
 const DESCRIBE_MS = 3000;
@@ -44,7 +44,8 @@ const SEARCH_SHARE = 0.75;
 const ADDING_MS_MAX = 120_000;
 /** Explains a failed probe: a node with JOIN has no peer listener until it has joined. */
 const HOW_TO_JOIN =
-  "a node started with JOIN joins by itself; a node that you add must be running, with PEERS that name it and the members";
+  "a node started with JOIN joins automatically; a node that you add " +
+  "must be running, with itself and the members in PEERS";
 const PROMOTION_PAUSE_MS = 100;
 /** Reachable followers learn of a committed change well within this time. */
 const VIEW_LAG_MS = 500;
@@ -73,18 +74,18 @@ export class NodeAdministration implements Administration {
   ): Promise<MembershipOutcome> {
     const endsAt =
       performance.now() + Math.min(deadlineMs, change.kind === "add" ? ADDING_MS_MAX : this.#options.deadlineMs);
-    if (change.kind === "dismiss") return this.#ask({ ...change, by }, endsAt);
-    if (change.kind === "retire") return this.#ask({ ...requestOf(change), by }, endsAt);
+    if (change.kind === "dismiss") return this.#submit({ ...change, by }, endsAt);
+    if (change.kind === "retire") return this.#submit({ ...toRequest(change), by }, endsAt);
     if (change.kind !== "add") {
       // Check first: after a retry inside the request, a missing member would mean success.
       const unknown = change.id === undefined ? undefined : await this.#whyAbsent(change.id, endsAt);
-      return unknown ?? this.#ask({ ...requestOf(change), by }, endsAt);
+      return unknown ?? this.#submit({ ...toRequest(change), by }, endsAt);
     }
     const now = performance.now();
     const found = await this.#describe(change.id, change.address, now + SEARCH_SHARE * (endsAt - now));
     if ("detail" in found) return { kind: "refused", detail: found.detail };
     const { id, address } = change;
-    const added = await this.#ask(
+    const added = await this.#submit(
       { kind: "add", nodeId: id, storeId: found.storeId, address, level: found.level, by },
       endsAt,
     );
@@ -111,7 +112,7 @@ export class NodeAdministration implements Administration {
     const found = await this.#waitForListener(address, endsAt);
     if (found instanceof PeerCallFailure) return { detail: `${found.message}; ${HOW_TO_JOIN}` };
     const own = this.#options.node.clusterId();
-    if (found.nodeId !== id) return { detail: `at ${address} node ${found.nodeId} answers, not node ${id}` };
+    if (found.nodeId !== id) return { detail: `the node at ${address} is node ${found.nodeId}, not node ${id}` };
     if (found.clusterId !== "" && found.clusterId !== own) {
       return { detail: `node ${id} at ${address} belongs to another cluster, ${found.clusterId}` };
     }
@@ -149,15 +150,15 @@ export class NodeAdministration implements Administration {
     endsAt: number,
   ): Promise<MembershipOutcome> {
     while (performance.now() < endsAt) {
-      const answer = await this.#answerOf(promotion, endsAt);
+      const result = await this.#sendToLeader(promotion, endsAt);
       // The member was added, so a failed promotion must not be reported as a failed request.
-      if (answer.kind === "done") return toOutcome(answer.reply);
+      if (result.kind === "done") return toOutcome(result.reply);
       await pause(Math.min(PROMOTION_PAUSE_MS, Math.max(0, endsAt - performance.now())));
     }
     return added;
   }
 
-  #answerOf(request: ChangeMembersRequest, endsAt: number): Promise<LeaderAnswer> {
+  #sendToLeader(request: ChangeMembersRequest, endsAt: number): Promise<LeaderResult> {
     const { address, members } = this.#options.node;
     const others = members().map((member) => member.address);
     const trusted = request.kind === "trust" ? members().find(({ id }) => id === request.nodeId) : undefined;
@@ -166,26 +167,32 @@ export class NodeAdministration implements Administration {
     return askLeader(request, { ask: this.#askNode, addresses, deadlineMs });
   }
 
-  async #ask(request: ChangeMembersRequest, endsAt: number): Promise<MembershipOutcome> {
-    const answer = await this.#answerOf(request, endsAt);
-    switch (answer.kind) {
+  async #submit(request: ChangeMembersRequest, endsAt: number): Promise<MembershipOutcome> {
+    const result = await this.#sendToLeader(request, endsAt);
+    switch (result.kind) {
       case "done":
-        return toOutcome(answer.reply);
+        return toOutcome(result.reply);
       case "refused":
-        return { kind: "refused", detail: answer.reply.reason };
+        return { kind: "refused", detail: result.reply.reason };
       case "unheard": {
-        const what = request.kind === "trust" ? `node ${request.nodeId} didn't take it` : "no leader took it";
-        throw new OperatingFailure("NOT_EXECUTED", `${what}: ${answer.why}`, 1000);
+        const what =
+          request.kind === "trust"
+            ? `node ${request.nodeId} did not accept the request`
+            : "no leader accepted the request";
+        throw new OperatingFailure("NOT_EXECUTED", `${what}: ${result.why}`, 1000);
       }
       case "unknown":
-        throw new OperatingFailure("OUTCOME_UNKNOWN", `it may have happened; look before repeating: ${answer.why}`);
+        throw new OperatingFailure(
+          "OUTCOME_UNKNOWN",
+          `the change may have taken effect; check before you retry: ${result.why}`,
+        );
     }
   }
 
   readonly #askNode: AskNode = (address, request, deadlineMs) => {
     if (address !== this.#options.node.address) return this.#options.calls.changeMembers(address, request, deadlineMs);
     return new Promise((resolve, reject) => {
-      const late = new PeerCallFailure("unanswered", `this node did not bring it about within ${deadlineMs} ms`);
+      const late = new PeerCallFailure("unanswered", `this node did not complete the change within ${deadlineMs} ms`);
       const timer = setTimeout(() => reject(late), deadlineMs);
       this.#options.node.changeMembers(request, (reply) => {
         clearTimeout(timer);
@@ -204,18 +211,19 @@ export class NodeAdministration implements Administration {
       if (consistency === "linearizable") throw error;
       mayBeStale = true;
     }
-    const answer = await new Promise<SnapshotResponse>((resolve) => this.#options.node.openSnapshot(resolve));
-    if ("refusal" in answer) throw new OperatingFailure("NOT_EXECUTED", `No backup now: ${answer.refusal}.`, 1000);
+    const result = await new Promise<SnapshotResponse>((resolve) => this.#options.node.openSnapshot(resolve));
+    if ("refusal" in result)
+      throw new OperatingFailure("NOT_EXECUTED", `Cannot take a backup now: ${result.refusal}.`, 1000);
     try {
-      const chunks = chunksOf(answer.source);
+      const chunks = chunksOf(result.source);
       yield* snapshotFile(mayBeStale ? markedStale(chunks) : chunks);
     } finally {
-      answer.source.close();
+      result.source.close();
     }
   }
 }
 
-function requestOf(change: Exclude<MembershipChange, { readonly kind: "add" | "dismiss" }>): ChangeMembersRequest {
+function toRequest(change: Exclude<MembershipChange, { readonly kind: "add" | "dismiss" }>): ChangeMembersRequest {
   return { kind: change.kind, nodeId: change.id } as ChangeMembersRequest;
 }
 
@@ -240,6 +248,9 @@ export function noteMemberChange(
   const provenance = { principal, clientId: "", generatedBy: "", correlationId: "", requestId };
   backend.proposeInternal({ kind: "noteMember", provenance, action, nodeId, address }).catch((error: unknown) => {
     const reason = error instanceof Error ? error.message : String(error);
-    logger.warn({ action, nodeId, principal, reason }, "the audit trail has no record of this change of members");
+    logger.warn(
+      { action, nodeId, principal, reason },
+      "the membership change could not be recorded in the audit trail",
+    );
   });
 }

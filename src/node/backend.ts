@@ -28,8 +28,8 @@ const LONG_READS: ReadonlySet<Query["kind"]> = new Set([
   "periodReport",
   "overlaps",
 ]);
-const SEEDING = "The sequences that this cluster begins with are not defined yet.";
-const DISK_FULL = "The node's disk is almost full, and the node stops once it can't write.";
+const SEEDING = "The cluster is still creating its initial sequences.";
+const DISK_FULL = "The node's disk is almost full. The node will stop if a write fails.";
 
 /** The cluster-wide values in the state. */
 type ClusterFacts = Pick<ClusterView, "timeZone" | "lastBackup" | "skipping">;
@@ -65,7 +65,7 @@ export class NodeBackend implements Backend {
      */
     readonly seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
     /**
-     * Whether requests are refused until the seed is applied, because the initial sequences are defined first
+     * Whether requests are rejected until the seed is applied, because the initial sequences are defined first
      * (bootstrap/seeder.ts).
      */
     readonly seedIsAwaited?: boolean;
@@ -228,7 +228,7 @@ function pauseWhile(pause: Pause, isAborted: (() => boolean) | undefined): Pause
   if (isAborted === undefined) return pause;
   return async () => {
     await pause();
-    if (isAborted()) throw new OperatingFailure("NOT_EXECUTED", "The caller has left.");
+    if (isAborted()) throw new OperatingFailure("NOT_EXECUTED", "The client disconnected.");
   };
 }
 

@@ -14,12 +14,13 @@ export function reportFailedCommands(
     const fields = { err: error, message_id: messageIdOf(failure), command: failure.description };
     logger.error(
       fields,
-      `command ${fields.message_id} (${fields.command}) threw, and changed nothing: a bug in Folio, or damage on this node`,
+      `command ${fields.message_id} (${fields.command}) threw an exception and changed ` +
+        "nothing: this is a bug in Folio, or this node's data is damaged",
     );
   };
   const last: Gauge<"message_id" | "command"> = new Gauge({
     name: "command_failure_timestamp_seconds",
-    help: "When the newest command that hit a bug in the rules was applied, since the epoch; absent if none has.",
+    help: "Time of the last command that failed with an internal error, in seconds since the epoch; absent if none has.",
     labelNames: ["message_id", "command"],
     registers: [registry],
     collect: () => {

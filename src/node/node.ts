@@ -23,12 +23,12 @@ import { logZone, Seeder, seedCommand } from "./bootstrap/seeder.js";
 import { ReplicatedKeys } from "./cluster-keys.js";
 import type { NodeConfig } from "./config/config.js";
 import { clearDirectory, writeClaim } from "./data-dir/identity.js";
-import { replacedDataObjection } from "./data-dir/known-files.js";
+import { replacedDataVeto } from "./data-dir/known-files.js";
 import { closeStores, directoriesOf, openStores, type Stores } from "./data-dir/stores.js";
 import { reportFailedCommands } from "./failed-commands.js";
 import { joinCluster, joinOptions } from "./join/membership.js";
 import { OwnMembership } from "./join/own-membership.js";
-import { askNamedPeers, namedPeers, ownPeerAddress } from "./join/peers.js";
+import { namedPeers, ownPeerAddress, probeNamedPeers } from "./join/peers.js";
 import { requirePorts } from "./join/port-check.js";
 import { type NodeSecurity, openSecurity } from "./join/tls.js";
 import { PLUGINS } from "./plugins/registry.js";
@@ -129,7 +129,7 @@ async function startOn(
     contacts,
     sequencesHash: beginning.hash,
     memberChangeStarted: (change) => noteMemberChange(change, inner, logger),
-    bootstrapVeto: () => replacedDataObjection(config.dataDir) || (archiver?.bootstrapVeto() ?? ""),
+    bootstrapVeto: () => replacedDataVeto(config.dataDir) || (archiver?.bootstrapVeto() ?? ""),
   });
   const tracing = await startTracing(options, { metrics, machine: sequence, replica });
   const inner = new NodeBackend({
@@ -165,7 +165,7 @@ async function startOn(
   const founding = new Seeder({ beginning, seed, backend: inner, logger });
   (isFounder ? founding.run() : Promise.resolve()).then(() => logZone(config.timeZone, sequence, logger)).catch(fatal);
   membership.start();
-  const named = askNamedPeers(namedPeers(config), { calls, replica });
+  const named = probeNamedPeers(namedPeers(config), { calls, replica });
   const upkeep = startKeySweep(sequence, replica, logger);
   const scrub = startNodeScrub(options, stores, metrics);
   const stopping = new AbortController();
@@ -335,7 +335,7 @@ async function stopParts(
   // Plugins retire while this node can still propose commands.
   const [mayLeave] = await Promise.all([plugins.retire(), workers?.disconnectClients() ?? rest.endKeepAlive()]);
   replica.drain();
-  // A successor that does not take over in time must not use up the grace of the calls under way.
+  // A successor that doesn't take over in time must not use up the grace period of the calls in flight.
   if (replica.transferLeadership()) await until(() => !replica.isHandingOver);
   await until(() => backend.callsWaiting === 0);
   await archiver?.stop();

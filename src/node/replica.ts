@@ -34,7 +34,7 @@ export interface NodeOptions {
   /** Default: those of plugins/registry.ts. */
   readonly plugins?: readonly Plugin[];
   /** Creates the worker processes, which run the same program as this one. Default: none. */
-  readonly workers?: ((desk: WorkerHost) => WorkerPool) | undefined;
+  readonly workers?: ((host: WorkerHost) => WorkerPool) | undefined;
   /**
    * For tests: how long a single initial member listens before it creates a cluster, and a single voter before it
    * serves, ms.
@@ -82,14 +82,14 @@ export function buildReplica(
   },
 ): Replica {
   const { stores, machines, transport, metrics, contacts, sequencesHash, memberChangeStarted, bootstrapVeto } = parts;
-  const reach = (port: number) => addressAt(config.advertiseAddress, port);
+  const advertised = (port: number) => addressAt(config.advertiseAddress, port);
   const silenceMs = config.learnerExpiryMs;
   return new Replica(
     {
       nodeId: config.nodeId,
       address: ownPeerAddress(config),
-      restAddress: reach(config.port),
-      grpcAddress: reach(config.grpcPort),
+      restAddress: advertised(config.port),
+      grpcAddress: advertised(config.grpcPort),
       version,
       holdsLevel: config.holdLevel,
       founders: config.peers,

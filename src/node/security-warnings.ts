@@ -3,7 +3,7 @@ import type { ApiKeys } from "../api/auth/api-keys.js";
 import type { ClusterView, SecurityWarning } from "../api/backend.js";
 import { isLoopback } from "../lib/net/loopback.js";
 import type { Config } from "./config/config.js";
-import { plainPeersDoubt } from "./join/tls.js";
+import { plainPeersWarning } from "./join/tls.js";
 import type { Exposure, Plugin, Risk } from "./plugins/plugin.js";
 
 /** The administrator key of local clusters and of the manual. */
@@ -24,7 +24,7 @@ export function securityWarnings({ config, access, plugins, lastBackup }: Facts)
   const { host } = config;
   const isLocal = isLoopback(host);
   const anyone = isLocal ? "anyone on this machine" : "anyone who can reach this node over the network";
-  const plainPeers = plainPeersDoubt(config);
+  const plainPeers = plainPeersWarning(config);
   const exposure = { anyone, isOpen: access.authorise(undefined, "drawer").ok };
   const risks: readonly (Risk | undefined)[] = [
     ...withoutKey(config, exposure),
@@ -37,18 +37,18 @@ export function securityWarnings({ config, access, plugins, lastBackup }: Facts)
       : ["callers", "keys and numbers cross the network unencrypted", "run folio certs and set TLS_DIR"],
     plainPeers && ["peers", plainPeers.problem, plainPeers.remedy],
     lastBackup === undefined && config.archive === undefined
-      ? ["backups", "no backup was ever made", "set BACKUP_TO, or run folio backup FOLDER --every 24h --keep 7"]
+      ? ["backups", "no backup has been made yet", "set BACKUP_TO, or run folio backup FOLDER --every 24h --keep 7"]
       : undefined,
   ];
-  return risks.flatMap((one) => {
-    if (one === undefined) return [];
-    const [about, problem, remedy] = one;
+  return risks.flatMap((item) => {
+    if (item === undefined) return [];
+    const [about, problem, remedy] = item;
     return [{ about, problem, remedy, isExposed: !isLocal && about !== "backups" }];
   });
 }
 
 function withoutKey({ adminApiKeys }: Config, { isOpen, anyone }: Exposure): readonly (Risk | undefined)[] {
-  const isAdminKnown = adminApiKeys.some((one) => (typeof one === "string" ? one : one.key) === KNOWN_ADMIN_KEY);
+  const isAdminKnown = adminApiKeys.some((item) => (typeof item === "string" ? item : item.key) === KNOWN_ADMIN_KEY);
   const knownKey = `${anyone} can change everything with the well-known key ${KNOWN_ADMIN_KEY}`;
   return [
     isOpen
@@ -58,7 +58,7 @@ function withoutKey({ adminApiKeys }: Config, { isOpen, anyone }: Exposure): rea
           "set API_KEYS, or run folio keys create",
         ]
       : undefined,
-    isAdminKnown ? ["administration", knownKey, "set ADMIN_API_KEYS to a key of your own"] : undefined,
+    isAdminKnown ? ["administration", knownKey, "set ADMIN_API_KEYS to your own secret key"] : undefined,
   ];
 }
 
@@ -70,6 +70,6 @@ export function logSecurityWarnings(
 ): void {
   if (isLoopback(host)) logger.info("only this machine can reach this node (HOST)");
   for (const { problem, remedy, isExposed } of notes) {
-    logger[isExposed ? "warn" : "info"](`${problem}. To change that: ${remedy}`);
+    logger[isExposed ? "warn" : "info"](`${problem}. To fix this: ${remedy}`);
   }
 }

@@ -49,10 +49,10 @@ export interface Servers {
 export async function buildServers(options: SecuredOptions, parts: ServerParts): Promise<Servers> {
   const { config, version, logger, security, workers, plugins = PLUGINS, fatal } = options;
   // The JWT library is loaded on demand, since few nodes have an identity provider.
-  const ofProvider = config.tokens && new (await import("../api/auth/jwt.js")).Tokens(config.tokens);
-  const keyTokens = await keyTokensOf(config, ofProvider);
+  const providerTokens = config.tokens && new (await import("../api/auth/jwt.js")).Tokens(config.tokens);
+  const keyTokens = await loadKeyTokens(config, providerTokens);
   const keys = { clients: config.apiKeys, admins: config.adminApiKeys };
-  const access = new ApiKeys(keys, parts.keys, keyTokens ?? ofProvider);
+  const access = new ApiKeys(keys, parts.keys, keyTokens ?? providerTokens);
   const window = { limit: config.rateLimitMax, windowMs: config.rateLimitWindowMs, now: systemClock.monotonic };
   const limiter = config.rateLimitEnabled ? new RateLimiter(window) : undefined;
   const { requestDeadlineMs } = config;
@@ -74,7 +74,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
     portOptions: (name) => portOptions(options, access, name),
   };
   const opened = await Promise.all(parts.mounted.map((plugin) => plugin.open(host)));
-  const most = connectionsMax();
+  const limits = connectionsMax();
   const rest = await buildRestApp({
     ...edge,
     administration,
@@ -88,12 +88,12 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
     keepAliveTimeoutMs: config.keepAliveTimeoutMs,
     allowedOrigins: config.allowedOrigins,
     demo: config.demoEnabled ? { kill: () => process.kill(process.pid, "SIGKILL") } : undefined,
-    connectionsMax: most.rest,
+    connectionsMax: limits.rest,
     plugins: opened.flatMap(({ routes }) => routes),
   });
   const tls = isBehindWorkers ? undefined : security.callers;
   const services = opened.flatMap((plugin) => plugin.services);
-  const grpc = buildGrpcServer({ ...edge, tls, isBehindWorkers, plugins: services, connectionsMax: most.grpc });
+  const grpc = buildGrpcServer({ ...edge, tls, isBehindWorkers, plugins: services, connectionsMax: limits.grpc });
   const { nodeId } = config;
   const { requests: requestMetrics } = metrics;
   const admission = new Admission({ access, backend, logger, crash: fatal });
@@ -107,7 +107,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   };
 }
 
-async function keyTokensOf(
+async function loadKeyTokens(
   { tokenSecret }: NodeConfig,
   others: KnownTokens | undefined,
 ): Promise<KeyTokens | undefined> {

@@ -8,7 +8,7 @@ import { systemRandomness } from "../raft/system-clock.js";
 
 const FILE = "checkpoint-key.pem";
 
-function keyIn(pem: string): KeyObject | undefined {
+function parseKey(pem: string): KeyObject | undefined {
   try {
     return createPrivateKey(pem);
   } catch {
@@ -35,7 +35,7 @@ export class CheckpointKey implements CheckpointSigner {
   }
 
   async sign(text: string): Promise<{ readonly publicKey: string; readonly signature: string }> {
-    const reading = this.#key ?? this.#readOrMake();
+    const reading = this.#key ?? this.#readOrCreate();
     this.#key = reading;
     // A failure isn't cached, so a repaired file is picked up.
     const key = await reading.catch((error: unknown) => {
@@ -45,23 +45,26 @@ export class CheckpointKey implements CheckpointSigner {
     return signedWith(key, text);
   }
 
-  async #readOrMake(): Promise<KeyObject> {
+  async #readOrCreate(): Promise<KeyObject> {
     const path = join(this.#dataDir, FILE);
     const pem = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") return undefined;
       throw error;
     });
     if (pem === undefined) {
-      await this.#make(path);
-      return this.#readOrMake();
+      await this.#create(path);
+      return this.#readOrCreate();
     }
-    const key = keyIn(pem);
+    const key = parseKey(pem);
     if (key?.asymmetricKeyType === "ed25519") return key;
-    throw new OperatingFailure("NOT_EXECUTED", `This node cannot sign: its ${FILE} holds no Ed25519 key in PEM.`);
+    throw new OperatingFailure(
+      "NOT_EXECUTED",
+      `This node cannot sign checkpoints: ${FILE} does not contain a PEM-encoded Ed25519 key.`,
+    );
   }
 
   /** The file gets its name only once it is complete. In a race, the first key wins. */
-  async #make(path: string): Promise<void> {
+  async #create(path: string): Promise<void> {
     const { privateKey } = generateKeyPairSync("ed25519");
     const partial = `${path}.${systemRandomness.id()}.partial`;
     await createFile(partial, privateKey.export({ type: "pkcs8", format: "pem" }).toString());

@@ -91,7 +91,7 @@ t.test("a follower forwards the change to the leader, with the store id found at
 t.test("an unreachable, misidentified or foreign node is rejected without asking the leader", async (t) => {
   const cases: [Description | PeerCallFailure, RegExp][] = [
     [nobody, /cannot be reached; a node started with JOIN joins/],
-    [{ ...newcomer, nodeId: 5 }, /at 10\.0\.0\.4:7070 node 5 answers, not node 4/],
+    [{ ...newcomer, nodeId: 5 }, /at 10\.0\.0\.4:7070 is node 5, not node 4/],
     [{ ...newcomer, clusterId: "d", empty: false }, /node 4 at 10\.0\.0\.4:7070 belongs to another cluster, d/],
     [{ ...newcomer, empty: false }, /is not empty: its store may belong to another cluster/],
     // Found by the simulator (seed 7001135).
@@ -229,7 +229,7 @@ t.test("a backup streams the node's own copy, and is closed exactly once however
   const refused = async () => {
     for await (const _ of administration().subject.backup());
   };
-  await t.rejects(refused(), { code: "NOT_EXECUTED", message: /No backup now: this node is not a member/ });
+  await t.rejects(refused(), { code: "NOT_EXECUTED", message: /Cannot take a backup now: this node is not a member/ });
 });
 
 t.test("a backup waits until the node has caught up, and goes ahead if there is no leader", async (t) => {

@@ -8,7 +8,7 @@ import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { loadConfig, type NodeConfig } from "../../src/node/config/config.js";
 import { claimNodeIdentity } from "../../src/node/join/membership.js";
-import { askNamedPeers } from "../../src/node/join/peers.js";
+import { probeNamedPeers } from "../../src/node/join/peers.js";
 import { type RunningNode, startNode } from "../../src/node/node.js";
 import { openLevelLogStore } from "../../src/raft/storage/leveldb/log-store.js";
 import { openLevelStateStore } from "../../src/raft/storage/leveldb/state-store.js";
@@ -154,7 +154,7 @@ t.test("a peer of this cluster is probed again, in case it was recovered under a
   const described = { nodeId: 2, storeId: STORE_ID, empty: false, version: "test", level: 1 };
   const told: string[] = [];
   await new Promise<void>((resolve) => {
-    const asking = askNamedPeers(["node-2:7070"], {
+    const asking = probeNamedPeers(["node-2:7070"], {
       calls: {
         describe: async (address) => {
           t.equal(streams, 0, "nobody is asked who keeps a stream");

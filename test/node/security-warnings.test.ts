@@ -27,7 +27,7 @@ t.test("a node warns what is exposed, to whom, and which setting protects it", a
     [{ ADMIN_API_KEYS: "admin-demo" }, "administration", /change everything with .*admin-demo/, /ADMIN_API_KEYS/],
     [{ DEMO_ENABLED: "true" }, "demonstrations", /demo mode is on/, /DEMO_ENABLED=false/],
     [{ TLS_DIR: "" }, "callers", /unencrypted/, /TLS_DIR/],
-    [{ PEER_TLS_DIR: "" }, "peers", /peer port 7070 speaks without TLS on 10\.0\.0\.1/, /PEER_TLS_DIR/],
+    [{ PEER_TLS_DIR: "" }, "peers", /peer port 7070 has no TLS on 10\.0\.0\.1/, /PEER_TLS_DIR/],
     [{ USERS_PORT: "8091" }, "orders", /without logging in/, /AUTH_JWT_SECRET/],
   ] as const) {
     t.match(notesOf({ ...beyond, ...closed, ...env }), [{ about, problem, remedy, isExposed: true }], about);

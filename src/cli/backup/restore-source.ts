@@ -197,7 +197,7 @@ function archiveSource(target: ArchiveTarget, catalog: Catalog, { until, cluster
         // If the clock was ever set back, `until` would end the replay at an earlier entry with a later time. So it
         // only serves to end before damage.
         return await loadUntil(undefined).catch((error: unknown) => {
-          if (!isBroken(error) || error.soundUntil < until) throw error;
+          if (!isBroken(error) || error.intactUntil < until) throw error;
           return loadUntil(until);
         });
       } catch (error) {
@@ -322,7 +322,7 @@ async function replayCluster(target: ArchiveTarget, cluster: ArchivedCluster, af
       `part of the archive is unreadable, so only the safety distance protects its numbers from reuse: ${error.message}`,
     );
     const known = isBroken(error)
-      ? await replay(error.soundUntil)
+      ? await replay(error.intactUntil)
       : { clusters, reaches: [], firstUseDistance: 0, time: after, rate: 0 };
     return { ...known, isComplete: false };
   }

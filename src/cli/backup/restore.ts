@@ -7,7 +7,7 @@ import { makeDirectory } from "../../lib/atomic-file.js";
 import { retire } from "../../node/archive/layout.js";
 import { fillStores, isBare } from "../../node/data-dir/fill-stores.js";
 import { findReplacedData } from "../../node/data-dir/known-files.js";
-import { isBeingFilled } from "../../node/data-dir/markers.js";
+import { isBeingRestored } from "../../node/data-dir/markers.js";
 import type { Reach } from "../../node/recovery/issued.js";
 import { type RestoreReport, restore } from "../../node/recovery/restore.js";
 import { systemClock, systemRandomness } from "../../raft/system-clock.js";
@@ -213,7 +213,7 @@ async function prepare(source: Source, compared: readonly string[], options: Res
 
 /** The folder must be empty, or hold only the leftovers of an interrupted restore. */
 async function requireFillable(dataDir: string): Promise<void> {
-  if (await isBeingFilled(dataDir)) await requireUnused(dataDir);
+  if (await isBeingRestored(dataDir)) await requireUnused(dataDir);
   else if (!(await isBare(dataDir))) await requireEmpty(dataDir, ", or add --replace");
 }
 

@@ -13,7 +13,7 @@ import { ListenFailure } from "../../lib/errors.js";
 import { type Config, loadConfig, misspeltVariables, nodeEnvironment } from "../../node/config/config.js";
 import { ConfigError, quoted } from "../../node/config/parsers.js";
 import { withSecretFiles } from "../../node/config/secret-files.js";
-import { founderDoubts } from "../../node/config/single-node-check.js";
+import { founderWarnings } from "../../node/config/single-node-check.js";
 import { workerCount } from "../../node/config/worker-count.js";
 import { ownNames } from "../../node/data-dir/known-files.js";
 import { Interrupted } from "../../node/join/join.js";

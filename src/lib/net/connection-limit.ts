@@ -30,7 +30,7 @@ export class ConnectionLimit {
   /** The connections dropped since the last log line. */
   #dropped = 0;
   /** Runs while the next log line is held back. */
-  #silence: NodeJS.Timeout | undefined;
+  #logTimer: NodeJS.Timeout | undefined;
 
   constructor(options: ConnectionLimitOptions) {
     this.#options = options;
@@ -72,27 +72,27 @@ export class ConnectionLimit {
 
   /** Called when the server stops accepting connections. */
   close(): void {
-    clearTimeout(this.#silence);
-    this.#logRest();
-    clearTimeout(this.#silence);
+    clearTimeout(this.#logTimer);
+    this.#logDropped();
+    clearTimeout(this.#logTimer);
   }
 
   #drop(): void {
     this.#dropped += 1;
     // The first drop is logged at once, later ones after the quiet interval.
-    if (this.#silence === undefined) this.#logRest();
+    if (this.#logTimer === undefined) this.#logDropped();
   }
 
-  #logRest(): void {
-    this.#silence = undefined;
+  #logDropped(): void {
+    this.#logTimer = undefined;
     if (this.#dropped === 0) return;
     const { edge, connectionsMax, logger, logIntervalMs = LOG_INTERVAL_MS } = this.#options;
     logger.warn(
       { connections_max: connectionsMax, dropped: this.#dropped },
-      `the ${edge} port has all the connections it may: idle ones are closed, or else new ones`,
+      `the ${edge} port has reached its connection limit: closing idle connections, or new ones if none is idle`,
     );
     this.#dropped = 0;
-    this.#silence = setTimeout(() => this.#logRest(), logIntervalMs);
-    this.#silence.unref();
+    this.#logTimer = setTimeout(() => this.#logDropped(), logIntervalMs);
+    this.#logTimer.unref();
   }
 }

@@ -50,12 +50,12 @@ export class CertificateWatcher implements CertificateSource {
       this.#current = next;
       for (const listener of this.#listeners) listener(next, before);
       const until = new Date(next.expiresAt).toISOString();
-      notice("info", `new certificates from ${folder} are in force, valid until ${until}`);
+      notice("info", `loaded new certificates from ${folder}, valid until ${until}`);
     } catch (error) {
       if (!(error instanceof CertificateError)) throw error;
       if (this.#fault === error.message) return;
       this.#fault = error.message;
-      notice("warn", `certificate reload failed; the current ones stay in force: ${error.message}`);
+      notice("warn", `certificate reload failed; keeping the current ones: ${error.message}`);
     }
   }
 
@@ -80,7 +80,7 @@ async function readFor({ folder, nodeId }: WatchOptions): Promise<Certificates> 
   if (nodeId === undefined || belongsToNode(certificates, nodeId)) return certificates;
   const expected =
     nodeId === "auto"
-      ? `with NODE_ID=auto it needs the DNS name ${JOINER_NAME}, as \`folio certs --joiners\` makes it`
+      ? `with NODE_ID=auto it needs the DNS name ${JOINER_NAME}, which \`folio certs --joiners\` adds`
       : `expected node ${nodeId}'s, with the DNS name ${nodeName(nodeId)}`;
   throw new CertificateError(`the certificate is ${holderOf(certificates) ?? "not that of a node"}; ${expected}`);
 }

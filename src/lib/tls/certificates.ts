@@ -42,8 +42,8 @@ export async function readCertificates(folder: string): Promise<Certificates> {
     // The server does this too, and a failure there would end the process.
     createSecureContext({ cert, key, ca });
   } catch (error) {
-    const { reason = "OpenSSL refuses them" } = error as { readonly reason?: string };
-    throw new CertificateError(`${join(folder, FILES.cert)} with its key and ${FILES.ca} cannot serve: ${reason}`);
+    const { reason = "OpenSSL rejected them" } = error as { readonly reason?: string };
+    throw new CertificateError(`${join(folder, FILES.cert)} with its key and ${FILES.ca} cannot be used: ${reason}`);
   }
   return { cert, key, ca, subjectaltname: own.subjectAltName ?? "", expiresAt: chainExpiry(own, issuers) };
 }
@@ -51,10 +51,12 @@ export async function readCertificates(folder: string): Promise<Certificates> {
 /** Follows the issuer that lasts longest, so a replaced or unrelated authority that is still in ca.crt doesn't count. */
 function chainExpiry(certificate: X509Certificate, candidates: readonly X509Certificate[]): number {
   const expiry = ({ validTo }: X509Certificate) => Date.parse(validTo);
-  const issuers = candidates.filter((one) => certificate.checkIssued(one) && certificate.verify(one.publicKey));
-  const [issuer] = issuers.toSorted((one, other) => expiry(other) - expiry(one));
+  const issuers = candidates.filter(
+    (candidate) => certificate.checkIssued(candidate) && certificate.verify(candidate.publicKey),
+  );
+  const [issuer] = issuers.toSorted((a, b) => expiry(b) - expiry(a));
   if (issuer === undefined) return expiry(certificate);
-  const others = candidates.filter((one) => !issuers.includes(one));
+  const others = candidates.filter((candidate) => !issuers.includes(candidate));
   return Math.min(expiry(certificate), chainExpiry(issuer, others));
 }
 
@@ -73,7 +75,7 @@ function parsed<Value>(path: string, what: string, parse: () => Value): Value {
     return parse();
   } catch {
     // OpenSSL's error messages mean nothing to an operator.
-    throw new CertificateError(`${path} holds no ${what} in PEM`);
+    throw new CertificateError(`${path} does not contain a PEM-encoded ${what}`);
   }
 }
 

@@ -34,9 +34,9 @@ export interface NodeToCertify {
 }
 
 /**
- * Writes certificates for nodes, each into a folder of its own (`node-ID`) that can serve as PEER_TLS_DIR and TLS_DIR.
- * @returns whether the authority was made for them, and until when the first certificate is valid, ms
- * @throws CertificateError where there is half an authority, or none that can be read
+ * Issues node certificates, each in its own folder (`node-ID`) that can be used as PEER_TLS_DIR and TLS_DIR.
+ * @returns whether a new authority was created, and when the first certificate expires, in ms since the epoch
+ * @throws CertificateError if the authority's files are incomplete or unreadable
  */
 export async function issueCertificates(
   folder: string,
@@ -48,27 +48,27 @@ export async function issueCertificates(
 ): Promise<{ readonly isNew: boolean; readonly validUntil: number }> {
   const { nodes, days, now } = options;
   await mkdir(folder, { recursive: true });
-  const { authority, cert, isNew } = await authorityIn(folder, now);
+  const { authority, cert, isNew } = await loadOrCreateAuthority(folder, now);
   let validUntil = Number.POSITIVE_INFINITY;
   for (const { id, hosts } of nodes) {
     const name = id === "auto" ? JOINER_NAME : nodeName(id);
     const issued = await authority.certify({ subject: `Folio node ${id}`, hosts: [name, ...hosts], now, days });
-    const place = join(folder, `node-${id}`);
-    await mkdir(place, { recursive: true, mode: 0o700 });
-    await writeFileAtomic(join(place, "ca.crt"), cert, CERTIFICATE_MODE);
-    await writeFileAtomic(join(place, "tls.key"), issued.key, KEY_MODE);
-    await writeFileAtomic(join(place, "tls.crt"), issued.cert, CERTIFICATE_MODE);
+    const nodeFolder = join(folder, `node-${id}`);
+    await mkdir(nodeFolder, { recursive: true, mode: 0o700 });
+    await writeFileAtomic(join(nodeFolder, "ca.crt"), cert, CERTIFICATE_MODE);
+    await writeFileAtomic(join(nodeFolder, "tls.key"), issued.key, KEY_MODE);
+    await writeFileAtomic(join(nodeFolder, "tls.crt"), issued.cert, CERTIFICATE_MODE);
     validUntil = Math.min(validUntil, issued.expiresAt);
   }
   return { isNew, validUntil };
 }
 
-async function authorityIn(
+async function loadOrCreateAuthority(
   folder: string,
   now: number,
 ): Promise<{ readonly authority: Authority; readonly cert: string; readonly isNew: boolean }> {
   const [certPath, keyPath] = [join(folder, "ca.crt"), join(folder, "ca.key")];
-  const [cert, key] = await Promise.all([textIn(certPath), textIn(keyPath)]);
+  const [cert, key] = await Promise.all([readIfExists(certPath), readIfExists(keyPath)]);
   if (cert === undefined && key === undefined) {
     const { authority, files } = await Authority.create(now);
     await writeFileAtomic(keyPath, files.key, KEY_MODE);
@@ -76,8 +76,8 @@ async function authorityIn(
     return { authority, cert: files.cert, isNew: true };
   }
   if (cert === undefined || key === undefined) {
-    const [there, missing] = cert === undefined ? [keyPath, certPath] : [certPath, keyPath];
-    throw new CertificateError(`${there} is there, but ${missing} is not: without both no node can be certified`);
+    const [present, missing] = cert === undefined ? [keyPath, certPath] : [certPath, keyPath];
+    throw new CertificateError(`${present} exists, but ${missing} is missing: both are needed to issue certificates`);
   }
   // The key may have been copied here, and belong to another user.
   await chmod(keyPath, KEY_MODE).catch(() => undefined);
@@ -88,11 +88,11 @@ async function read(files: Issued, certPath: string, keyPath: string): Promise<A
   try {
     return await Authority.read(files);
   } catch {
-    throw new CertificateError(`${certPath} and ${keyPath} are no authority that this command has made`);
+    throw new CertificateError(`${certPath} and ${keyPath} are not a certificate authority created by this command`);
   }
 }
 
-async function textIn(path: string): Promise<string | undefined> {
+async function readIfExists(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, "utf8");
   } catch (error) {
@@ -149,7 +149,7 @@ export class Authority {
   /** @throws Error if the texts aren't a certificate and key of the kind that Folio creates */
   static async read({ cert, key }: Issued): Promise<Authority> {
     const [bytes] = PemConverter.decode(key);
-    if (bytes === undefined) throw new Error("there is no key");
+    if (bytes === undefined) throw new Error("the file contains no key");
     const privateKey = await webcrypto.subtle.importKey("pkcs8", bytes, ALGORITHM, false, ["sign"]);
     return new Authority(new X509Certificate(cert), privateKey);
   }

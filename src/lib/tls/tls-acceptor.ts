@@ -28,15 +28,15 @@ export interface TlsAcceptorOptions {
  */
 export class TlsAcceptor {
   readonly #options: TlsAcceptorOptions;
-  readonly #handOn: (socket: Socket) => void;
+  readonly #onConnection: (socket: Socket) => void;
   readonly #server: Server;
   /** Connections in their handshake, by remote address: Node doesn't say which socket has become secure. */
   readonly #waiting = new Map<string, Socket>();
   #isClosed = false;
 
-  constructor(options: TlsAcceptorOptions, handOn: (socket: Socket) => void) {
+  constructor(options: TlsAcceptorOptions, onConnection: (socket: Socket) => void) {
     this.#options = options;
-    this.#handOn = handOn;
+    this.#onConnection = onConnection;
     const { certificates, admits, protocol, handshakeMs = HANDSHAKE_MS } = options;
     this.#server = createServer({
       ...this.#context(certificates.current),
@@ -48,7 +48,7 @@ export class TlsAcceptor {
     this.#server.on("secureConnection", (socket) => {
       this.#waiting.delete(originOf(socket));
       if (admits?.(socket) === false) socket.destroy();
-      else this.#handOn(socket);
+      else this.#onConnection(socket);
     });
     this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
     // Options that aren't passed again would fall back to Node's defaults.
@@ -84,7 +84,7 @@ export class TlsAcceptor {
       } else if (this.#options.allowsPlain) {
         socket.off("error", fail);
         this.#waiting.delete(origin);
-        this.#handOn(socket);
+        this.#onConnection(socket);
         // By the next tick, the server has attached its listeners.
         process.nextTick(() => socket.resume());
       } else {

@@ -17,5 +17,5 @@ export function secureServer(server: Server, security: CallerSecurity): TlsAccep
   return port;
 }
 
-const SENTENCE = "This port speaks TLS: write https:// instead of http://\n";
+const SENTENCE = "This port requires TLS: use https:// instead of http://\n";
 const USE_HTTPS = `HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\ncontent-length: ${SENTENCE.length}\r\nconnection: close\r\n\r\n${SENTENCE}`;

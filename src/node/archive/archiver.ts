@@ -31,13 +31,13 @@ import { bootstrapVeto, judge, type Verdict } from "./witness.js";
 export const ARCHIVE_LIMITS = {
   /** The leader writes new entries this often. */
   writeIntervalMs: 500,
-  /** How long callers of a starting node wait for the archive's answer, and for the node to catch up with it. */
+  /** How long callers of a starting node wait for the archive's response, and for the node to catch up with it. */
   holdMs: 3000,
   /** How often a node that is closed to callers checks whether it has caught up. */
   gateIntervalMs: 25,
   /** The pause between attempts while the archive keeps the node waiting, or a full backup fails. */
   retryMs: 2000,
-  /** How often a follower with new entries looks how far the archive has come. */
+  /** How often a follower with new entries checks the archive's progress. */
   followIntervalMs: 15_000,
   /** How often the leader checks that the archive is still there, and deletes old objects. */
   upkeepIntervalMs: 600_000,
@@ -90,7 +90,7 @@ export class Archiver {
   /** When the verdict last changed with the applied index, in monotonic ms. */
   #progressAt = 0;
   /** When the catalog was last requested, in monotonic ms. */
-  #askedAt = Number.NEGATIVE_INFINITY;
+  #requestedAt = Number.NEGATIVE_INFINITY;
   /** The cluster for which the archive has agreed with this node. */
   #agreedFor = "";
   /** Why the last attempt to read or write failed; "" if it didn't. */
@@ -140,7 +140,7 @@ export class Archiver {
     if (verdict?.kind === "forked" || verdict?.kind === "foreign") {
       return { scope: "writes", reason: verdict.reason, isStale: true };
     }
-    const mayBeBehind = this.#seen === undefined ? this.#isAwaitingAnswer : this.#seen.catalog.clusters.length > 0;
+    const mayBeBehind = this.#seen === undefined ? this.#isAwaitingResponse : this.#seen.catalog.clusters.length > 0;
     if (!mayBeBehind) return undefined;
     const isLacking = verdict?.kind === "behind" && (this.#replica?.core?.lastIndex ?? 0) < verdict.end.index;
     const reason = isLacking ? verdict.reason : `The node has not caught up with the archive ${target.name} yet.`;
@@ -153,7 +153,7 @@ export class Archiver {
   bootstrapVeto(): string {
     const { name } = this.#options.target;
     if (this.#seen !== undefined && this.#failure === "") return bootstrapVeto(this.#seen.catalog, name);
-    const why = this.#failure === "" ? "has not answered yet" : `can't be read (${this.#failure})`;
+    const why = this.#failure === "" ? "has not responded yet" : `can't be read (${this.#failure})`;
     return `the archive ${name} ${why}, and it may hold numbers that a new cluster would issue again`;
   }
 
@@ -172,11 +172,11 @@ export class Archiver {
     return this.#seen?.catalog.clusters.find(({ id }) => id === this.#replica?.clusterId);
   }
 
-  get #isAwaitingAnswer(): boolean {
+  get #isAwaitingResponse(): boolean {
     return this.#failure === "" && this.#options.clock.monotonic() - this.#startedAt < this.#limits.holdMs;
   }
 
-  /** undefined until the archive has answered and the node knows its cluster. */
+  /** undefined until the archive has responded and the node knows its cluster. */
   #verdict(): Verdict | undefined {
     const catalog = this.#seen?.catalog;
     const { clusterId = "", appliedIndex = 0 } = this.#replica ?? {};
@@ -209,11 +209,13 @@ export class Archiver {
       if (verdict.kind !== "behind" || isStuck) return closure.reason;
     }
     const failure = this.#failure || (this.#writer?.fullFailure ?? "");
-    if (this.#seen === undefined && !this.#isAwaitingAnswer) {
-      return `The archive ${name} can't be read (${failure || "no answer"}). Nothing is archived, and this node can't tell whether its disk was rolled back.`;
+    if (this.#seen === undefined && !this.#isAwaitingResponse) {
+      return `The archive ${name} can't be read (${failure || "no response"}). Nothing is archived, and this node can't tell whether its disk was rolled back.`;
     }
     if (failure !== "") return `The archive ${name} can't be reached or written (${failure}).`;
-    return verdict?.kind === "foreign" ? `${verdict.reason} This node will refuse calls after its next restart.` : "";
+    return verdict?.kind === "foreign"
+      ? `${verdict.reason} This node will reject requests after its next restart.`
+      : "";
   }
 
   /** A follower reports the lag at the time of its last look, since the leader has probably written more since. */
@@ -261,14 +263,14 @@ export class Archiver {
     const problem = this.#problem();
     if (problem === this.#logged) return;
     const { notice, target } = this.#options;
-    if (problem === "") notice("info", `The problem with the archive ${target.name} is over.`);
+    if (problem === "") notice("info", `The problem with the archive ${target.name} is resolved.`);
     else notice(closure === undefined ? "warn" : "error", problem);
     this.#logged = problem;
   }
 
   async #step(): Promise<void> {
     const replica = this.#replica;
-    invariant(replica !== undefined, "the archiver was started");
+    invariant(replica !== undefined, "the archiver must be started first");
     const now = this.#options.clock.monotonic();
     const term = replica.isLeader ? replica.core?.term : undefined;
     const isNewLeader = term !== undefined && this.#mayWrite && this.#writer?.term !== term;
@@ -288,7 +290,7 @@ export class Archiver {
 
   #isReadDue(now: number): boolean {
     const { retryMs, followIntervalMs, upkeepIntervalMs } = this.#limits;
-    const age = now - this.#askedAt;
+    const age = now - this.#requestedAt;
     if (this.#writer !== undefined && this.#mayWrite) return age >= upkeepIntervalMs;
     const kind = this.#verdict()?.kind;
     const isWaiting = this.#agreedFor === "" || kind === "forked" || kind === "foreign";
@@ -301,7 +303,7 @@ export class Archiver {
   async #read(): Promise<void> {
     const { clock, target } = this.#options;
     const wall = clock.wall();
-    this.#askedAt = clock.monotonic();
+    this.#requestedAt = clock.monotonic();
     this.#seen = { catalog: await readCatalog(target), wall };
     this.#failure = "";
   }
@@ -486,16 +488,16 @@ class Writer {
   async #writeFull(): Promise<void> {
     const { replica, state, target, nodeId, mayWrite, notice } = this.#options;
     if (markUpTo(state, replica.appliedIndex) === undefined) return;
-    const answer = await new Promise<SnapshotResponse>((resolve) => replica.openSnapshot(resolve));
-    if ("refusal" in answer) throw new Error(`no full backup: ${answer.refusal}`);
+    const response = await new Promise<SnapshotResponse>((resolve) => replica.openSnapshot(resolve));
+    if ("refusal" in response) throw new Error(`cannot write a full backup: ${response.refusal}`);
     try {
-      const chunks = chunksOf(answer.source);
+      const chunks = chunksOf(response.source);
       const { value: first } = await chunks.next();
       const part = first === undefined ? undefined : new SnapshotDecoder().take(first);
-      invariant(first !== undefined && part?.kind === "header", "a snapshot begins with its header");
+      invariant(first !== undefined && part?.kind === "header", "a snapshot must begin with its header");
       const { clusterId, position, time: takenAt } = part.header;
       const mark = markUpTo(state, position.index);
-      invariant(mark !== undefined, "the journal only grows");
+      invariant(mark !== undefined, "the journal must not shrink");
       const full = nameFull(clusterId, nodeId, { index: position.index, takenAt, mark });
       // Segments continue from here while the backup is written, which may take minutes.
       this.#run ??= { base: full.index, last: full.index };
@@ -507,7 +509,7 @@ class Writer {
           bytes += chunk.length;
           yield chunk;
         }
-        if (!mayWrite()) throw new Error("no full backup: this node's state is in doubt");
+        if (!mayWrite()) throw new Error("cannot write a full backup: this node's state is in doubt");
       };
       await target.write(full.key, snapshotFile(whole()));
       this.full = full;
@@ -517,7 +519,7 @@ class Writer {
       this.#reached(mark);
       notice("info", `Wrote a full backup to ${target.name}.`, { index: full.index, bytes });
     } finally {
-      answer.source.close();
+      response.source.close();
     }
   }
 

@@ -294,29 +294,31 @@ export function encodeSegment(key: string, entries: readonly Entry[]): Buffer {
 
 /** @throws ArchiveDamaged, or the target's error */
 export async function readSegment(target: ArchiveTarget, { key, first, mark }: Segment): Promise<Entry[]> {
-  const place = `${target.name}/${key}`;
+  const location = `${target.name}/${key}`;
   const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of target.read(key)) {
     length += chunk.length;
-    if (length > SEGMENT_BYTES_MAX) throw new ArchiveDamaged(`${place} is damaged: it is larger than any segment`);
+    if (length > SEGMENT_BYTES_MAX) throw new ArchiveDamaged(`${location} is damaged: it is larger than any segment`);
     chunks.push(chunk);
   }
   const bytes = Buffer.concat(chunks);
   const body = bytes.subarray(0, -CHECKSUM_BYTES);
   if (!checksum(key, body).equals(bytes.subarray(-CHECKSUM_BYTES))) {
-    throw new ArchiveDamaged(`${place} is damaged: its checksum doesn't match`);
+    throw new ArchiveDamaged(`${location} is damaged: its checksum doesn't match`);
   }
   if (!body.subarray(0, TITLE.length).equals(TITLE)) {
-    throw new ArchiveDamaged(`${place} has a format that this version of Folio can't read`);
+    throw new ArchiveDamaged(`${location} has a format that this version of Folio can't read`);
   }
   const entries: Entry[] = [];
   for (let at = TITLE.length; at < body.length; ) {
     const end = at + LENGTH_BYTES + body.readUInt32BE(at);
-    entries.push(decodeEntry(checkRecord(body.subarray(at + LENGTH_BYTES, end), first + entries.length, place), place));
+    entries.push(
+      decodeEntry(checkRecord(body.subarray(at + LENGTH_BYTES, end), first + entries.length, location), location),
+    );
     at = end;
   }
-  if (entries.at(-1)?.index !== mark.index) throw new ArchiveDamaged(`${place} doesn't end at entry ${mark.index}`);
+  if (entries.at(-1)?.index !== mark.index) throw new ArchiveDamaged(`${location} doesn't end at entry ${mark.index}`);
   return entries;
 }
 

@@ -17,10 +17,10 @@ const READS_AT_ONCE = 16;
 /** The archive can't be replayed beyond a point. The message says why. */
 export class ArchiveBroken extends Error {
   override readonly name = "ArchiveBroken";
-  /** @param soundUntil the time of the last entry before the break, in ms since the epoch */
+  /** @param intactUntil the time of the last entry before the break, in ms since the epoch */
   constructor(
     message: string,
-    readonly soundUntil: number,
+    readonly intactUntil: number,
   ) {
     super(message);
   }
@@ -36,7 +36,7 @@ export interface ReplayOptions {
 /**
  * Runs `load` on the newest full backup that isn't after `until`, with the log that follows it. If that backup is
  * damaged, it says so and tries the one before.
- * @throws ArchiveDamaged if there is no sound backup, and whatever `load` throws
+ * @throws ArchiveDamaged if there is no intact backup, and whatever `load` throws
  */
 export async function loadArchived<Result>(
   target: ArchiveTarget,
@@ -54,7 +54,7 @@ export async function loadArchived<Result>(
       warn(`${target.name}/${full.key} is damaged: ${error.message}`);
     }
   }
-  throw new ArchiveDamaged(`${target.name} has no sound full backup of cluster ${cluster.id}`);
+  throw new ArchiveDamaged(`${target.name} has no intact full backup of cluster ${cluster.id}`);
 }
 
 /** Yields the entries after a full backup, each once and in order. @throws ArchiveBroken */
@@ -75,9 +75,9 @@ async function* readLog(
       continue;
     }
     const { key, mark } = segment;
-    const news = entries.filter(({ index }) => index > reached.index);
-    if (mark.time > until) return yield { entries: news, until };
-    yield { entries: news, expected: { ...mark, place: `${target.name}/${key}` } };
+    const unseen = entries.filter(({ index }) => index > reached.index);
+    if (mark.time > until) return yield { entries: unseen, until };
+    yield { entries: unseen, expected: { ...mark, place: `${target.name}/${key}` } };
     reached = mark;
     damage = undefined;
   }

@@ -30,7 +30,7 @@ export class S3Target implements ArchiveTarget {
   readonly name: string;
   readonly #client: S3Client;
   /** For completing an upload, because the idle timeout can't be set per request. */
-  readonly #patientClient: S3Client;
+  readonly #slowClient: S3Client;
   readonly #bucket: string;
   readonly #root: string;
 
@@ -52,7 +52,7 @@ export class S3Target implements ArchiveTarget {
         requestHandler: { connectionTimeout: IDLE_TIMEOUT_MS, socketTimeout },
       });
     this.#client = connect(IDLE_TIMEOUT_MS);
-    this.#patientClient = connect(COMPLETE_TIMEOUT_MS);
+    this.#slowClient = connect(COMPLETE_TIMEOUT_MS);
   }
 
   #object(key: string) {
@@ -113,7 +113,7 @@ export class S3Target implements ArchiveTarget {
       }
       const whole = { ...object, UploadId: uploadId, MultipartUpload: { Parts: parts } };
       const abortSignal = AbortSignal.timeout(COMPLETE_TIMEOUT_MS);
-      await this.#patientClient.send(new CompleteMultipartUploadCommand(whole), { abortSignal });
+      await this.#slowClient.send(new CompleteMultipartUploadCommand(whole), { abortSignal });
     } catch (error) {
       const abort = new AbortMultipartUploadCommand({ ...object, UploadId: uploadId });
       if (uploadId !== undefined) await this.#client.send(abort).catch(() => undefined);
@@ -131,7 +131,7 @@ export class S3Target implements ArchiveTarget {
 
   close(): void {
     this.#client.destroy();
-    this.#patientClient.destroy();
+    this.#slowClient.destroy();
   }
 }
 

@@ -26,7 +26,7 @@ export type Verdict =
   | { readonly kind: "agrees" }
   /** The archive reaches further. The node may still catch up. */
   | { readonly kind: "behind"; readonly end: JournalMark; readonly reason: string }
-  /** The node has another entry where the archive ends. */
+  /** The node has a different entry where the archive ends. */
   | { readonly kind: "forked"; readonly reason: string }
   /** Another cluster's numbers are the current ones. */
   | { readonly kind: "foreign"; readonly reason: string };
@@ -59,8 +59,9 @@ export function judge(history: History, catalog: Catalog, archive: string): Verd
   }
   if (own !== undefined && own.end.index > appliedIndex) {
     const reason =
-      `The archive ${archive} reaches entry ${own.end.index} of ${new Date(own.end.time).toISOString()}, but this node ` +
-      `only entry ${appliedIndex}, so it issues no numbers until it has caught up. If every node says this, their disks were rolled back: ${restore}.`;
+      `The archive ${archive} reaches entry ${own.end.index} (${new Date(own.end.time).toISOString()}), ` +
+      `but this node has only applied entry ${appliedIndex}, so it issues no numbers until it has caught ` +
+      `up. If every node reports this, their disks were rolled back: ${restore}.`;
     return { kind: "behind", end: own.end, reason };
   }
   if (own !== undefined && !hasApplied(history, own.end)) {
@@ -77,13 +78,13 @@ export function judge(history: History, catalog: Catalog, archive: string): Verd
   if (other === undefined) return { kind: "agrees" };
   if (predecessors.includes(other.id)) {
     const reason =
-      `The archive ${archive} holds the numbers of ${describe(other)}, which went on after this node's data was restored. ` +
+      `The archive ${archive} holds the numbers of ${describe(other)}, which kept running after this node's data was restored. ` +
       `To continue them, ${restore}. If the safety distance covers them, or a clock was wrong, run ${keep}.`;
     return { kind: "foreign", reason };
   }
   const reason =
     `The archive ${archive} holds the numbers of ${describe(other)}, which this node's cluster doesn't continue. ` +
-    `To continue them, ${restore}. If that cluster is unrelated, give each its own BACKUP_TO. To give it up, run ${keep}.`;
+    `To continue them, ${restore}. If that cluster is unrelated, give each its own BACKUP_TO. To abandon it, run ${keep}.`;
   return { kind: "foreign", reason };
 }
 
@@ -95,6 +96,6 @@ export function bootstrapVeto(catalog: Catalog, archive: string): string {
   if (found === undefined) return "";
   return (
     `the archive ${archive} holds ${found}, and a new cluster would issue them again. Stop the nodes and run ` +
-    `\`folio restore ${archive} --replace\`, or run \`folio start-afresh ${archive}\` to count from 1 on purpose`
+    `\`folio restore ${archive} --replace\`, or run \`folio start-afresh ${archive}\` to start again from 1`
   );
 }

@@ -25,19 +25,19 @@ export class SequencesFileError extends Error {
  * @throws SequencesFileError if it is unreadable, too large, or not text
  */
 export async function readTextFile(path: string): Promise<string> {
-  const bytes = await bytesOf(path);
-  const utf16 = UTF16_MARKS.find(({ mark }) => mark.every((byte, place) => bytes[place] === byte));
+  const bytes = await readBytes(path);
+  const utf16 = UTF16_MARKS.find(({ mark }) => mark.every((byte, index) => bytes[index] === byte));
   if (utf16 === undefined && !isUtf8(bytes)) {
-    throw new SequencesFileError("it must be text in UTF-8: save it so", brokenLine(bytes));
+    throw new SequencesFileError("it is not valid UTF-8: save it with UTF-8 encoding", brokenLine(bytes));
   }
   const text = new TextDecoder(utf16?.encoding ?? "utf-8").decode(bytes);
-  if (text.includes("\0")) throw new SequencesFileError("it must be text in UTF-8: it holds zero bytes");
+  if (text.includes("\0")) throw new SequencesFileError("it is not UTF-8 text: it contains null bytes");
   // YAML also ends a line at a lone carriage return, but the library doesn't.
   return text.replace(/\r\n?/g, "\n");
 }
 
 /** Reads at most the size limit, whatever the path points to. */
-async function bytesOf(path: string): Promise<Uint8Array> {
+async function readBytes(path: string): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let length = 0;
   try {
@@ -46,13 +46,13 @@ async function bytesOf(path: string): Promise<Uint8Array> {
       length += (chunk as Buffer).length;
     }
   } catch (error) {
-    throw new SequencesFileError(reasonOf(error as NodeJS.ErrnoException));
+    throw new SequencesFileError(describeReadError(error as NodeJS.ErrnoException));
   }
-  if (length > FILE_BYTES_MAX) throw new SequencesFileError(`it must have at most ${FILE_BYTES_MAX} bytes`);
+  if (length > FILE_BYTES_MAX) throw new SequencesFileError(`it must not be larger than ${FILE_BYTES_MAX} bytes`);
   return Buffer.concat(chunks);
 }
 
-function reasonOf({ code, message }: NodeJS.ErrnoException): string {
+function describeReadError({ code, message }: NodeJS.ErrnoException): string {
   if (code === "ENOENT") return "there is no such file";
   if (code === "EISDIR") return "it is a folder, not a file";
   return `it cannot be read: ${message}`;

@@ -37,9 +37,9 @@ export class Seeder {
 
   /** Resolves when the cluster is seeded, by whichever node, or when the seeder is stopped. */
   async run(): Promise<void> {
-    while (!this.#isOver) {
+    while (!this.#isDone) {
       const obstacle = await this.#attempt();
-      if (this.#isOver) return;
+      if (this.#isDone) return;
       if (obstacle !== undefined && obstacle !== this.#reported) this.#options.logger.info(obstacle);
       this.#reported = obstacle ?? this.#reported;
       await pause(RETRY_MS, undefined, { ref: false, signal: this.#stopping.signal }).catch(() => undefined);
@@ -50,7 +50,7 @@ export class Seeder {
     this.#stopping.abort();
   }
 
-  get #isOver(): boolean {
+  get #isDone(): boolean {
     return this.#stopping.signal.aborted || this.#options.seed.isApplied();
   }
 
@@ -61,25 +61,25 @@ export class Seeder {
     try {
       // An initial member that joined an existing cluster must not mistake it for an empty one.
       await backend.caughtUp();
-      for (let place = 0; place < definitions.length && !this.#isOver; place += DEFINITIONS_AT_ONCE) {
-        const some = definitions.slice(place, place + DEFINITIONS_AT_ONCE);
-        const results = await Promise.all(some.map((definition) => backend.proposeInternal(definition)));
-        const refusal = results.findIndex(({ kind }) => kind === "refused");
-        if (refusal >= 0) return refusedSentence(`the sequence ${some[refusal]?.prefix}`, results[refusal]);
+      for (let start = 0; start < definitions.length && !this.#isDone; start += DEFINITIONS_AT_ONCE) {
+        const batch = definitions.slice(start, start + DEFINITIONS_AT_ONCE);
+        const results = await Promise.all(batch.map((definition) => backend.proposeInternal(definition)));
+        const rejected = results.findIndex(({ kind }) => kind === "refused");
+        if (rejected >= 0) return describeRejection(`the sequence ${batch[rejected]?.prefix}`, results[rejected]);
       }
-      if (this.#isOver) return undefined;
-      return refusedSentence("the settings", await backend.proposeInternal(seed.command));
+      if (this.#isDone) return undefined;
+      return describeRejection("the settings", await backend.proposeInternal(seed.command));
     } catch (error) {
       // There is no leader yet, or a member runs an older version. Trying again is safe.
-      if (error instanceof OperatingFailure) return `The cluster cannot begin yet: ${error.message}`;
+      if (error instanceof OperatingFailure) return `The cluster cannot be initialized yet: ${error.message}`;
       throw error;
     }
   }
 }
 
-function refusedSentence(what: string, result: CommandResult | undefined): string | undefined {
+function describeRejection(what: string, result: CommandResult | undefined): string | undefined {
   if (result?.kind !== "refused") return undefined;
-  return `The cluster cannot begin: it refuses ${what} of this node's configuration: ${result.detail}`;
+  return `The cluster cannot be initialized: it rejected ${what} in this node's configuration: ${result.detail}`;
 }
 
 const HOUR_MS = 3_600_000;
@@ -96,7 +96,7 @@ export function seedCommand(config: Seeds, isSeeded: boolean): SeedSettings {
     kind: "seedSettings",
     provenance: { principal: "node", clientId: "", generatedBy: "", correlationId: "", requestId: "" },
     autoCreate: config.autoCreate,
-    // Apply would refuse a longer retention, and the cluster would never get its settings.
+    // Apply would reject a longer retention, and the cluster would never get its settings.
     idempotencyRetentionMs: Math.min(config.idempotencyRetentionHours * HOUR_MS, RETENTION_MS_MAX),
     idempotencyKeysMax: config.idempotencyKeysMax,
     ...(config.timeZone === "" || isSeeded ? {} : zoneOf(config.timeZone)),

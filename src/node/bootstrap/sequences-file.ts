@@ -35,7 +35,7 @@ const ABSENT: ScalarTag = {
   resolve: (text) => (text === "" ? undefined : null),
 };
 
-const IN_QUOTES = "a text with any of { } [ ] % : # & * ! in it goes in quotes";
+const QUOTING_HINT = "put values that contain any of { } [ ] % : # & * ! in quotes";
 
 /** Parses YAML, which includes JSON. @throws SequencesFileError */
 function readYaml(text: string): YamlText {
@@ -52,7 +52,7 @@ function readYaml(text: string): YamlText {
   const lineAt = (offset: number) => lines.linePos(offset).line;
   const document = withinStack(parse);
   const [error] = document.errors;
-  if (error !== undefined) throw new SequencesFileError(sentenceOf(error), lineAt(error.pos[0]));
+  if (error !== undefined) throw new SequencesFileError(describeYamlError(error), lineAt(error.pos[0]));
   const value: unknown = withinStack(() => document.toJS({ mapAsMap: true, maxAliasCount: ALIASES_MAX }));
   const lineOf = (...names: readonly string[]): number => {
     let offset = document.contents?.range[0] ?? 0;
@@ -78,16 +78,16 @@ function withinStack<Result>(read: () => Result): Result {
   }
 }
 
-function sentenceOf({ code, message }: YAMLError): string {
+function describeYamlError({ code, message }: YAMLError): string {
   switch (code) {
     case "DUPLICATE_KEY":
-      return "this name stands here for the second time";
+      return "duplicate key";
     case "TAB_AS_INDENT":
-      return "lines must be indented by spaces, not by tabs";
+      return "lines must be indented with spaces, not tabs";
     case "MULTIPLE_DOCS":
-      return "the file must hold one document: nothing may follow a line ---";
+      return "the file must contain only one YAML document";
     default:
-      return `it is not valid YAML (${message}); ${IN_QUOTES}`;
+      return `it is not valid YAML (${message}); ${QUOTING_HINT}`;
   }
 }
 
@@ -132,16 +132,16 @@ export async function readSequencesFile(path: string): Promise<SequencesFile> {
  */
 export function parseSequences(text: string): SequencesFile {
   const yaml = readYaml(text);
-  const sequences = [...sequencesIn(yaml)].map(([prefix, given]) => sequenceOf(prefix, given, yaml));
-  return { sequences, hash: hashOf(sequences) };
+  const sequences = [...sequencesIn(yaml)].map(([prefix, given]) => parseSequence(prefix, given, yaml));
+  return { sequences, hash: computeHash(sequences) };
 }
 
 function sequencesIn({ value, lineOf }: YamlText): ReadonlyMap<string, unknown> {
-  const expected = "expected sequences: and below it a line for each prefix, such as INV:";
+  const expected = "expected a sequences: key with an entry for each prefix, such as INV:";
   if (!(value instanceof Map)) throw new SequencesFileError(expected);
   for (const name of value.keys()) {
     if (name !== "sequences")
-      throw new SequencesFileError(`${shown(name)} stands here; ${expected}`, lineOf(String(name)));
+      throw new SequencesFileError(`unexpected key ${shown(name)}; ${expected}`, lineOf(String(name)));
   }
   const sequences: unknown = value.get("sequences");
   if (!(sequences instanceof Map) || sequences.size === 0) throw new SequencesFileError(expected, lineOf("sequences"));
@@ -151,11 +151,14 @@ function sequencesIn({ value, lineOf }: YamlText): ReadonlyMap<string, unknown> 
   return sequences;
 }
 
-function sequenceOf(prefix: unknown, given: unknown, { lineOf }: YamlText): FileSequence {
+function parseSequence(prefix: unknown, given: unknown, { lineOf }: YamlText): FileSequence {
   const line = lineOf("sequences", String(prefix));
   const problem = typeof prefix === "string" ? prefixProblem(prefix) : undefined;
   if (typeof prefix !== "string" || problem !== undefined) {
-    throw new SequencesFileError(`${shown(prefix)} is no prefix: ${problem?.detail ?? "it must be text"}`, line);
+    throw new SequencesFileError(
+      `${shown(prefix)} is not a valid prefix: ${problem?.detail ?? "it must be a string"}`,
+      line,
+    );
   }
   const fault = (name: string, what: string) =>
     new SequencesFileError(`${prefix}: ${what}`, lineOf("sequences", prefix, name));
@@ -166,9 +169,12 @@ function sequenceOf(prefix: unknown, given: unknown, { lineOf }: YamlText): File
   for (const [name, value] of (given ?? new Map()) as ReadonlyMap<unknown, unknown>) {
     const kind = typeof name === "string" ? kinds.get(name) : undefined;
     if (typeof name !== "string" || kind === undefined) {
-      throw fault(String(name), `${shown(name)} is no setting; expected one of ${[...kinds.keys()].join(", ")}`);
+      throw fault(
+        String(name),
+        `${shown(name)} is not a valid setting; expected one of ${[...kinds.keys()].join(", ")}`,
+      );
     }
-    if (value === undefined) throw fault(name, `${name} has no value; an empty text is written ""`);
+    if (value === undefined) throw fault(name, `${name} has no value; write "" for an empty string`);
     if (value !== null) settings[name] = typed(kind, value);
   }
   const [error] = checkSettings(settings);
@@ -186,19 +192,19 @@ function typed(kind: Kind, value: unknown): unknown {
 
 /** {PREFIX} without quotes is a map in YAML. */
 function hintFor(value: unknown): string {
-  return typeof value === "object" ? "; a text that begins with { or [ goes in quotes" : "";
+  return typeof value === "object" ? "; put values that begin with { or [ in quotes" : "";
 }
 
 function shown(name: unknown): string {
   return JSON.stringify(typeof name === "string" ? name.slice(0, 100) : name) ?? "nothing";
 }
 
-function hashOf(sequences: readonly FileSequence[]): string {
+function computeHash(sequences: readonly FileSequence[]): string {
   const content = sequences.map(({ prefix, settings }) => [prefix, Object.entries(settings).sort(byName)] as const);
   const text = JSON.stringify(content.sort(byName));
   return createHash("sha256").update(text).digest("hex").slice(0, HASH_LENGTH);
 }
 
-function byName([one]: readonly [string, unknown], [other]: readonly [string, unknown]): number {
-  return one < other ? -1 : 1;
+function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
+  return a < b ? -1 : 1;
 }

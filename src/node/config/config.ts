@@ -21,24 +21,24 @@ import {
   plainList,
   quoted,
 } from "./parsers.js";
-import { presetPeers, requireAlone } from "./single-node-check.js";
+import { defaultPeers, requireAlone } from "./single-node-check.js";
 import { findMisspelt, type Misspelt } from "./unknown-variables.js";
 import { type Described, described, flag, integer, optional, port } from "./variable-schemas.js";
 
-/** @throws ConfigError if the text is not origins, comma-separated, or "*"; "" is none at all */
+/** @throws ConfigError if the text is not origins, comma-separated, or "*"; "" means none */
 function parseOrigins(value: string): readonly string[] {
   return plainList(value).map((text) => {
-    const origin = text === "*" ? text : originOf(text);
+    const origin = text === "*" ? text : normalizeOrigin(text);
     if (origin !== undefined) return origin;
     throw new ConfigError(
       "ALLOWED_ORIGINS",
-      `ALLOWED_ORIGINS holds ${quoted(text)}; expected origins without a path, comma-separated, such as https://erp.example, or *.`,
+      `ALLOWED_ORIGINS contains ${quoted(text)}; expected origins without a path, comma-separated, such as https://erp.example, or *.`,
     );
   });
 }
 
 /** Normalizes an origin as browsers do: lower case, without the default port. */
-function originOf(text: string): string | undefined {
+function normalizeOrigin(text: string): string | undefined {
   if (!URL.canParse(text)) return undefined;
   const { protocol, host, pathname, search, hash, username, password } = new URL(text);
   const isBare = ["", "/"].includes(pathname) && `${search}${hash}${username}${password}` === "";
@@ -47,7 +47,7 @@ function originOf(text: string): string | undefined {
 
 const network = /^(?<address>[^/]+)(?:\/(?<bits>\d{1,3}))?$/;
 
-/** @throws ConfigError if the text is not addresses and networks, comma-separated; "" is none at all */
+/** @throws ConfigError if the text is not addresses and networks, comma-separated; "" means none */
 function parseProxies(value: string): readonly string[] {
   return plainList(value).map((text) => {
     const { address = "", bits = "0" } = network.exec(text)?.groups ?? {};
@@ -55,7 +55,7 @@ function parseProxies(value: string): readonly string[] {
     if (family !== 0 && Number(bits) <= (family === 4 ? 32 : 128)) return text;
     throw new ConfigError(
       "TRUSTED_PROXIES",
-      `TRUSTED_PROXIES holds ${quoted(text)}; expected addresses and networks, comma-separated, such as 10.0.0.5,172.16.0.0/12.`,
+      `TRUSTED_PROXIES contains ${quoted(text)}; expected addresses and networks, comma-separated, such as 10.0.0.5,172.16.0.0/12.`,
     );
   });
 }
@@ -64,8 +64,8 @@ const text = (what: string) => described(Type.String({ default: "", pattern: "^[
 
 /** The variables for an identity provider whose tokens clients may send. */
 const tokenVariables = {
-  JWT_ISSUER: text("what the tokens' `iss` says"),
-  JWT_AUDIENCE: text("what the tokens' `aud` holds"),
+  JWT_ISSUER: text("the tokens' `iss` claim"),
+  JWT_AUDIENCE: text("the tokens' `aud` claim"),
   JWT_KEYS_URL: described(
     Type.String({ default: "", pattern: "^(https?://[\\x21-\\x7e]+)?$" }),
     "a URL of a JSON Web Key Set",
@@ -81,10 +81,10 @@ const tokenVariables = {
   ),
 };
 
-const together = Type.Object(tokenVariables);
+const tokenSchema = Type.Object(tokenVariables);
 
 /** undefined: no identity provider is configured. */
-function tokenConfig(variables: Static<typeof together>): TokenSettings | undefined {
+function tokenConfig(variables: Static<typeof tokenSchema>): TokenSettings | undefined {
   const { JWT_ISSUER: issuer, JWT_AUDIENCE: audience, JWT_KEYS_URL: keysUrl, JWT_ROLES_CLAIM: rolesClaim } = variables;
   const needed = { JWT_ISSUER: issuer, JWT_AUDIENCE: audience, JWT_KEYS_URL: keysUrl };
   const absent = Object.entries(needed).flatMap(([name, value]) => (value === "" ? [name] : []));
@@ -111,11 +111,12 @@ interface Related {
 const wildcards: readonly string[] = ["0.0.0.0", "::"];
 
 /** Checks settings that are valid alone but may contradict each other. @throws ConfigError */
-function requireTogether(config: Related, pluginPorts: Readonly<Record<string, number | undefined>>): void {
+function checkConsistency(config: Related, pluginPorts: Readonly<Record<string, number | undefined>>): void {
   if (wildcards.includes(config.advertiseAddress)) {
     throw new ConfigError(
       "ADVERTISE_ADDRESS",
-      `ADVERTISE_ADDRESS is ${config.advertiseAddress}, or HOST is; expected the address that other nodes can reach, or auto.`,
+      `ADVERTISE_ADDRESS (which defaults to HOST) is ${config.advertiseAddress}; ` +
+        "expected an address that other nodes can reach, or auto.",
     );
   }
   if (config.heartbeatMs * 3 > config.electionTimeoutMs) {
@@ -142,7 +143,7 @@ function requireTogether(config: Related, pluginPorts: Readonly<Record<string, n
   for (const [name, value = 0] of Object.entries(ports)) {
     const other = taken.get(value);
     if (value !== 0 && other !== undefined) {
-      throw new ConfigError(name, `${name} is ${value}, like ${other}; expected a different port.`);
+      throw new ConfigError(name, `${name} is ${value}, the same as ${other}; expected a different port.`);
     }
     taken.set(value, name);
   }
@@ -172,7 +173,7 @@ export interface Config extends ShopConfig {
   /** Learners with automatic ids are removed after this much silence; 0: never. */
   readonly learnerExpiryMs: number;
   readonly dataDir: string;
-  /** Holds tls.crt, tls.key and ca.crt for the peer port; "": peers speak without TLS. */
+  /** Holds tls.crt, tls.key and ca.crt for the peer port; "": peers don't use TLS. */
   readonly peerTlsDir: string;
   /** Holds tls.crt, tls.key and ca.crt for REST and gRPC; "": no TLS. */
   readonly tlsDir: string;
@@ -185,7 +186,7 @@ export interface Config extends ShopConfig {
   readonly logRequests: boolean;
   /** The URL of an OpenTelemetry collector; "": none. */
   readonly tracesEndpoint: string;
-  /** Drawers may run demonstrations. */
+  /** Enables the demo endpoints for callers with the drawer role. */
   readonly demoEnabled: boolean;
   readonly apiKeys: readonly (string | NamedKey)[];
   readonly adminApiKeys: readonly (string | NamedKey)[];
@@ -242,7 +243,7 @@ const logLevels = ["fatal", "error", "warn", "info", "debug", "trace", "silent"]
 const environmentSchema = Type.Object({
   NODE_ID: described(
     Type.String({ pattern: "^(auto|[1-9][0-9]{0,4})$", default: "1" }),
-    `a whole number from 1 to ${nodeIdMax}, or auto where JOIN is given`,
+    `a whole number from 1 to ${nodeIdMax}, or auto if JOIN is set`,
   ),
   HOST: described(Type.String({ default: "127.0.0.1" }), "a hostname or address without a port"),
   ADVERTISE_ADDRESS: optional("\\S", "a hostname or address without a port, or auto"),
@@ -293,8 +294,8 @@ const environmentSchema = Type.Object({
     Type.Optional(Type.Integer({ minimum: 0, maximum: 1_000_000_000 })),
     "a whole number from 0 to 1000000000",
   ),
-  // A chunk may be a single row of a mebibyte, and a receiver gives up after 15 seconds without one: at less than this,
-  // two snapshots and two backups at once would come too close to that.
+  // A chunk may be a single 1 MiB row, and a receiver times out after 15 s without one. A lower rate would come too
+  // close to that with two snapshots and two backups at once.
   SNAPSHOT_BYTES_PER_SECOND: integer(mebibyte, 2 ** 40, 32 * mebibyte),
   SCRUB_INTERVAL_HOURS: integer(0, 500, 24),
   BACKUP_TO: optional("\\S", "a folder, or s3://bucket/path"),
@@ -336,7 +337,7 @@ export function misspeltVariables(env: NodeJS.ProcessEnv): readonly Misspelt[] {
 /** The ports that plugins open, by variable. */
 export const pluginPorts = shopSettings.ports;
 
-function refused(name: VariableName, env: NodeJS.ProcessEnv): ConfigError {
+function invalidVariable(name: VariableName, env: NodeJS.ProcessEnv): ConfigError {
   const schema: Described = environmentSchema.properties[name];
   return new ConfigError(name, `${name} is ${quoted(env[name] ?? "")}; expected ${schema.description}.`);
 }
@@ -344,7 +345,7 @@ function refused(name: VariableName, env: NodeJS.ProcessEnv): ConfigError {
 const wholeNumber = /^-?\d{1,15}$/;
 
 /** Accepts only plain decimals and true or false: "Infinity", "1e3" and spaces stay text, and fail validation. */
-function parsed(text: string, { type }: Described): unknown {
+function parseValue(text: string, { type }: Described): unknown {
   if (type === "integer" && wholeNumber.test(text)) return Number(text);
   if (type === "boolean" && (text === "true" || text === "false")) return text === "true";
   return text;
@@ -356,9 +357,9 @@ function parseVariables(env: NodeJS.ProcessEnv): Environment {
     const schema: TSchema & Described = environmentSchema.properties[name];
     const text = env[name];
     // An empty variable means the default, as `FOO=${FOO:-}` in a compose file intends.
-    const value = text === undefined || text === "" ? schema.default : parsed(text, schema);
+    const value = text === undefined || text === "" ? schema.default : parseValue(text, schema);
     if (value === undefined) continue;
-    if (!Check(schema, value)) throw refused(name, env);
+    if (!Check(schema, value)) throw invalidVariable(name, env);
     values[name] = value;
   }
   return values as Environment;
@@ -366,7 +367,7 @@ function parseVariables(env: NodeJS.ProcessEnv): Environment {
 
 function parseNodeId(text: string, env: NodeJS.ProcessEnv): Config["nodeId"] {
   if (text === "auto") return "auto";
-  if (Number(text) > nodeIdMax) throw refused("NODE_ID", env);
+  if (Number(text) > nodeIdMax) throw invalidVariable("NODE_ID", env);
   return Number(text);
 }
 
@@ -374,7 +375,10 @@ function parseNodeId(text: string, env: NodeJS.ProcessEnv): Config["nodeId"] {
 function checkFounder(config: Config, variables: Environment, env: NodeJS.ProcessEnv): void {
   const fault = (variable: VariableName, message: string) => new ConfigError(variable, message);
   if (config.nodeId === "auto") {
-    throw fault("NODE_ID", "NODE_ID is auto, but JOIN is empty; expected a number: no cluster could assign one.");
+    throw fault(
+      "NODE_ID",
+      "NODE_ID is auto, but JOIN is empty; expected a number: only an existing cluster can assign an id.",
+    );
   }
   if (variables.PEERS === undefined) requireAlone(env, misspeltVariables(env));
   if (!config.peers.some(({ id }) => id === config.nodeId)) {
@@ -401,14 +405,11 @@ function checkJoiner(config: Config, variables: Environment): void {
   if (config.nodeId === "auto" && variables.DATA_DIR === undefined) {
     throw fault(
       "DATA_DIR",
-      "DATA_DIR is empty, but NODE_ID is auto; expected a folder: the default would contain the id.",
+      "DATA_DIR is empty, but NODE_ID is auto; expected a folder, because the default path depends on the node id.",
     );
   }
   if (config.leave && config.voter) {
-    throw fault(
-      "LEAVE",
-      "LEAVE is true, but so is VOTER; expected VOTER=false: only learners can leave by themselves.",
-    );
+    throw fault("LEAVE", "LEAVE and VOTER are both true; expected VOTER=false: only learners can leave automatically.");
   }
   if (config.peerPort === 0) {
     throw fault("PEER_PORT", "PEER_PORT is 0, but JOIN is set; expected a fixed port that other nodes can reach.");
@@ -416,27 +417,27 @@ function checkJoiner(config: Config, variables: Environment): void {
 }
 
 /** The default tail shrinks with the log, so that it never conflicts with a small LOG_ENTRIES_MAX. */
-function presetTail(logEntriesMax: number): number {
+function defaultTail(logEntriesMax: number): number {
   return Math.min(10_000, Math.floor(logEntriesMax / 10));
 }
 
 function parseHost(name: "HOST" | "ADVERTISE_ADDRESS", text: string, env: NodeJS.ProcessEnv): string {
   const host = hostOf(text);
-  if (host === undefined) throw refused(name, env);
+  if (host === undefined) throw invalidVariable(name, env);
   return host;
 }
 
-type Place = Pick<Config, "nodeId" | "host" | "advertiseAddress" | "peers" | "join" | "otherAddresses">;
+type Addressing = Pick<Config, "nodeId" | "host" | "advertiseAddress" | "peers" | "join" | "otherAddresses">;
 
 /** With AUTO_REJOIN, all nodes can share PEERS and JOIN: those that PEERS doesn't name join through both. */
 function parseContacts(
   variables: Environment,
   nodeId: Config["nodeId"],
-): Pick<Place, "peers" | "join" | "otherAddresses"> {
+): Pick<Addressing, "peers" | "join" | "otherAddresses"> {
   const join = parseAddresses("JOIN", variables.JOIN);
   const otherAddresses = parseAddresses("OTHER_PEERS", variables.OTHER_PEERS);
   if (!variables.AUTO_REJOIN || variables.PEERS === undefined) {
-    const peers = join.length > 0 ? [] : parsePeers(variables.PEERS ?? presetPeers(variables.PEER_PORT));
+    const peers = join.length > 0 ? [] : parsePeers(variables.PEERS ?? defaultPeers(variables.PEER_PORT));
     return { peers, join, otherAddresses };
   }
   const peers = parsePeers(variables.PEERS);
@@ -445,7 +446,7 @@ function parseContacts(
 }
 
 /** The node's id, its addresses, and how it finds the cluster. */
-function placeOf(variables: Environment, env: NodeJS.ProcessEnv, interfaces: () => Interfaces): Place {
+function parseAddressing(variables: Environment, env: NodeJS.ProcessEnv, interfaces: () => Interfaces): Addressing {
   const nodeId = parseNodeId(variables.NODE_ID, env);
   const contacts = parseContacts(variables, nodeId);
   const host = parseHost("HOST", variables.HOST, env);
@@ -470,7 +471,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
   const env = nodeEnvironment(written);
   const variables = parseVariables(env);
   const config: Config = {
-    ...placeOf(variables, env, interfaces),
+    ...parseAddressing(variables, env, interfaces),
     port: variables.PORT,
     grpcPort: variables.GRPC_PORT,
     peerPort: variables.PEER_PORT,
@@ -504,7 +505,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     maxClockSkewMs: variables.MAX_CLOCK_SKEW_MS,
     logEntriesMax: variables.LOG_ENTRIES_MAX,
     logBytesMax: variables.LOG_BYTES_MAX,
-    logTailEntries: variables.LOG_TAIL_ENTRIES ?? presetTail(variables.LOG_ENTRIES_MAX),
+    logTailEntries: variables.LOG_TAIL_ENTRIES ?? defaultTail(variables.LOG_ENTRIES_MAX),
     snapshotBytesPerSecond: variables.SNAPSHOT_BYTES_PER_SECOND,
     holdLevel: variables.HOLD_LEVEL,
     scrubIntervalHours: variables.SCRUB_INTERVAL_HOURS,
@@ -520,6 +521,6 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
   };
   if (config.join.length > 0) checkJoiner(config, variables);
   else checkFounder(config, variables, env);
-  requireTogether(config, pluginPorts(config));
+  checkConsistency(config, pluginPorts(config));
   return config;
 }

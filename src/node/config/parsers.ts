@@ -30,7 +30,7 @@ export function isPeerAddress(text: string): boolean {
 const hostName = /^[A-Za-z0-9._-]+$/;
 
 /** Suggests brackets for an IPv6 address, whose port is ambiguous without them. */
-function bracketed(text: string): string {
+function bracketHint(text: string): string {
   const { host = "", port = "" } = /^(?<host>.+):(?<port>\d{1,5})$/.exec(text)?.groups ?? {};
   return isIPv6(host) ? `; an IPv6 address needs brackets: [${host}]:${port}` : "";
 }
@@ -68,7 +68,7 @@ function parsePeer(value: string): Founder {
   if (address === undefined || id > nodeIdMax || !isPeerAddress(address)) {
     throw new ConfigError(
       "PEERS",
-      `PEERS holds ${quoted(value)}; expected id=host:port, comma-separated, such as 1=10.0.0.1:7070,2=10.0.0.2:7070${bracketed(address ?? "")}.`,
+      `PEERS contains ${quoted(value)}; expected id=host:port, comma-separated, such as 1=10.0.0.1:7070,2=10.0.0.2:7070${bracketHint(address ?? "")}.`,
     );
   }
   return { id, address };
@@ -78,22 +78,22 @@ function parsePeer(value: string): Founder {
 export function parsePeers(value: string): readonly Founder[] {
   const peers = plainList(value).map(parsePeer);
   for (const key of ["id", "address"] as const) {
-    const twice = peers.find((peer, place) => peers.findIndex((other) => other[key] === peer[key]) < place);
+    const twice = peers.find((peer, index) => peers.findIndex((other) => other[key] === peer[key]) < index);
     if (twice !== undefined) {
-      throw new ConfigError("PEERS", `PEERS names the ${key} ${twice[key]} twice; expected each member once.`);
+      throw new ConfigError("PEERS", `PEERS lists the ${key} ${twice[key]} twice; expected each member once.`);
     }
   }
   return peers;
 }
 
-/** @throws ConfigError if the text is not host:port, comma-separated; "" is no address at all */
+/** @throws ConfigError if the text is not host:port, comma-separated; "" means none */
 export function parseAddresses(name: "JOIN" | "OTHER_PEERS", value: string): readonly string[] {
   const addresses = plainList(value);
   const wrong = addresses.find((address) => !isPeerAddress(address));
   if (wrong !== undefined) {
     throw new ConfigError(
       name,
-      `${name} holds ${quoted(wrong)}; expected peer addresses as host:port, comma-separated, such as 10.0.0.1:7070,10.0.0.2:7070${bracketed(wrong)}.`,
+      `${name} contains ${quoted(wrong)}; expected peer addresses as host:port, comma-separated, such as 10.0.0.1:7070,10.0.0.2:7070${bracketHint(wrong)}.`,
     );
   }
   return [...new Set(addresses)];
@@ -111,7 +111,7 @@ function parseKey(name: string, text: string): string | NamedKey {
   if (!isCallerName(caller)) {
     throw new ConfigError(
       name,
-      `${name} holds a key for the caller ${quoted(caller)}; expected ${CALLER_NAME_EXPECTED}.`,
+      `${name} contains a key with the client name ${quoted(caller)}; expected ${CALLER_NAME_EXPECTED}.`,
     );
   }
   return { name: caller, key };
@@ -130,8 +130,9 @@ export function parseKeys(
   if (wrong >= 0) {
     throw new ConfigError(
       name,
-      `${name} holds ${keys.length} comma-separated keys of which number ${wrong + 1} is empty, too long or has blanks; ` +
-        "expected 1 to 256 printable ASCII characters each, optionally after a client name, as in erp: KEY.",
+      `${name}: key ${wrong + 1} of ${keys.length} is empty, too long or contains ` +
+        "whitespace; expected comma-separated keys of 1 to 256 printable ASCII " +
+        "characters, each optionally after a client name, as in erp: KEY.",
     );
   }
   return keys;

@@ -25,15 +25,15 @@ export function withSecretFiles(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
         `${variable} is ${quoted(path)}, but ${name} is set too; expected only one of them.`,
       );
     }
-    return [[name, textIn(variable, path)] as const];
+    return [[name, readSecret(variable, path)] as const];
   });
   return { ...env, ...Object.fromEntries(read) };
 }
 
-function textIn(variable: string, path: string): string {
+function readSecret(variable: string, path: string): string {
   let text: string;
   try {
-    if (statSync(path).size > BYTES_MAX) throw new Error(`it has more than ${BYTES_MAX} bytes`);
+    if (statSync(path).size > BYTES_MAX) throw new Error(`it is larger than ${BYTES_MAX} bytes`);
     text = readFileSync(path, "utf8");
   } catch (error) {
     throw new ConfigError(

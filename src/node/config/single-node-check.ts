@@ -3,11 +3,11 @@ import { ConfigError, portOf, quoted } from "./parsers.js";
 import type { Misspelt } from "./unknown-variables.js";
 
 const loopback = "127.0.0.1";
-const presetPeerPort = 7070;
+const defaultPeerPort = 7070;
 
 /** The default for PEERS: a single node on loopback. */
-export function presetPeers(peerPort: number): string {
-  return `1=${loopback}:${peerPort === 0 ? presetPeerPort : peerPort}`;
+export function defaultPeers(peerPort: number): string {
+  return `1=${loopback}:${peerPort === 0 ? defaultPeerPort : peerPort}`;
 }
 
 /** Finds a hint that a node without PEERS and JOIN is meant to be one of several. */
@@ -26,17 +26,17 @@ function hintOfOtherNodes(env: NodeJS.ProcessEnv, misspelt: readonly Misspelt[])
  * @throws ConfigError if anything suggests that there are other nodes
  */
 export function requireAlone(env: NodeJS.ProcessEnv, misspelt: readonly Misspelt[]): void {
-  const sign = hintOfOtherNodes(env, misspelt);
-  if (sign === undefined) return;
+  const hint = hintOfOtherNodes(env, misspelt);
+  if (hint === undefined) return;
   throw new ConfigError(
     "PEERS",
-    `PEERS and JOIN are empty, but ${sign}; expected all nodes of a new cluster in PEERS, or members of an existing cluster in JOIN. ` +
+    `PEERS and JOIN are empty, but ${hint}; expected all nodes of a new cluster in PEERS, or members of an existing cluster in JOIN. ` +
       "To run a single node, list only the node itself: PEERS=1=127.0.0.1:7070, with its own NODE_ID, address and PEER_PORT.",
   );
 }
 
 /** Warnings about a founder's settings that are valid but may be a mistake. */
-export function founderDoubts(
+export function founderWarnings(
   config: {
     readonly nodeId: number | "auto";
     readonly peerPort: number;
@@ -48,10 +48,13 @@ export function founderDoubts(
   const own = peers.find(({ id }) => id === nodeId);
   if (own === undefined) return [];
   if ((env["PEERS"] ?? "") === "") {
-    return ["PEERS and JOIN are empty: unless its folder belongs to a member, this node creates its own cluster"];
+    return [
+      "PEERS and JOIN are empty: this node creates its own cluster unless its data directory already belongs to one",
+    ];
   }
   if (portOf(own.address) === peerPort) return [];
   return [
-    `PEERS names this node at ${own.address}, but it listens at PEER_PORT ${peerPort}: that address must be forwarded to this port`,
+    `PEERS lists this node at ${own.address}, but it listens on PEER_PORT ` +
+      `${peerPort}: that address must be forwarded to this port`,
   ];
 }

@@ -12,19 +12,22 @@ export function described<Schema extends TSchema>(schema: Schema, description: s
   return Object.assign(schema, { description });
 }
 
-export function integer(minimum: number, maximum: number, preset: number) {
-  return described(Type.Integer({ minimum, maximum, default: preset }), `a whole number from ${minimum} to ${maximum}`);
+export function integer(minimum: number, maximum: number, defaultValue: number) {
+  return described(
+    Type.Integer({ minimum, maximum, default: defaultValue }),
+    `a whole number from ${minimum} to ${maximum}`,
+  );
 }
 
-export function port(preset: number) {
+export function port(defaultValue: number) {
   return described(
-    Type.Integer({ minimum: 0, maximum: 65_535, default: preset }),
+    Type.Integer({ minimum: 0, maximum: 65_535, default: defaultValue }),
     "a port from 1 to 65535 (or 0 for any free one)",
   );
 }
 
-export function flag(preset: boolean) {
-  return described(Type.Boolean({ default: preset }), "true or false");
+export function flag(defaultValue: boolean) {
+  return described(Type.Boolean({ default: defaultValue }), "true or false");
 }
 
 export function optional(pattern: string, description: string) {

@@ -7,8 +7,8 @@ import { isClaim } from "../../raft/storage/leveldb/process-lock.js";
 import { RecoveryRefused } from "../recovery/stores.js";
 import { storesIn } from "./identity.js";
 import { ownNames } from "./known-files.js";
-import { isBeingFilled, markFilling, unmarkFilling } from "./markers.js";
-import { LOG, openOrMake, runOn, type Stores, type StoresPlace } from "./stores.js";
+import { isBeingRestored, markRestoring, unmarkRestoring } from "./markers.js";
+import { LOG, openOrCreate, runOn, type Stores, type StoresLocation } from "./stores.js";
 
 /** LevelDB's lock file. A process holds the log's lock while it creates, opens or removes a directory's stores. */
 const LOCK = "LOCK";
@@ -26,22 +26,22 @@ const LOCK = "LOCK";
  * @throws StorageFailure, and whatever `fill` throws
  */
 export async function fillStores<Result>(
-  place: StoresPlace,
+  location: StoresLocation,
   fill: (stores: Stores) => Promise<Result>,
 ): Promise<Result> {
-  const { dataDir } = place;
-  const made = await makeDirectory(dataDir);
-  await begin(place, made);
+  const { dataDir } = location;
+  const created = await makeDirectory(dataDir);
+  await begin(location, created);
   try {
-    return await runOn(await openOrMake(place, requireFilling), async (stores) => {
+    return await runOn(await openOrCreate(location, requireRestoring), async (stores) => {
       const result = await fill(stores);
       // Before releasing the lock, or another run would mistake the stores for leftovers.
-      await unmarkFilling(dataDir);
+      await unmarkRestoring(dataDir);
       return result;
     });
   } catch (error) {
     // If the cleanup fails, the marker stays.
-    await discard(dataDir, made).catch(() => undefined);
+    await discard(dataDir, created).catch(() => undefined);
     throw error;
   }
 }
@@ -57,19 +57,19 @@ function isLock(name: string): boolean {
   return name === LOCK || isClaim(name);
 }
 
-async function begin({ dataDir, notice }: StoresPlace, made: readonly string[]): Promise<void> {
+async function begin({ dataDir, notice }: StoresLocation, created: readonly string[]): Promise<void> {
   // Check first, so that no lock file is created in a directory that is in use.
   await requireFillable(dataDir);
   const lock = await lockLog(dataDir);
   if (lock === undefined) throw inUse(dataDir);
   try {
     await requireFillable(dataDir);
-    if (await isBeingFilled(dataDir)) {
-      notice(`what an interrupted run of \`folio restore\` left in ${dataDir} is replaced`);
+    if (await isBeingRestored(dataDir)) {
+      notice(`replacing the partial data that an interrupted \`folio restore\` left in ${dataDir}`);
       await removeAllButLock(dataDir);
     } else {
-      await markFilling(dataDir).catch(async (error: unknown) => {
-        await removeAll(dataDir, made);
+      await markRestoring(dataDir).catch(async (error: unknown) => {
+        await removeAll(dataDir, created);
         throw error;
       });
     }
@@ -79,19 +79,17 @@ async function begin({ dataDir, notice }: StoresPlace, made: readonly string[]):
 }
 
 async function requireFillable(dataDir: string): Promise<void> {
-  if ((await isBeingFilled(dataDir)) || (await isBare(dataDir))) return;
-  throw new RecoveryRefused(`${dataDir} is not empty: choose a folder that is, or does not exist yet.`);
+  if ((await isBeingRestored(dataDir)) || (await isBare(dataDir))) return;
+  throw new RecoveryRefused(`${dataDir} is not empty: choose an empty or new folder.`);
 }
 
 /** Checks that no other run has finished in the meantime. */
-async function requireFilling(dataDir: string): Promise<void> {
-  if (!(await isBeingFilled(dataDir))) throw inUse(dataDir);
+async function requireRestoring(dataDir: string): Promise<void> {
+  if (!(await isBeingRestored(dataDir))) throw inUse(dataDir);
 }
 
 function inUse(dataDir: string): RecoveryRefused {
-  return new RecoveryRefused(
-    `${dataDir} is in use: another \`folio restore\` or a node has its stores open, or had them just now.`,
-  );
+  return new RecoveryRefused(`${dataDir} is in use by a node or by another \`folio restore\`.`);
 }
 
 async function lockLog(dataDir: string): Promise<LevelLock | undefined> {
@@ -101,24 +99,24 @@ async function lockLog(dataDir: string): Promise<LevelLock | undefined> {
 }
 
 /** Removes what this run created, unless another run has taken it over. */
-async function discard(dataDir: string, made: readonly string[]): Promise<void> {
-  if (!(await isBeingFilled(dataDir))) return;
+async function discard(dataDir: string, created: readonly string[]): Promise<void> {
+  if (!(await isBeingRestored(dataDir))) return;
   const lock = await lockLog(dataDir);
   if (lock === undefined) return;
   try {
     // While this process holds the lock, no other uses the marked files.
-    if (await isBeingFilled(dataDir)) await removeAll(dataDir, made);
+    if (await isBeingRestored(dataDir)) await removeAll(dataDir, created);
   } finally {
     await lock.release();
   }
 }
 
-async function removeAll(dataDir: string, made: readonly string[]): Promise<void> {
+async function removeAll(dataDir: string, created: readonly string[]): Promise<void> {
   await removeAllButLock(dataDir);
-  await unmarkFilling(dataDir);
+  await unmarkRestoring(dataDir);
   // Last, because it holds the lock: the next run starts from scratch.
   await rm(join(dataDir, LOG), { recursive: true });
-  for (const folder of made.toReversed()) await rmdir(folder);
+  for (const folder of created.toReversed()) await rmdir(folder);
 }
 
 /** Removes the stores but keeps the held lock. Safe to repeat after an interruption. */

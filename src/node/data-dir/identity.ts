@@ -43,7 +43,7 @@ export function isStoreName(name: string): boolean {
 }
 
 /**
- * @returns undefined where there is none
+ * @returns undefined if there is none
  * @throws StorageFailure DAMAGED if the file is there and cannot be understood
  */
 export async function readClaim(dataDir: string): Promise<IdentityClaim | undefined> {
@@ -61,7 +61,8 @@ export async function readClaim(dataDir: string): Promise<IdentityClaim | undefi
     const found = JSON.stringify(text.slice(0, SHOWN_MAX));
     throw damaged(
       path,
-      `The note of who this node is in the cluster is damaged: ${found}; \`folio members\` shows which node is not reachable`,
+      `The node's identity file is damaged: ${found}. To find this node's id, ` +
+        "see which member `folio members` lists as unreachable",
     );
   }
   return { storeId, nodeId: nodeId === "auto" ? undefined : Number(nodeId), stage: stage as ClaimStage };

@@ -17,12 +17,12 @@ export function findReplacedData(dataDir: string): string | undefined {
 }
 
 /** Why an empty node must not create a cluster in this directory, as a clause; "" if it may. */
-export function replacedDataObjection(dataDir: string): string {
+export function replacedDataVeto(dataDir: string): string {
   const folder = findReplacedData(dataDir);
   if (folder === undefined) return "";
   return (
     `${folder} holds data from before a restore, so this node waits for the restored cluster instead of creating one. ` +
-    "If the restore didn't finish, run it again. To count from 1 on purpose, move that folder away"
+    "If the restore didn't finish, run it again. To start again from 1, move that folder elsewhere"
   );
 }
 

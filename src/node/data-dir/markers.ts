@@ -19,43 +19,44 @@ const RECOVERY_TEXT = /^folio recovery format=1 known-until=(0|[1-9]\d{0,15}) sa
 const SHOWN_MAX = 100;
 
 /** Whether a restore into the directory is under way, or was interrupted. */
-export async function isBeingFilled(dataDir: string): Promise<boolean> {
+export async function isBeingRestored(dataDir: string): Promise<boolean> {
   return (await namesIn(dataDir)).includes(RESTORING);
 }
 
 /** Creates the restore marker durably. Fails if another run has created it. */
-export async function markFilling(dataDir: string): Promise<void> {
-  const text = "`folio restore` makes the stores beside this file; they are not whole yet.\n";
+export async function markRestoring(dataDir: string): Promise<void> {
+  const text = "`folio restore` is creating the stores in this directory. They are not complete yet.\n";
   await createFile(join(dataDir, RESTORING), text);
   await syncDirectory(dataDir);
 }
 
 /** Removes the restore marker durably. */
-export async function unmarkFilling(dataDir: string): Promise<void> {
+export async function unmarkRestoring(dataDir: string): Promise<void> {
   await removeMark(dataDir, RESTORING);
 }
 
 /** @throws StorageFailure if the stores are being filled, or recovered, or that was interrupted */
-export async function refuseMarked(dataDir: string): Promise<void> {
-  await refuseFilling(dataDir);
+export async function rejectIfMarked(dataDir: string): Promise<void> {
+  await rejectIfRestoring(dataDir);
   const plan = await readPlan(dataDir);
   if (plan === undefined) return;
   const { safetyDistance } = plan;
   throw new StorageFailure(
     "DAMAGED",
-    `${join(dataDir, RECOVERING)} is there: \`folio recover --new-cluster\` of ${dataDir} was interrupted, or still runs. What it was to skip may ` +
-      "not be skipped yet, and would be handed out twice. Way out: run it again, with the same --safety-distance " +
-      `${safetyDistance} or a larger one; it goes on from what the interrupted run knew.`,
+    `${join(dataDir, RECOVERING)} exists: \`folio recover --new-cluster\` on ${dataDir} was interrupted or is ` +
+      "still running. The safety distance may not have been skipped yet, so numbers could be issued twice. Run the " +
+      `command again with --safety-distance ${safetyDistance} or more; it resumes the interrupted run.`,
   );
 }
 
 /** @throws StorageFailure */
-export async function refuseFilling(dataDir: string): Promise<void> {
-  if (!(await isBeingFilled(dataDir))) return;
+export async function rejectIfRestoring(dataDir: string): Promise<void> {
+  if (!(await isBeingRestored(dataDir))) return;
   throw new StorageFailure(
     "DAMAGED",
-    `${join(dataDir, RESTORING)} is there: \`folio restore\` into ${dataDir} was interrupted, or still runs, and what is in it may lack ` +
-      "the safety distance, or all. Way out: run it again; it replaces what it left.",
+    `${join(dataDir, RESTORING)} exists: \`folio restore\` into ${dataDir} was ` +
+      "interrupted or is still running, so the data may be incomplete or lack the safety " +
+      "distance. Run the command again; it replaces the partial data.",
   );
 }
 
@@ -85,7 +86,7 @@ async function readPlan(dataDir: string): Promise<RecoveryPlan | undefined> {
   const [, knownUntil, safetyDistance] = RECOVERY_TEXT.exec(text) ?? [];
   if (knownUntil === undefined || safetyDistance === undefined) {
     const found = JSON.stringify(text.slice(0, SHOWN_MAX));
-    throw damaged(path, `The mark of an interrupted \`folio recover --new-cluster\` is damaged: ${found}`);
+    throw damaged(path, `The marker file of an interrupted \`folio recover --new-cluster\` is damaged: ${found}`);
   }
   return { knownUntil: Number(knownUntil), safetyDistance: Number(safetyDistance) };
 }

@@ -14,7 +14,7 @@ import type { StateStore } from "../../raft/storage/state-store.js";
 import { systemRandomness } from "../../raft/system-clock.js";
 import type { ClaimedStore } from "./identity.js";
 import { ownNames } from "./known-files.js";
-import { refuseFilling, refuseMarked } from "./markers.js";
+import { rejectIfMarked, rejectIfRestoring } from "./markers.js";
 
 export const LOG = "log";
 const STATE = "state";
@@ -24,7 +24,7 @@ export interface Stores {
   readonly state: StateStore;
 }
 
-export interface StoresPlace {
+export interface StoresLocation {
   readonly dataDir: string;
   readonly nodeId: number;
   /** The store that must exist or be created; undefined: any, or a new one. */
@@ -37,9 +37,9 @@ export interface StoresPlace {
  * Opens or creates the log of a data directory, and the state that the log refers to.
  * @throws StorageFailure if either can't be opened or trusted, or is incomplete; neither is left open
  */
-export async function openStores(place: StoresPlace): Promise<Stores> {
-  await refuseMarked(place.dataDir);
-  return openOrMake(place, refuseMarked);
+export async function openStores(location: StoresLocation): Promise<Stores> {
+  await rejectIfMarked(location.dataDir);
+  return openOrCreate(location, rejectIfMarked);
 }
 
 /**
@@ -47,11 +47,11 @@ export async function openStores(place: StoresPlace): Promise<Stores> {
  * on a mirror (`onMirror`).
  * @throws StorageFailure as `openStores`
  */
-export async function checkStores(place: StoresPlace): Promise<void> {
-  await refuseMarked(place.dataDir);
-  const log = await openLog(place, refuseMarked);
+export async function checkStores(location: StoresLocation): Promise<void> {
+  await rejectIfMarked(location.dataDir);
+  const log = await openLog(location, rejectIfMarked);
   try {
-    await checkLevelState(stateOf(place, log));
+    await checkLevelState(stateOptions(location, log));
   } finally {
     await log.close();
   }
@@ -60,42 +60,48 @@ export async function checkStores(place: StoresPlace): Promise<void> {
 /**
  * Opens the stores for `folio recover`, which resumes its own interrupted run. @throws StorageFailure as `openStores`
  */
-export async function openToRecover(place: StoresPlace): Promise<Stores> {
-  await refuseFilling(place.dataDir);
-  return openOrMake(place, refuseFilling);
+export async function openToRecover(location: StoresLocation): Promise<Stores> {
+  await rejectIfRestoring(location.dataDir);
+  return openOrCreate(location, rejectIfRestoring);
 }
 
 /** @param judge throws unless the directory may be opened; called once the log is locked, so no other process can mark it */
-export async function openOrMake(place: StoresPlace, judge: (dataDir: string) => Promise<void>): Promise<Stores> {
-  await makeDirectory(place.dataDir);
-  await keepPrivate(place.dataDir);
-  const log = await openLog(place, judge);
+export async function openOrCreate(
+  location: StoresLocation,
+  check: (dataDir: string) => Promise<void>,
+): Promise<Stores> {
+  await makeDirectory(location.dataDir);
+  await keepPrivate(location.dataDir);
+  const log = await openLog(location, check);
   try {
-    return { log, state: await openLevelStateStore(stateOf(place, log)) };
+    return { log, state: await openLevelStateStore(stateOptions(location, log)) };
   } catch (error) {
     await log.close();
     throw error;
   }
 }
 
-function stateOf({ dataDir, nodeId, notice }: StoresPlace, log: LogStore): LevelStateStoreOptions {
+function stateOptions({ dataDir, nodeId, notice }: StoresLocation, log: LogStore): LevelStateStoreOptions {
   const { storeId, recovery } = log;
   return { directory: join(dataDir, STATE), generation: recovery.stateGeneration, nodeId, storeId, notice };
 }
 
 async function openLog(
-  { dataDir, nodeId, store }: StoresPlace,
-  judge: (dataDir: string) => Promise<void>,
+  { dataDir, nodeId, store }: StoresLocation,
+  check: (dataDir: string) => Promise<void>,
 ): Promise<LogStore> {
   const directory = join(dataDir, LOG);
   const randomId = () => store?.id ?? systemRandomness.id();
   const ifMissing = await evidenceOfLog(dataDir, store);
   const log = await openLevelLogStore({ directory, nodeId, randomId, ifMissing });
   try {
-    await judge(dataDir);
+    await check(dataDir);
     if (store !== undefined && log.storeId !== store.id) {
-      const found = `${directory} holds store ${log.storeId}, but the claim beside it is of store ${store.id}`;
-      throw new StorageFailure("FOREIGN", `${found}. A directory is never shared, copied or taken over.`);
+      const found = `${directory} holds store ${log.storeId}, but the node's identity file names store ${store.id}`;
+      throw new StorageFailure(
+        "FOREIGN",
+        `${found}. A data directory must never be shared, copied or reused by another node.`,
+      );
     }
     return log;
   } catch (error) {
@@ -106,13 +112,13 @@ async function openLog(
 
 /** Evidence that the directory once had a log; undefined if there is none, as before the first start. */
 async function evidenceOfLog(dataDir: string, store: ClaimedStore | undefined): Promise<string | undefined> {
-  if (store?.exists === true) return `The log of store ${store.id} is missing, though it was made before`;
+  if (store?.exists === true) return `The log of store ${store.id} existed before, but is now missing`;
   // The log is created before the state. A new log must never find and delete an earlier log's state.
   const state = join(dataDir, STATE);
   for (const generation of await generationsAt(state)) {
     const directory = stateDirectory(state, generation);
     if (!(await wasOpened(directory))) continue;
-    return `The log is missing, though ${basename(directory)} beside it was made for one: put the log back if it was moved`;
+    return `The log is missing, but the state in ${basename(directory)} exists: put the log back if it was moved`;
   }
   return undefined;
 }
@@ -150,16 +156,16 @@ async function keepPrivate(dataDir: string): Promise<void> {
   // Windows uses ACLs, which files inherit.
   if (process.geteuid === undefined) return;
   const isOwn = (await stat(dataDir)).uid === process.geteuid();
-  keepNewFilesFrom(isOwn ? GROUP_AND_OTHERS : OTHERS);
+  extendUmask(isOwn ? GROUP_AND_OTHERS : OTHERS);
   if (!isOwn) return;
   const folder = await realpath(dataDir);
   await restrict(folder);
   for (const name of ownNames(await readdir(folder))) await restrictAll(join(folder, name));
 }
 
-function keepNewFilesFrom(whom: number): void {
+function extendUmask(mask: number): void {
   try {
-    process.umask(process.umask() | whom);
+    process.umask(process.umask() | mask);
   } catch {
     // Embedded in a worker thread: the umask belongs to the host program.
   }

@@ -51,7 +51,7 @@ export class InProcessRpcs {
       const context = { caller, proposeOptions: { deadlineMs: Math.max(1, Math.floor(timeoutMs)) } };
       return await this.#rpcs[rpc]?.run?.(request, context);
     } catch (error) {
-      throw failureOf(error);
+      throw toFailure(error);
     }
   }
 
@@ -60,7 +60,7 @@ export class InProcessRpcs {
     try {
       yield* this.#rpcs[rpc]?.stream?.(request, signal) ?? [];
     } catch (error) {
-      throw failureOf(error);
+      throw toFailure(error);
     }
   }
 
@@ -70,7 +70,7 @@ export class InProcessRpcs {
   }
 }
 
-function failureOf(error: unknown): Failure {
+function toFailure(error: unknown): Failure {
   const { code, message, errors, retryAfterSeconds } = toProblem(error);
   const retryAfterMs = retryAfterSeconds === undefined ? undefined : retryAfterSeconds * 1000;
   return { code, message, field: errors[0]?.field ?? "", retryAfterMs };

@@ -17,14 +17,14 @@ import { mountMachines } from "../state-machines.js";
 const NONCE = "memory";
 
 export interface MemoryStateOptions {
-  /** Of each entry, ms since the epoch. */
+  /** The time for each entry, in ms since the epoch. */
   readonly now: () => number;
-  /** Which the cluster has reached; default: the newest. */
+  /** The cluster's feature level; default: the newest. */
   readonly level?: number;
   readonly defer: (callback: () => void) => void;
 }
 
-/** The state of a node that is alone, in memory: each command is an entry of its own, applied at once. */
+/** The in-memory state of a single node. Each command gets its own entry and is applied at once. */
 export class MemoryState {
   static readonly NODE_ID = 1;
   static readonly STORE_ID = "0".repeat(32);
@@ -58,7 +58,7 @@ export class MemoryState {
     return this.#replicated.setBackMs;
   }
 
-  /** @returns what the command came to */
+  /** Applies a command and returns its result. */
   apply({ joined = [], ...part }: ProposedCommand): unknown {
     const request = ++this.#request;
     const commands = [{ request, ...part }, ...joined.map((other) => ({ request, ...other, joined: true }))];
@@ -91,11 +91,11 @@ export class MemoryState {
 
 const { NODE_ID: ID, STORE_ID } = MemoryState;
 
-/** Tests may replace the timers of their process; a node that waits for those would stand still. */
+/** Captured early, because tests may install fake timers, which would stall the node. */
 const { setImmediate: afterInput } = globalThis;
 const pause = () => new Promise<void>((resolve) => void afterInput(() => resolve()));
 
-/** A node in memory that is alone, at the time that its owner says. */
+/** A single in-memory node with an injected clock. */
 export class MemoryNode implements Backend {
   readonly #now: () => number;
   readonly #memory: MemoryState;

@@ -1,6 +1,6 @@
 import type { Attempt, Failure } from "./in-process-rpcs.js";
 
-/** What a program and the thread of its node tell each other. `id` tells calls apart. */
+/** The messages between a program and its node's thread. `id` identifies the call. */
 
 export type ToNode =
   | {
@@ -11,7 +11,7 @@ export type ToNode =
       readonly attempt: Attempt;
     }
   | { readonly kind: "open"; readonly id: number; readonly rpc: string; readonly request: unknown }
-  /** Of a stream: the next response; none is read ahead. */
+  /** Requests a stream's next response. Nothing is read ahead. */
   | { readonly kind: "more"; readonly id: number }
   /** The caller has stopped reading a stream. */
   | { readonly kind: "leave"; readonly id: number }
@@ -20,15 +20,15 @@ export type ToNode =
 export type FromNode =
   | { readonly kind: "started" }
   | { readonly kind: "answered"; readonly id: number; readonly response: unknown }
-  /** Of a stream: there is no more. */
+  /** The stream has ended. */
   | { readonly kind: "ended"; readonly id: number }
   | { readonly kind: "failed"; readonly id: number; readonly failure: Failure }
   | { readonly kind: "log"; readonly line: string }
-  /** It could not start, or can no longer be trusted. */
+  /** The node could not start, or had a fatal error. */
   | { readonly kind: "broken"; readonly message: string; readonly field: string };
 
 export interface NodeStart {
-  /** By the names of docs/configuration.md. */
+  /** Keyed by the names in docs/configuration.md. */
   readonly settings: Readonly<Record<string, string>>;
   readonly hasLog: boolean;
 }

@@ -10,22 +10,28 @@ import type { FromNode, NodeStart, ToNode } from "./messages.js";
 // The entry point "folio-numbers/node".
 
 export interface NodeStartOptions {
-  /** Where the numbers are kept. An absolute path: another working directory must not begin to count at 1 again. */
+  /**
+   * The data directory. It must be an absolute path, so that a different working directory can't restart numbering at
+   * 1.
+   */
   readonly dataDir: string;
   /**
-   * As docs/configuration.md names them, such as `{ NODE_ID: 2, PEERS: "1=10.0.0.1:7070,2=…", HOST: "10.0.0.2" }`. Without PEERS and JOIN the
-   * node is alone. REST and gRPC are open only where PORT and GRPC_PORT are given.
+   * Settings by their names in docs/configuration.md, such as `{ NODE_ID: 2, PEERS: "1=10.0.0.1:7070,2=…", HOST:
+   * "10.0.0.2" }`. Without PEERS and JOIN, it runs as a single node. The REST and gRPC ports are only opened if PORT
+   * and GRPC_PORT are set.
    */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
-  /** Takes each line of the node's log, as JSON; without it nothing is logged. */
+  /** Receives each log line, as JSON. Without it, nothing is logged. */
   readonly log?: ((line: string) => void) | undefined;
-  /** Called when the node can no longer be trusted and has ended: its calls fail from then on, and the program goes on. */
+  /**
+   * Called when the node has stopped after a fatal error. Its calls fail from then on, and the program keeps running.
+   */
   readonly onFailure?: ((error: Error) => void) | undefined;
 }
 
 /**
  * Runs a Folio node in this program, in its own thread. It has every call of `FolioClient`.
- * @throws FolioError VALIDATION_ERROR for what is wrong with the options, NOT_EXECUTED where the node cannot start
+ * @throws FolioError VALIDATION_ERROR for invalid options, NOT_EXECUTED if the node cannot start
  */
 export function startNode(options: NodeStartOptions): Promise<FolioNode> {
   return FolioNode.start(options);
@@ -34,7 +40,9 @@ export function startNode(options: NodeStartOptions): Promise<FolioNode> {
 function requireAbsolute(dataDir: unknown): void {
   if (typeof dataDir === "string" && isAbsolute(dataDir)) return;
   const here = typeof dataDir === "string" && dataDir !== "" ? `, such as ${resolve(dataDir)}` : "";
-  const message = `dataDir must be an absolute path${here}: a relative one depends on where the program is started, and a new folder counts from 1`;
+  const message =
+    `dataDir must be an absolute path${here}: a relative path depends on the ` +
+    "working directory, and a new folder would restart numbering at 1";
   throw new FolioError("VALIDATION_ERROR", message, { field: "dataDir" });
 }
 
@@ -75,7 +83,7 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-const ENDED = Symbol("a stream's end");
+const ENDED = Symbol("end of stream");
 
 /** The host's side of the node's thread (node-thread.ts). It keeps the process alive only while a call is in flight. */
 class NodeThread implements Channel {
@@ -109,7 +117,7 @@ class NodeThread implements Channel {
     this.#worker.on("error", (error) => fail(new FolioError("NOT_EXECUTED", error.message, { cause: error })));
     this.#worker.on("exit", () => {
       this.#end ??= new FolioError("NOT_EXECUTED", "this node was closed");
-      const message = `the node ended before it answered: ${this.#end.message}`;
+      const message = `the node stopped before it responded: ${this.#end.message}`;
       for (const { reject } of this.#waiting.values()) reject(new FolioError("OUTCOME_UNKNOWN", message));
       this.#waiting.clear();
       gone.resolve();
@@ -118,7 +126,7 @@ class NodeThread implements Channel {
 
   run(rpc: string, request: unknown, attempt: Attempt): Promise<unknown> {
     const id = ++this.#calls;
-    return this.#ask(id, { kind: "run", id, rpc, request, attempt });
+    return this.#request(id, { kind: "run", id, rpc, request, attempt });
   }
 
   async *stream(rpc: string, request: unknown, signal: AbortSignal): AsyncGenerator<unknown, void, undefined> {
@@ -130,9 +138,9 @@ class NodeThread implements Channel {
     };
     signal.addEventListener("abort", leave, { once: true });
     for (
-      let response = await this.#ask(id, { kind: "open", id, rpc, request });
+      let response = await this.#request(id, { kind: "open", id, rpc, request });
       response !== ENDED;
-      response = await this.#ask(id, { kind: "more", id })
+      response = await this.#request(id, { kind: "more", id })
     ) {
       yield response;
     }
@@ -146,7 +154,7 @@ class NodeThread implements Channel {
     this.#worker.postMessage({ kind: "stop" } satisfies ToNode);
   }
 
-  #ask(id: number, message: ToNode): Promise<unknown> {
+  #request(id: number, message: ToNode): Promise<unknown> {
     const end = this.#end;
     if (end !== undefined) return Promise.reject(new FolioError("NOT_EXECUTED", end.message, { isUnreached: true }));
     return new Promise((resolve, reject) => {

@@ -14,7 +14,7 @@ export interface TestFolioOptions {
 
 /**
  * Folio in memory, for tests: every call of `FolioClient`, handled at once by a cluster's own rules. Nothing is stored, no port is
- * open, and nothing has to be closed. Its time stands still until the test sets it.
+ * open, and nothing has to be closed. Its clock is frozen until the test sets it.
  */
 export class TestFolio extends FolioCalls {
   readonly #clock: { now: number };
@@ -45,7 +45,7 @@ export class TestFolio extends FolioCalls {
     const next = timeOf(time);
     if (next < this.#clock.now) {
       const [from, to] = [this.now.toISOString(), new Date(next).toISOString()];
-      throw new RangeError(`now must not go back from ${from} to ${to}: make another TestFolio`);
+      throw new RangeError(`the clock can't go back from ${from} to ${to}: create a new TestFolio instead`);
     }
     this.#clock.now = next;
   }
@@ -54,7 +54,7 @@ export class TestFolio extends FolioCalls {
 function timeOf(time: Date | string): number {
   const ms = new Date(time).getTime();
   if (!Number.isNaN(ms)) return ms;
-  throw new RangeError(`now must be a Date, or a text such as 2026-12-31T23:59:59Z, not ${JSON.stringify(time)}`);
+  throw new RangeError(`now must be a Date, or a string such as 2026-12-31T23:59:59Z, not ${JSON.stringify(time)}`);
 }
 
 class EphemeralSigner implements CheckpointSigner {

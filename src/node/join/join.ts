@@ -71,23 +71,23 @@ export async function claimIdentity(joining: Joining, wanted: number | "auto"): 
     level: NEWEST_LEVEL,
     leastId: FIRST_JOINER_ID,
   });
-  if (nodeId < FIRST_JOINER_ID && hasCertificate === true) await refuseId(joining, { nodeId, storeId });
+  if (nodeId < FIRST_JOINER_ID && hasCertificate === true) await releaseId(joining, { nodeId, storeId });
   await writeClaim(dataDir, { ...claim, nodeId });
   joining.notice(`The cluster has assigned the id ${nodeId} to this node.`);
   return { nodeId, store };
 }
 
-/** Whether `claimIdentity` has nothing to ask the cluster. @throws Error if the note of the node's identity is damaged */
+/** Whether `claimIdentity` has nothing to ask the cluster. @throws Error if the node's identity file is damaged */
 export async function isIdentityKnown(dataDir: string, wanted: number | "auto"): Promise<boolean> {
   const claim = await readClaim(dataDir);
   return claim?.stage !== "leaving" && (wanted !== "auto" || claim?.nodeId !== undefined);
 }
 
 /** An older leader ignores the lower limit for ids, and may assign one that the certificate doesn't cover. */
-async function refuseId(joining: Joining, store: OwnStore): Promise<never> {
-  await askUntilDone(joining, removeRequest(store), "Still giving an id back");
+async function releaseId(joining: Joining, store: OwnStore): Promise<never> {
+  await askUntilDone(joining, removeRequest(store), "Still releasing the assigned id");
   throw new Error(
-    `the cluster has assigned the id ${store.nodeId}, which this node's certificate is not for: upgrade the other nodes first`,
+    `the cluster has assigned the id ${store.nodeId}, which this node's certificate does not cover: upgrade the other nodes first`,
   );
 }
 
@@ -98,7 +98,7 @@ async function refuseId(joining: Joining, store: OwnStore): Promise<never> {
  */
 export async function join(joining: Joining, store: OwnStore): Promise<Configuration> {
   const { configuration } = await askUntilDone(joining, addRequest(joining, store));
-  if (configuration === undefined) throw new Error("the leader let this node in, but sent no membership");
+  if (configuration === undefined) throw new Error("the leader added this node, but sent no configuration");
   throwIfStopping(joining.stopping);
   return configuration;
 }
@@ -121,7 +121,7 @@ async function finishLeaving(joining: Joining): Promise<void> {
   if (nodeId !== undefined)
     await askUntilDone(joining, removeRequest({ nodeId, storeId }), "Still leaving the cluster");
   await clearDirectory(joining.dataDir);
-  joining.notice(`Node ${nodeId ?? ""} has left the cluster before; this directory starts empty.`);
+  joining.notice(`Node ${nodeId ?? ""} previously left the cluster, so its data directory was cleared.`);
 }
 
 /** Names the store, so that no other node is removed. It also succeeds if an operator has already removed this one. */
@@ -131,7 +131,7 @@ function removeRequest(store: OwnStore): ChangeMembersRequest {
 
 /**
  * Leaves the cluster. The attempt is saved first, so that the next start finishes it if the outcome is unknown.
- * @returns undefined once this store is certainly no member; otherwise the reason
+ * @returns undefined once this store is certainly not a member; otherwise the reason
  */
 export async function leave(
   { ask, addresses, dataDir }: Pick<Joining, "ask" | "addresses" | "dataDir">,
@@ -139,15 +139,15 @@ export async function leave(
   deadlineMs: number,
 ): Promise<string | undefined> {
   await writeClaim(dataDir, { ...store, stage: "leaving" });
-  const answer = await askLeader(removeRequest(store), { ask, addresses, deadlineMs });
-  if (answer.kind === "done") return undefined;
-  return answer.kind === "refused" ? answer.reply.reason : answer.why;
+  const result = await askLeader(removeRequest(store), { ask, addresses, deadlineMs });
+  if (result.kind === "done") return undefined;
+  return result.kind === "refused" ? result.reply.reason : result.why;
 }
 
 /** @returns whether this node has left */
 export function logLeaving(reason: string | undefined, logger: Logger): boolean {
   if (reason === undefined) logger.info("this learner has left the cluster");
-  else logger.warn({ reason }, "this learner could not leave the cluster in time; its next start does");
+  else logger.warn({ reason }, "this learner could not leave the cluster in time; it will retry at its next start");
   return reason === undefined;
 }
 
@@ -156,13 +156,13 @@ export async function askToJoin(
   { ask, addresses, stopping }: Pick<Joining, "ask" | "addresses" | "stopping">,
   request: ChangeMembersRequest,
 ): Promise<ChangeMembersReply | string> {
-  const answer = await askLeader(request, { ask, addresses, deadlineMs: SEARCH_MS, signal: stopping });
-  if (answer.kind === "done") return answer.reply;
-  return answer.kind === "refused" ? `the cluster refuses: ${answer.reply.reason}` : answer.why;
+  const result = await askLeader(request, { ask, addresses, deadlineMs: SEARCH_MS, signal: stopping });
+  if (result.kind === "done") return result.reply;
+  return result.kind === "refused" ? `the cluster rejected the request: ${result.reply.reason}` : result.why;
 }
 
 /**
- * Retries until the change commits. Refusals are temporary: another change is in progress, the leader is stopping, or
+ * Retries until the change commits. Rejections are temporary: another change is in progress, the leader is stopping, or
  * the previous store has yet to be removed.
  *
  * @throws Interrupted
@@ -175,16 +175,16 @@ async function askUntilDone(
   let reported = "";
   for (;;) {
     throwIfStopping(joining.stopping);
-    const answer = await askToJoin(joining, request);
-    if (typeof answer !== "string") return answer;
-    if (answer !== reported) joining.notice(`${waiting}, retrying: ${answer}`);
-    reported = answer;
+    const result = await askToJoin(joining, request);
+    if (typeof result !== "string") return result;
+    if (result !== reported) joining.notice(`${waiting}, retrying: ${result}`);
+    reported = result;
     await pause(RETRY_PAUSE_MS);
   }
 }
 
 function throwIfStopping(stopping: AbortSignal | undefined): void {
-  if (stopping?.aborted === true) throw new Interrupted("asked to stop before the cluster let this node in");
+  if (stopping?.aborted === true) throw new Interrupted("the node was stopped before it joined the cluster");
 }
 
 /** Asks for promotion until this node is a voter, or is stopping. While it isn't a member, it only waits. */
@@ -201,12 +201,12 @@ export async function becomeVoter(
   let reported = "";
   while (stopping?.aborted !== true && kind() !== "voter") {
     if (kind() === "learner") {
-      const answer = await askLeader(
+      const result = await askLeader(
         { kind: "promote", nodeId },
         { ask, addresses: addresses(), deadlineMs: SEARCH_MS },
       );
-      if (answer.kind === "done") return;
-      const why = answer.kind === "refused" ? answer.reply.reason : answer.why;
+      if (result.kind === "done") return;
+      const why = result.kind === "refused" ? result.reply.reason : result.why;
       if (why !== reported) notice(`Not a voter yet: ${why}`);
       reported = why;
     }

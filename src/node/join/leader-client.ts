@@ -8,7 +8,7 @@ export type AskNode = (
   deadlineMs: number,
 ) => Promise<ChangeMembersReply>;
 
-export type LeaderAnswer =
+export type LeaderResult =
   /** The change has committed, or wasn't needed. */
   | { readonly kind: "done"; readonly reply: ChangeMembersReply }
   /** Nothing changed. */
@@ -28,7 +28,7 @@ export interface LeaderSearch {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** One node that hangs must not use up the time of a search that others could answer. */
+/** One hanging node must not use up the time that the other nodes could have used. */
 const ATTEMPT_MS_MAX = 5000;
 /** The pause between two rounds over all addresses, during which the cluster may elect a leader. */
 const ROUND_PAUSE_MS = 100;
@@ -47,29 +47,29 @@ const REDIRECTS_MAX = 3;
 export async function askLeader(
   request: ChangeMembersRequest,
   { ask, addresses, deadlineMs, signal }: LeaderSearch,
-): Promise<LeaderAnswer> {
+): Promise<LeaderResult> {
   const endsAt = performance.now() + deadlineMs;
-  const path = new Path(addresses);
+  const cursor = new AddressCursor(addresses);
   const lastBeginsAt = endsAt - Math.min(LAST_ATTEMPT_MIN_MS, deadlineMs / 4);
-  let why = "no node was asked in time";
+  let why = "no node could be contacted before the deadline";
   /** Set once an attempt has had an unknown outcome. */
   let doubt: string | undefined;
   while (performance.now() < lastBeginsAt) {
     const leftMs = Math.ceil(endsAt - performance.now());
-    const attempt = await attemptAt(path.next, request, { ask, deadlineMs: Math.min(leftMs, ATTEMPT_MS_MAX) });
+    const attempt = await attemptAt(cursor.next, request, { ask, deadlineMs: Math.min(leftMs, ATTEMPT_MS_MAX) });
     if (attempt.kind === "decided") return decision(request, attempt.reply, doubt);
     why = attempt.why;
     if (attempt.kind === "uncertain") doubt = attempt.why;
     if (signal?.aborted === true || (doubt !== undefined && request.kind === "transfer")) break;
-    if (path.advance(attempt.leader)) await pause(Math.min(ROUND_PAUSE_MS, Math.max(0, endsAt - performance.now())));
+    if (cursor.advance(attempt.leader)) await pause(Math.min(ROUND_PAUSE_MS, Math.max(0, endsAt - performance.now())));
   }
   return doubt === undefined ? { kind: "unheard", why } : { kind: "unknown", why: doubt };
 }
 
 /** Chooses the next address: the leader that the last node named, otherwise the next in turn. */
-class Path {
+class AddressCursor {
   readonly #addresses: readonly string[];
-  #place = 0;
+  #index = 0;
   #redirects = 0;
   next: string;
 
@@ -88,9 +88,9 @@ class Path {
       return false;
     }
     this.#redirects = 0;
-    this.#place = (this.#place + 1) % this.#addresses.length;
-    this.next = this.#addresses[this.#place] ?? this.next;
-    return this.#place === 0;
+    this.#index = (this.#index + 1) % this.#addresses.length;
+    this.next = this.#addresses[this.#index] ?? this.next;
+    return this.#index === 0;
   }
 }
 
@@ -110,7 +110,7 @@ async function attemptAt(
       case "refused":
         return { kind: "decided", reply };
       case "notLeader": {
-        const why = reply.leaderAddress === "" ? `${address} knows no leader` : `${address} does not lead`;
+        const why = reply.leaderAddress === "" ? `${address} does not know the leader` : `${address} is not the leader`;
         return { kind: "elsewhere", why, leader: reply.leaderAddress };
       }
       case "unknown":
@@ -126,7 +126,7 @@ async function attemptAt(
  * Interprets the leader's reply. If a removal is refused although the member is gone from the leader's log, an earlier
  * attempt with an unknown outcome is still waiting to commit.
  */
-function decision(request: ChangeMembersRequest, reply: ChangeMembersReply, doubt: string | undefined): LeaderAnswer {
+function decision(request: ChangeMembersRequest, reply: ChangeMembersReply, doubt: string | undefined): LeaderResult {
   if (reply.outcome === "done") return { kind: "done", reply };
   const members = reply.configuration?.members;
   const isGone = request.kind === "remove" && members?.every(({ id }) => id !== request.nodeId) === true;

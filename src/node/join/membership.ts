@@ -34,12 +34,12 @@ export async function claimNodeIdentity(
       // A port that answered for a moment and was closed again would look like a node that has died.
       if (await isIdentityKnown(config.dataDir, config.nodeId))
         return await claim(joinOptions(config, logger, security));
-      return await asking({ config, logger, security, stopping }, claim);
+      return await withStartupServer({ config, logger, security, stopping }, claim);
     } finally {
       security.close();
     }
   }
-  if (config.nodeId === "auto") throw new Error("the configuration lets only a node that joins have its id assigned");
+  if (config.nodeId === "auto") throw new Error("NODE_ID=auto requires JOIN");
   return { nodeId: config.nodeId, store: undefined };
 }
 
@@ -54,7 +54,9 @@ export async function joinCluster(
 ): Promise<readonly PeerAddress[]> {
   const store = { nodeId: config.nodeId, storeId };
   try {
-    const { members } = await asking({ config, logger, security, stopping }, (joining) => join(joining, store));
+    const { members } = await withStartupServer({ config, logger, security, stopping }, (joining) =>
+      join(joining, store),
+    );
     return members.filter(({ id }) => id !== config.nodeId).map(({ id, address }) => ({ id, address }));
   } catch (error) {
     // The node may have been added just now. Its next start finds the claim and clears the directory.
@@ -73,21 +75,21 @@ interface Asking {
 }
 
 /** Runs a step of joining while the REST port answers probes with the reason why the node isn't ready. */
-async function asking<Result>(
+async function withStartupServer<Result>(
   { config, logger, security, stopping }: Asking,
   work: (joining: Joining) => Promise<Result>,
 ): Promise<Result> {
   // No probe could find a random port.
-  const room = config.port === 0 ? undefined : await StartupServer.open(config, security.callers);
+  const server = config.port === 0 ? undefined : await StartupServer.open(config, security.callers);
   const joining = joinOptions(config, logger, security);
   const notice = (message: string): void => {
-    room?.setReason(message);
+    server?.setReason(message);
     joining.notice(message);
   };
   try {
     return await withReminders({ ...joining, notice, stopping }, { warn: (message) => logger.warn(message) }, work);
   } finally {
-    await room?.close();
+    await server?.close();
   }
 }
 
@@ -123,7 +125,7 @@ export async function withReminders<Result>(
   work: (joining: Joining) => Promise<Result>,
 ): Promise<Result> {
   const beganAt = performance.now();
-  let last = "no answer yet";
+  let last = "no response yet";
   const notice = (message: string): void => {
     last = message;
     joining.notice(message);

@@ -70,10 +70,10 @@ export class OwnMembership {
       const addresses = isNeeded() ? await this.#joinableAddresses() : [];
       if (!isNeeded() || this.#stopped.signal.aborted) return;
       if (addresses.length === 0) continue;
-      const answer = await askToJoin({ ...joining, addresses, stopping: this.#stopped.signal }, request);
-      if (typeof answer !== "string") return;
-      if (answer !== reported) joining.notice(`Still waiting to rejoin: ${answer}`);
-      reported = answer;
+      const result = await askToJoin({ ...joining, addresses, stopping: this.#stopped.signal }, request);
+      if (typeof result !== "string") return;
+      if (result !== reported) joining.notice(`Still waiting to rejoin: ${result}`);
+      reported = result;
     }
   }
 
@@ -93,12 +93,12 @@ export class OwnMembership {
   async #rejoinAfterOutages(): Promise<never> {
     const { config, replica } = this.#options;
     // The wall clock, because it keeps running while the machine is suspended.
-    let inTouchAt = Date.now();
+    let lastContactAt = Date.now();
     for (;;) {
       await this.#pause(REJOIN_PAUSE_MS);
-      const mayHaveExpired = Date.now() - inTouchAt >= config.learnerExpiryMs / 2;
+      const mayHaveExpired = Date.now() - lastContactAt >= config.learnerExpiryMs / 2;
       if (mayHaveExpired) await this.#rejoin(() => true);
-      if (mayHaveExpired || replica.view().healthy || this.#kind() === undefined) inTouchAt = Date.now();
+      if (mayHaveExpired || replica.view().healthy || this.#kind() === undefined) lastContactAt = Date.now();
     }
   }
 

@@ -16,13 +16,13 @@ export interface Asking {
   readonly replica: Pick<Replica, "noteCluster" | "isHeard">;
 }
 
-type Place = Pick<Config, "nodeId" | "peers" | "advertiseAddress" | "peerPort">;
+type Addressing = Pick<Config, "nodeId" | "peers" | "advertiseAddress" | "peerPort">;
 
 /**
  * The host:port at which others reach this node's peer port. If PEERS names this host, its port is used, because a port
  * mapping or proxy may lead from there to PEER_PORT.
  */
-export function ownPeerAddress({ nodeId, peers, advertiseAddress, peerPort }: Place): string {
+export function ownPeerAddress({ nodeId, peers, advertiseAddress, peerPort }: Addressing): string {
   const named = peers.find(({ id }) => id === nodeId)?.address;
   const isItsHost = named !== undefined && named === addressAt(advertiseAddress, portOf(named));
   return isItsHost ? named : addressAt(advertiseAddress, peerPort);
@@ -36,7 +36,7 @@ export function namedPeers(config: NodeConfig): string[] {
 }
 
 /** Keeps probing the addresses for their cluster id, because a node may start later, or return in another cluster. */
-export function askNamedPeers(addresses: readonly string[], asking: Asking): { stop(): void } {
+export function probeNamedPeers(addresses: readonly string[], asking: Asking): { stop(): void } {
   const stopped = new AbortController();
   for (const address of addresses) void probeForever(address, asking, stopped.signal);
   return { stop: () => stopped.abort() };

@@ -18,14 +18,14 @@ export class StartupServer {
       const [path] = (request.url ?? "").split("?");
       switch (path) {
         case "/livez":
-          return answer(response, 200, { status: "live" });
+          return respond(response, 200, { status: "live" });
         case "/ready":
         case "/readyz":
-          return answer(response, 503, { ready: false, reason: this.#reason });
+          return respond(response, 503, { ready: false, reason: this.#reason });
         case "/health":
-          return answer(response, 503, { status: "unavailable", ready: false, reason: this.#reason });
+          return respond(response, 503, { status: "unavailable", ready: false, reason: this.#reason });
         default:
-          return answer(response, 503, this.#problem(), "application/problem+json");
+          return respond(response, 503, this.#problem(), "application/problem+json");
       }
     });
     this.#server.maxConnections = connectionsMax().rest;
@@ -40,10 +40,10 @@ export class StartupServer {
     { host, port }: { readonly host: string; readonly port: number },
     tls: CallerSecurity | undefined,
   ): Promise<StartupServer> {
-    const room = new StartupServer(tls);
-    room.#server.listen({ host, port });
-    await once(room.#server, "listening");
-    return room;
+    const startup = new StartupServer(tls);
+    startup.#server.listen({ host, port });
+    await once(startup.#server, "listening");
+    return startup;
   }
 
   /** Sets the reason that probes report. */
@@ -71,7 +71,7 @@ export class StartupServer {
   }
 }
 
-function answer(response: ServerResponse, status: number, body: object, mediaType = "application/json"): void {
+function respond(response: ServerResponse, status: number, body: object, mediaType = "application/json"): void {
   const headers = { "content-type": mediaType, "cache-control": "no-store" };
   response.writeHead(status, status === 503 ? { ...headers, "retry-after": "1" } : headers).end(JSON.stringify(body));
 }

@@ -24,19 +24,21 @@ type SecurityConfig = Pick<Config, "nodeId" | "peerTlsDir" | "tlsDir" | "tlsOpti
 export async function openSecurity(config: SecurityConfig, logger: Logger): Promise<NodeSecurity> {
   const { peerTlsDir, tlsDir, tlsOptional } = config;
   const notice = (level: "info" | "warn", message: string) => logger[level](message);
-  const ofPeers = await watch("PEER_TLS_DIR", { folder: peerTlsDir, notice, nodeId: config.nodeId });
-  const ofCallers = tlsDir === peerTlsDir ? ofPeers : await watch("TLS_DIR", { folder: tlsDir, notice });
+  const peerWatcher = await watch("PEER_TLS_DIR", { folder: peerTlsDir, notice, nodeId: config.nodeId });
+  const callerWatcher = tlsDir === peerTlsDir ? peerWatcher : await watch("TLS_DIR", { folder: tlsDir, notice });
   return {
     peers:
-      ofPeers === undefined ? PLAIN_PEERS : new SecurePeers({ certificates: ofPeers, isChangingOver: tlsOptional }),
-    callers: ofCallers === undefined ? undefined : { certificates: ofCallers, allowsPlain: tlsOptional },
+      peerWatcher === undefined
+        ? PLAIN_PEERS
+        : new SecurePeers({ certificates: peerWatcher, isChangingOver: tlsOptional }),
+    callers: callerWatcher === undefined ? undefined : { certificates: callerWatcher, allowsPlain: tlsOptional },
     certificates: () => [
-      ...(ofPeers === undefined ? [] : [{ to: "peers" as const, expiresAt: ofPeers.current.expiresAt }]),
-      ...(ofCallers === undefined ? [] : [{ to: "callers" as const, expiresAt: ofCallers.current.expiresAt }]),
+      ...(peerWatcher === undefined ? [] : [{ to: "peers" as const, expiresAt: peerWatcher.current.expiresAt }]),
+      ...(callerWatcher === undefined ? [] : [{ to: "callers" as const, expiresAt: callerWatcher.current.expiresAt }]),
     ],
     close: () => {
-      ofPeers?.close();
-      ofCallers?.close();
+      peerWatcher?.close();
+      callerWatcher?.close();
     },
   };
 }
@@ -48,12 +50,12 @@ async function watch(variable: string, options: WatchOptions): Promise<Certifica
     return await CertificateWatcher.open(options);
   } catch (error) {
     if (!(error instanceof CertificateError)) throw error;
-    throw new ConfigError(variable, `${variable} is ${folder}, which cannot serve: ${error.message}.`);
+    throw new ConfigError(variable, `${variable} is ${folder}, which cannot be used: ${error.message}.`);
   }
 }
 
 /** The warning for peer traffic that leaves this machine without TLS; undefined if none does. */
-export function plainPeersDoubt({
+export function plainPeersWarning({
   host,
   peerTlsDir,
   peerPort,
@@ -62,13 +64,13 @@ export function plainPeersDoubt({
   if (isLoopback(host)) return undefined;
   if (peerTlsDir === "") {
     return {
-      problem: `the peer port ${peerPort} speaks without TLS on ${host}: anyone who can reach it can read and change everything`,
+      problem: `the peer port ${peerPort} has no TLS on ${host}: anyone who can reach it can read and change everything`,
       remedy: "run folio certs and set PEER_TLS_DIR, or keep the port on a network that only the nodes share",
     };
   }
   if (!tlsOptional) return undefined;
   return {
-    problem: `the peer port ${peerPort} still takes nodes without TLS`,
+    problem: `the peer port ${peerPort} still accepts nodes without TLS`,
     remedy: "remove TLS_OPTIONAL once all nodes have PEER_TLS_DIR",
   };
 }

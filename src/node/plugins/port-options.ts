@@ -29,9 +29,9 @@ export type PortOptions = ReturnType<typeof portOptions>;
  */
 export function portOptions({ config, logger, security, version, fatal }: NodeFacts, access: ApiKeys, edge: string) {
   const { trustedProxies, logRequests } = config;
-  const most = Math.max(1, Math.floor(connectionsMax().rest * CONNECTIONS_SHARE));
+  const limit = Math.max(1, Math.floor(connectionsMax().rest * CONNECTIONS_SHARE));
   return {
-    connections: new ConnectionLimit({ edge, connectionsMax: most, logger }),
+    connections: new ConnectionLimit({ edge, connectionsMax: limit, logger }),
     tls: security.callers,
     proxies: trustedProxies.length === 0 ? undefined : new TrustedProxies(trustedProxies),
     requests: { log: new RequestLog({ logger, logRequests }), edge },

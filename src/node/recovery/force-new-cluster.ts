@@ -60,18 +60,18 @@ export function requireMember({ nodeId, storeId, configuration }: Survey): Membe
   if (own === undefined) {
     const ids = configuration.members.map(({ id }) => id).join(", ");
     throw new RecoveryRefused(
-      `Node ${nodeId} with this directory is no member of the cluster: it was removed, or another store took its id. Recover ` +
-        `a member (${ids}), or restore a backup.`,
+      `Node ${nodeId} with this directory is not a member of the cluster: it was removed, or ` +
+        `another store took its id. Recover a member (${ids}), or restore a backup.`,
     );
   }
   if (configuration.clusterId === "") {
-    throw new RecoveryRefused("The cluster never committed anything: start empty instead.");
+    throw new RecoveryRefused("The cluster never committed anything: start a new cluster instead.");
   }
   return own;
 }
 
 /**
- * Makes a surviving node the only member of a new cluster, after the others are lost for good. Everything in its log
+ * Makes a surviving node the only member of a new cluster, after the others are permanently lost. Everything in its log
  * counts as committed, so show the operator `survey` and `possibleLoss` first.
  *
  * The node leads alone at its next start. After an interruption or failure, either the stores are unchanged, or the new

@@ -41,7 +41,7 @@ export function survey({ log, state }: Stores, nodeId: NodeId): Survey {
   }
   const { applied, time } = new ReplicatedState(state, Object.values(mountMachines(state)));
   const logEnd = endOf(recovery);
-  assertWhole(recovery, applied);
+  assertConsistent(recovery, applied);
   const own = configuration.members.find((member) => member.id === nodeId && member.storeId === storeId);
   return {
     nodeId,
@@ -58,20 +58,20 @@ export function survey({ log, state }: Stores, nodeId: NodeId): Survey {
 }
 
 /** @throws RecoveryRefused */
-function assertWhole(recovery: LogRecovery, applied: Position): void {
+function assertConsistent(recovery: LogRecovery, applied: Position): void {
   const { base, terms } = recovery;
-  const wayOut = "Recover another node, or restore a backup.";
+  const advice = "Recover another node, or restore a backup.";
   if (applied.index < base.index) {
     throw new RecoveryRefused(
-      `The log begins behind entry ${base.index}, but the state has only applied entry ${applied.index}: the state that the log goes on ` +
-        `from is lost here. ${wayOut}`,
+      `The log starts after entry ${base.index}, but the state has only applied entry ` +
+        `${applied.index}: part of the state is lost on this node. ${advice}`,
     );
   }
   const term = applied.index === base.index ? base.term : terms[applied.index - base.index - 1];
   if (term === applied.term) return;
   throw new RecoveryRefused(
-    `The state has applied entry ${applied.index} of term ${applied.term}, but the log holds entries ${base.index + 1} to ` +
-      `${endOf(recovery).index} and not that one: entries are lost here. ${wayOut}`,
+    `The state has applied entry ${applied.index} of term ${applied.term}, which is not in the log (entries ` +
+      `${base.index + 1} to ${endOf(recovery).index}): entries are lost on this node. ${advice}`,
   );
 }
 
@@ -99,7 +99,7 @@ export function possibleLoss(known: Survey, suspicion?: "out" | "doubt"): readon
       suspicion === "out"
         ? [
             "A majority contradicted this node's state",
-            `rejects calls until you run \`folio members trust ${known.nodeId}\``,
+            `rejects requests until you run \`folio members trust ${known.nodeId}\``,
           ]
         : ["This node's state is in doubt", "serves from that state"];
     losses.push(
@@ -107,27 +107,28 @@ export function possibleLoss(known: Survey, suspicion?: "out" | "doubt"): readon
         `If you continue, use a safety distance. The node then ${then}.`,
     );
   }
-  const when = time === 0 ? "" : `, which is of ${new Date(time).toISOString()}`;
+  const when = time === 0 ? "" : ` (${new Date(time).toISOString()})`;
   if (others.length > 0) {
     losses.push(
-      `What the others committed after entry ${logEnd.index}${when} is lost: numbers that were handed out since are not known here and will ` +
-        "be handed out again, unless a safety distance skips them. API keys that were revoked since work again: look at `folio keys`.",
+      `Anything that the other nodes committed after entry ${logEnd.index}${when} is lost. ` +
+        "Numbers issued since then will be issued again, unless a safety distance skips them. " +
+        "API keys revoked since then work again: check `folio keys`.",
     );
   }
   if (logEnd.index > applied.index) {
     losses.push(
-      `Entries ${applied.index + 1} to ${logEnd.index} are in this node's log and may not have committed; they count from now on. Callers ` +
-        "whose call failed or ended unknown may find that it was carried out.",
+      `Entries ${applied.index + 1} to ${logEnd.index} are in this node's log but may not have committed. They ` +
+        "now count as committed, so requests that failed or had an unknown outcome may take effect.",
     );
   }
   if (known.kind === "learner") {
-    losses.push("This node was a learner: it may be far behind what the voters had. Prefer a voter that survived.");
+    losses.push("This node was a learner, so it may be far behind the voters. Prefer a surviving voter.");
   }
   const names = others.map(({ id, address }) => `${id} (${address})`).join(", ");
   if (names !== "") {
     losses.push(
-      `Members ${names} are out for good: a cluster of another id does not hear them. Start none of them on its old directory as long as ` +
-        "callers may reach it; rejoin them empty.",
+      `Members ${names} are permanently removed, and the new cluster ignores their messages. Don't start them on ` +
+        "their old directories while clients can reach them. Rejoin them with empty directories.",
     );
   }
   return losses;

@@ -9,7 +9,7 @@ import { rowsOf } from "./stores.js";
 
 // What a state says about the numbers that were issued, for a restore that must not repeat them.
 
-/** How far one series has come. */
+/** The highest position that one series has reached. */
 export interface Reach extends SeriesName {
   /** The highest counter that was or may have been issued. */
   readonly highest: number;
@@ -23,9 +23,9 @@ export interface Reach extends SeriesName {
 export interface LaterHistory {
   readonly clusters: readonly string[];
   readonly reaches: readonly Reach[];
-  /** What its new series skipped, after a restore of its own. */
+  /** The distance that its new series skipped, if it was itself restored. */
   readonly firstUseDistance: number;
-  /** Of its newest entry, in ms since the epoch. */
+  /** The time of its newest entry, in ms since the epoch. */
   readonly time: number;
   readonly rate: number;
 }
@@ -64,7 +64,7 @@ export async function readReaches(
   return [...reaches.values()];
 }
 
-/** One reach for each series: the furthest that any of these histories has come. */
+/** Keeps the furthest position of each series across these histories. */
 export function mergeReaches(reaches: readonly Reach[]): readonly Reach[] {
   const merged = new Map<string, Reach>();
   for (const reach of reaches) {
@@ -79,7 +79,7 @@ export function mergeReaches(reaches: readonly Reach[]): readonly Reach[] {
   return [...merged.values()];
 }
 
-/** The series that have come further than in the restored state, or have drawn since. */
+/** The series that are ahead of the restored state, or have drawn since. */
 export function beyond(reaches: readonly Reach[], restored: readonly Reach[]): readonly Reach[] {
   const highest = new Map(restored.map((reach) => [seriesId(reach), reach.highest]));
   return reaches.filter((reach) => reach.hasDrawn || reach.highest > (highest.get(seriesId(reach)) ?? -1));
@@ -132,8 +132,8 @@ export function recentRate(state: StateStore, newest: { readonly index: number; 
     }
   }
   const rates = windows.map(({ ms, counts }) => {
-    const most = [...counts.values()].reduce((a, b) => Math.max(a, b), 0);
-    return (1000 * most) / Math.max(SPAN_MIN_MS, Math.min(ms, age));
+    const highestCount = [...counts.values()].reduce((a, b) => Math.max(a, b), 0);
+    return (1000 * highestCount) / Math.max(SPAN_MIN_MS, Math.min(ms, age));
   });
   return Math.max(...rates);
 }

@@ -91,7 +91,8 @@ export function assertPlausible({ from, to }: Pick<Window, "from" | "to">): void
   if (to - from <= DAYS_MAX * DAY_MS) return;
   const day = new Date(from).toISOString().slice(0, 10);
   throw new RecoveryRefused(
-    `The newest entry is of ${day}, more than ${DAYS_MAX} days ago by this machine's clock. Set the clock first.`,
+    `The newest entry is dated ${day}, more than ${DAYS_MAX} days ago ` +
+      "according to this machine's clock. Correct the clock first.",
   );
 }
 

@@ -78,15 +78,15 @@ export class OfflineNode {
     if (this.#session === 0) await this.#register(time);
     const first = this.#request + 1;
     this.#request += commands.length;
-    const tagged = commands.map((command, place) => ({
-      request: first + place,
+    const tagged = commands.map((command, offset) => ({
+      request: first + offset,
       machine: SEQUENCE_MACHINE_ID,
       payload: encodeCommand(command),
     }));
     const group = Group.encode({ session: this.#session, lowWater: first, commands: tagged }).finish();
     await this.#append({ kind: "command", payload: Batch.encode({ time, groups: [group] }).finish() });
     return tagged.map(({ request }) => {
-      invariant(this.#results.has(request), "every command of an open session acts");
+      invariant(this.#results.has(request), "every command of an open session must have a result");
       const result = this.#results.get(request);
       this.#results.delete(request);
       if (result instanceof Error) throw result;
@@ -103,7 +103,7 @@ export class OfflineNode {
   async #register(time: number): Promise<void> {
     const value = { nodeId: this.#nodeId, storeId: this.#stores.log.storeId, nonce: this.#nonce };
     await this.#appendOwn({ $case: "register", value }, time);
-    invariant(this.#session !== 0, "the only member of a cluster may open a session");
+    invariant(this.#session !== 0, "the only member of a cluster must be able to open a session");
   }
 
   async #appendOwn(body: SessionCommand["body"], time: number): Promise<void> {

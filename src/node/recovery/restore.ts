@@ -48,17 +48,17 @@ export interface RestoredCluster extends Omit<NewCluster, "safetyDistance">, Pic
   readonly safetyDistance: number | "auto";
   /** By default all keys are revoked, because one that was revoked after the backup would work again. */
   readonly keepsKeys?: boolean;
-  /** The data of stopped nodes. The restore is refused if it would issue one of their numbers again. */
+  /** The data of stopped nodes. The restore is rejected if it would issue one of their numbers again. */
   readonly replaced?: readonly { readonly folder: string; readonly reaches: readonly Reach[] }[];
 }
 
 /** A replay computed other results than the cluster that wrote the archive. */
 export class DigestMismatch extends Error {
   override readonly name = "DigestMismatch";
-  /** @param soundUntil the time of the last entry whose digest matched, in ms since the epoch */
+  /** @param intactUntil the time of the last entry whose digest matched, in ms since the epoch */
   constructor(
     message: string,
-    readonly soundUntil: number,
+    readonly intactUntil: number,
   ) {
     super(message);
   }
@@ -94,7 +94,7 @@ export async function restore(
   const shortfall = findShortfall(state, replaced, known);
   const proposedDistance = Math.min(DISTANCE_MAX, (shortfall?.slots ?? 0) + proposeDistance(rate, now - knownUntil));
   const safetyDistance = cluster.safetyDistance === "auto" ? proposedDistance : cluster.safetyDistance;
-  if (shortfall !== undefined && shortfall.slots > safetyDistance) throw refusalOf(shortfall);
+  if (shortfall !== undefined && shortfall.slots > safetyDistance) throw shortfallError(shortfall);
   if (safetyDistance > 0) assertPlausible({ from: time, to: now });
   const when = new Date(time).toISOString();
   const done = await continueAlone(
@@ -143,11 +143,11 @@ function findShortfall(
   return worst;
 }
 
-function refusalOf({ folder, reach: { prefix, period, scopeKey, highest }, slots }: Shortfall): RecoveryRefused {
+function shortfallError({ folder, reach: { prefix, period, scopeKey, highest }, slots }: Shortfall): RecoveryRefused {
   const series = [prefix, period, scopeKey].filter((part) => part !== "").join(" ");
   return new RecoveryRefused(
     `Nothing was changed: in ${folder}, ${series} has reached ${highest}, and this restore would issue some of those numbers again. ` +
-      `Give --safety-distance at least ${slots}, or auto.`,
+      `Set --safety-distance to at least ${slots}, or to auto.`,
   );
 }
 
@@ -177,7 +177,7 @@ async function replay(state: StateStore, replicated: ReplicatedState, log: Async
     return checkpoint(state);
   };
   for await (const { entries, expected, until } of log) {
-    const soundUntil = replicated.time;
+    const intactUntil = replicated.time;
     for (const entry of entries) {
       if (until !== undefined && entry.body.kind === "command" && Batch.decode(entry.body.payload).time > until) break;
       replicated.apply(entry, NO_SESSION);
@@ -185,7 +185,7 @@ async function replay(state: StateStore, replicated: ReplicatedState, log: Async
     }
     if (expected === undefined || journalLink(state, expected.index)?.startsWith(expected.journalHash)) continue;
     const message = `the digest at entry ${expected.index} differs from the one that ${expected.place} records`;
-    throw new DigestMismatch(message, soundUntil);
+    throw new DigestMismatch(message, intactUntil);
   }
   await save();
 }
@@ -215,11 +215,13 @@ async function build(
       header = part.header;
       if (header.level > NEWEST_LEVEL) {
         throw new RecoveryRefused(
-          `The backup needs level ${header.level}, and this version of Folio knows levels up to ${NEWEST_LEVEL}: use the version that wrote it.`,
+          `The backup needs level ${header.level}, but this version of Folio supports levels up to ${NEWEST_LEVEL}: use the version that wrote it.`,
         );
       }
       if (header.configuration.clusterId === "") {
-        throw new RecoveryRefused("The backup is of a cluster that never committed anything: start empty instead.");
+        throw new RecoveryRefused(
+          "The backup is from a cluster that never committed anything: start a new cluster instead.",
+        );
       }
     } else if (part.kind === "rows") await add(builder, part.rows);
     else if (header !== undefined) {
@@ -229,7 +231,7 @@ async function build(
       return { header, rows: part.rows, bytes: part.bytes };
     }
   }
-  throw new RecoveryRefused("The backup is incomplete: it has no beginning or no end.");
+  throw new RecoveryRefused("The backup is incomplete: its header or final chunk is missing.");
 }
 
 function add(builder: StateBuilder, rows: readonly StateRow[]): Promise<void> {
@@ -242,7 +244,7 @@ function add(builder: StateBuilder, rows: readonly StateRow[]): Promise<void> {
 function requireAt(applied: Position, { position }: SnapshotHeader): void {
   if (applied.index === position.index && applied.term === position.term) return;
   throw new RecoveryRefused(
-    `The backup says that it is of entry ${position.index} of term ${position.term}, but its rows are of entry ${applied.index} of term ` +
-      `${applied.term}.`,
+    `The backup's header names entry ${position.index} of term ${position.term}, but ` +
+      `its rows are at entry ${applied.index} of term ${applied.term}.`,
   );
 }

@@ -75,10 +75,10 @@ export async function skipAhead(
     if (definition !== undefined && reaches(definition, period, scopeKey)) continue;
     slots.set(prefix, Math.max(used, slots.get(prefix) ?? 0));
   }
-  const extras = [...slots].map(([prefix, most]) => ({ prefix, slots: most }));
+  const extras = [...slots].map(([prefix, max]) => ({ prefix, slots: max }));
   // The record adds this to the state's own distance.
   const distance = options.distance + Math.max(0, laterDistance - (node.machine.tables.restore()?.distance ?? 0));
-  // A cluster that is held at an older level refuses this.
+  // A cluster that is held at an older level rejects this.
   await node.run([{ kind: "noteRestore", provenance, predecessors, distance, extras, reason }], window.to);
   await node.checkpoint();
   return report;
@@ -100,23 +100,23 @@ async function resetKnownSeries(
     const highest = new Map(own.map((reach) => [seriesId(reach), reach.highest]));
     // Series of a later reset rule or scope may have produced the same texts as any series here.
     const foreign = own.filter(({ period, scopeKey }) => !reaches(definition, period, scopeKey));
-    const floor = foreign.reduce((most, reach) => Math.max(most, reach.highest), NO_FLOOR);
+    const floor = foreign.reduce((max, reach) => Math.max(max, reach.highest), NO_FLOOR);
     for (const candidate of await candidateSeries(state, definition, options.window, own)) {
       const issued = Math.max(floor, highest.get(seriesId(candidate)) ?? NO_FLOOR);
       if (distance === 0 && issued === NO_FLOOR) continue;
-      const plan = planOf(node.machine.tables, candidate, issued, options);
+      const plan = planReset(node.machine.tables, candidate, issued, options);
       if ("reset" in plan) plans.push(plan);
       else report.push(plan);
     }
     for (let at = 0; at < plans.length; at += RESETS_PER_ENTRY) {
-      report.push(...(await carryOut(node, plans.slice(at, at + RESETS_PER_ENTRY), options.window.to)));
+      report.push(...(await applyResets(node, plans.slice(at, at + RESETS_PER_ENTRY), options.window.to)));
     }
   }
   return report;
 }
 
 /** @param issued the highest counter that is known to have been issued since */
-function planOf(
+function planReset(
   tables: SequenceTables,
   candidate: CandidateSeries,
   issued: number,
@@ -126,12 +126,12 @@ function planOf(
   const name = { prefix, period, scopeKey, isKnown };
   if (!isReachable) return { ...name, outcome: { kind: "unreachable" } };
   const sequence = tables.sequence(prefix);
-  invariant(sequence !== undefined, "a sequence with a definition is there");
+  invariant(sequence !== undefined, "a sequence with a definition must exist");
   const { definition, ledger } = sequence;
   const date =
     period === "" ? localDate(options.window.to, definition.zoneTransitions) : dayOfPeriod(period, definition);
   const scope = scopeValuesOf(definition.scope, scopeKey);
-  invariant(date !== undefined && scope !== undefined, "a series that can be reached has a day and a scope");
+  invariant(date !== undefined && scope !== undefined, "a reachable series must have a date and a scope");
   const series = tables.series(prefix, period, scopeKey);
   const floor = floorFor(ledger, series, periodStartDays(date, definition));
   const first = nextCounter(definition, series?.current, floor);
@@ -164,19 +164,19 @@ function planOf(
   };
 }
 
-async function carryOut(node: OfflineNode, plans: readonly Plan[], time: number): Promise<readonly SkippedSeries[]> {
+async function applyResets(node: OfflineNode, plans: readonly Plan[], time: number): Promise<readonly SkippedSeries[]> {
   const results = await node.run(
     plans.map(({ reset }) => reset),
     time,
   );
-  return plans.flatMap(({ done }, place) => (done === undefined ? [] : [judged(done, results[place])]));
+  return plans.flatMap(({ done }, index) => (done === undefined ? [] : [withResult(done, results[index])]));
 }
 
-function judged(done: SkippedSeries, result: CommandResult | undefined): SkippedSeries {
+function withResult(done: SkippedSeries, result: CommandResult | undefined): SkippedSeries {
   if (result?.kind === "refused") {
     const { code, detail } = result;
     return { ...done, outcome: { kind: "refused", code, detail } };
   }
-  invariant(result?.kind === "reset", "a reset resets or is refused");
+  invariant(result?.kind === "reset", "a reset must either succeed or be rejected");
   return done;
 }

@@ -38,7 +38,7 @@ export function startScrub({ directories, intervalMs, logger, finished, fatal }:
         if (signal.aborted) return;
         if (error instanceof StorageFailure && error.code === "DAMAGED") return fatal(error);
         // The directory is gone if a snapshot replaced the state meanwhile.
-        logger.warn({ err: error, directory }, "the tables could not be checked; the next run will");
+        logger.warn({ err: error, directory }, "the scrub could not verify the tables; it will retry on its next run");
       }
     }
   };

@@ -25,14 +25,15 @@ export async function compareZones(
     if (!zones.has(timeZone)) {
       await pause();
       if (signal.aborted) return [];
-      zones.set(timeZone, tableOf(timeZone) ?? zoneTransitions);
+      zones.set(timeZone, currentTransitions(timeZone) ?? zoneTransitions);
     }
     if (!isDeepStrictEqual(zones.get(timeZone), zoneTransitions)) differing.push(prefix);
   }
   if (differing.length > 0) {
     logger.warn(
       { sequences: differing.slice(0, NAMED_MAX), count: differing.length, timeZoneData: process.versions["tz"] },
-      "sequences use other time-zone data than this node has: once all nodes run the newest Node.js, renew them with `folio config refresh-zones`",
+      "some sequences have different time zone rules than this node: once all nodes run " +
+        "the newest Node.js, update them with `folio config refresh-zones`",
     );
   }
   return differing;
@@ -48,7 +49,7 @@ export async function* definitionsOf(backend: Pick<Backend, "query">, pattern?: 
 }
 
 /** This Node's transitions for a zone; undefined if it doesn't know the zone. */
-function tableOf(timeZone: string): ExpandedZone["zoneTransitions"] | undefined {
+function currentTransitions(timeZone: string): ExpandedZone["zoneTransitions"] | undefined {
   try {
     return expandZone(timeZone).zoneTransitions;
   } catch {

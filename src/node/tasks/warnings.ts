@@ -48,7 +48,7 @@ export function watchRanges(metrics: Pick<RangeMetrics, "record">, logger: Logge
     reported.add(counter);
     logger.warn(
       { prefix, period, left: use.left, maximum: definition.maximum },
-      "a sequence is about to run out of numbers: raise its maximum, or have its next range ready",
+      "a sequence is about to run out of numbers: raise its maximum, or prepare its next range",
     );
   };
 }
@@ -194,8 +194,9 @@ export async function warnOfYearEnd(
   };
   warn(
     doubtful,
-    "sequences end their year soon, at midnight in UTC, which is only the default: set their time_zone, to UTC if you mean it",
+    "some sequences will soon start a new year at midnight UTC, the default " +
+      "time zone: set their time_zone (to UTC if that is intended)",
   );
-  warn(ending, "the valid_until of sequences is near or over: have their next ranges ready, or change it");
+  warn(ending, "some sequences are near or past their valid_until: prepare their next ranges, or extend it");
   return [...doubtful, ...ending];
 }

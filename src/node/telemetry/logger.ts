@@ -10,7 +10,7 @@ export interface LoggerOptions {
   readonly nodeId: number | "auto";
 }
 
-/** JSON lines on stdout (or on the given stream), with the node's id in every one and levels by name. */
+/** Logs JSON lines to stdout or the given stream. Each line has the node's id and the level's name. */
 export function createLogger(options: LoggerOptions, destination?: DestinationStream): Logger {
   const settings = {
     level: options.level,
@@ -27,7 +27,7 @@ export function createLogger(options: LoggerOptions, destination?: DestinationSt
 export function logDropped(logger: Logger, dropped: number): void {
   logger
     .child({}, { level: "warn" })
-    .warn({ dropped }, `${dropped} lines are missing here: the log's reader was too slow, or had no room for them`);
+    .warn({ dropped }, `${dropped} log lines were dropped because the log output was too slow or full`);
 }
 
 /** The queue's limit in characters: a few thousand lines. */
@@ -57,7 +57,7 @@ export function lineDescriptor(
 ): LineDescriptor {
   // Node made pipes and sockets non-blocking when it created the stream (libuv's uv_pipe_open).
   const { fd, isTTY } = stream;
-  const kind = isTTY ? undefined : kindOf(fd, stat);
+  const kind = isTTY ? undefined : tryStat(fd, stat);
   if (!isTTY && kind?.isFIFO() !== true) return { fd, isSlow: kind?.isFile() ?? true };
   try {
     // Reopened, so that no other process can make it blocking: a terminal blocks after Ctrl-S, and a shared pipe shares its mode.
@@ -70,7 +70,7 @@ export function lineDescriptor(
 }
 
 /** undefined if fstat fails, as on Windows for inherited handles. */
-function kindOf(fd: number, stat: (fd: number) => Stats): Stats | undefined {
+function tryStat(fd: number, stat: (fd: number) => Stats): Stats | undefined {
   try {
     return stat(fd);
   } catch {
@@ -96,7 +96,7 @@ export class LineOutput {
   #waitingLength = 0;
   #chunk: Chunk | undefined;
   /** Another thread writes the chunk. */
-  #isAside = false;
+  #isWritingAsync = false;
   /** A write is in progress or scheduled, so a new line needn't start one. */
   #isBusy = false;
   #dropped = 0;
@@ -134,7 +134,7 @@ export class LineOutput {
     if (this.#isBusy) return;
     this.#isBusy = true;
     // Lines from one turn of the event loop are written together, and stay queued if the process exits in that turn.
-    if (this.#to.isSlow) setImmediate(() => this.#writeAside());
+    if (this.#to.isSlow) setImmediate(() => this.#writeAsync());
     else this.#writeNow();
   }
 
@@ -147,7 +147,7 @@ export class LineOutput {
     const wasBusy = this.#isBusy;
     this.#isBusy = true;
     // The other thread finishes its chunk before the process exits.
-    if (this.#isAside) this.#chunk = undefined;
+    if (this.#isWritingAsync) this.#chunk = undefined;
     this.#lastUntil ??= performance.now() + LAST_LINES_MS;
     let failure = this.#writeAll();
     while (failure?.code === "EAGAIN" && performance.now() < this.#lastUntil) {
@@ -175,18 +175,18 @@ export class LineOutput {
     }
   }
 
-  #writeAside(): void {
+  #writeAsync(): void {
     const chunk = this.#next();
     if (chunk === undefined) {
       this.#isBusy = false;
       return;
     }
-    this.#isAside = true;
+    this.#isWritingAsync = true;
     write(this.#to.fd, chunk.rest, (failure, bytes) => {
-      this.#isAside = false;
+      this.#isWritingAsync = false;
       if (this.#chunk === chunk && failure === null) this.#wrote(chunk, bytes);
-      if (failure === null) this.#writeAside();
-      else setTimeout(() => this.#writeAside(), RETRY_MS).unref();
+      if (failure === null) this.#writeAsync();
+      else setTimeout(() => this.#writeAsync(), RETRY_MS).unref();
     });
   }
 

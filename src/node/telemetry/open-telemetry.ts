@@ -104,7 +104,7 @@ class Spans implements Tracing {
   }
 
   begin(name: string, parent: string | undefined): CallSpan {
-    const span = this.#tracer.startSpan(name, { kind: SpanKind.SERVER }, contextOf(parent));
+    const span = this.#tracer.startSpan(name, { kind: SpanKind.SERVER }, parseContext(parent));
     const { traceId, spanId, traceFlags } = span.spanContext();
     const isKept = (traceFlags & TraceFlags.SAMPLED) !== 0;
     return {
@@ -118,11 +118,11 @@ class Spans implements Tracing {
   }
 
   record(name: string, parent: string, { startedAt, endedAt, attributes }: FinishedSpan): void {
-    this.#tracer.startSpan(name, { startTime: startedAt, attributes }, contextOf(parent)).end(endedAt);
+    this.#tracer.startSpan(name, { startTime: startedAt, attributes }, parseContext(parent)).end(endedAt);
   }
 }
 
-function contextOf(parent: string | undefined): Context {
+function parseContext(parent: string | undefined): Context {
   const [, traceId, spanId, flags] = TRACEPARENT.exec(parent ?? "") ?? [];
   if (traceId === undefined || spanId === undefined || flags === undefined) return ROOT_CONTEXT;
   const traceFlags = Number.parseInt(flags, 16);
@@ -148,22 +148,22 @@ export interface OpenTelemetrySettings {
 
 /** @param warn called for each invalid value, which is ignored: the specification doesn't let it stop the program */
 export function openTelemetrySettings(env: NodeJS.ProcessEnv, warn: (sentence: string) => void): OpenTelemetrySettings {
-  const number = (name: string, preset: number, most = Number.MAX_SAFE_INTEGER): number => {
+  const number = (name: string, fallback: number, max = Number.MAX_SAFE_INTEGER): number => {
     const text = env[name]?.trim() ?? "";
     const value = Number(text);
-    if (text === "" || (value > 0 && value <= most)) return text === "" ? preset : value;
-    warn(`${name} must be a number above 0, not "${text}": ${preset} counts`);
-    return preset;
+    if (text === "" || (value > 0 && value <= max)) return text === "" ? fallback : value;
+    warn(`${name} must be a number above 0, not "${text}"; using ${fallback}`);
+    return fallback;
   };
   const sends = (name: string): boolean => {
     const chosen = env[name]?.trim().toLowerCase() ?? "";
-    if (!["", "otlp", "none"].includes(chosen)) warn(`${name} may be otlp or none, not "${chosen}": otlp counts`);
+    if (!["", "otlp", "none"].includes(chosen)) warn(`${name} must be otlp or none, not "${chosen}"; using otlp`);
     return chosen !== "none";
   };
   const exportIntervalMillis = number("OTEL_METRIC_EXPORT_INTERVAL", 60_000);
   const maxQueueSize = number("OTEL_BSP_MAX_QUEUE_SIZE", 2048);
   return {
-    sampler: samplerOf(env, warn),
+    sampler: createSampler(env, warn),
     sendsTraces: sends("OTEL_TRACES_EXPORTER"),
     sendsMetrics: sends("OTEL_METRICS_EXPORTER"),
     spans: {
@@ -181,11 +181,11 @@ export function openTelemetrySettings(env: NodeJS.ProcessEnv, warn: (sentence: s
 
 const PARENT_BASED = "parentbased_";
 
-function samplerOf(env: NodeJS.ProcessEnv, warn: (sentence: string) => void): Sampler {
+function createSampler(env: NodeJS.ProcessEnv, warn: (sentence: string) => void): Sampler {
   const name = env["OTEL_TRACES_SAMPLER"]?.trim().toLowerCase() || "parentbased_always_on";
   const root = rootSampler(name.replace(PARENT_BASED, ""), env, warn);
   if (root !== undefined) return name.startsWith(PARENT_BASED) ? new ParentBasedSampler({ root }) : root;
-  warn(`OTEL_TRACES_SAMPLER "${name}" is not known here: parentbased_always_on counts`);
+  warn(`OTEL_TRACES_SAMPLER "${name}" is not supported; using parentbased_always_on`);
   return new ParentBasedSampler({ root: new AlwaysOnSampler() });
 }
 
@@ -196,7 +196,7 @@ function rootSampler(name: string, env: NodeJS.ProcessEnv, warn: (sentence: stri
   const text = env["OTEL_TRACES_SAMPLER_ARG"]?.trim() || "1";
   const ratio = Number(text);
   if (ratio >= 0 && ratio <= 1) return new TraceIdRatioBasedSampler(ratio);
-  warn(`OTEL_TRACES_SAMPLER_ARG must be a number from 0 to 1, not "${text}": 1 counts`);
+  warn(`OTEL_TRACES_SAMPLER_ARG must be a number from 0 to 1, not "${text}"; using 1`);
   return new AlwaysOnSampler();
 }
 
@@ -207,7 +207,7 @@ type Sample = MetricValueWithName<string>;
 class RegistryProducer implements MetricProducer {
   readonly #registry: Registry;
   readonly #resource: Resource;
-  readonly #startTime: HrTime = timeOf(Date.now());
+  readonly #startTime: HrTime = toHrTime(Date.now());
 
   constructor(registry: Registry, resource: Resource) {
     this.#registry = registry;
@@ -216,7 +216,7 @@ class RegistryProducer implements MetricProducer {
 
   async collect(): Promise<CollectionResult> {
     const metrics = (await this.#registry.getMetricsAsJSON()) as Metric[];
-    const endTime = timeOf(Date.now());
+    const endTime = toHrTime(Date.now());
     const converted = metrics.flatMap((metric) => this.#convert(metric, endTime) ?? []);
     const scopeMetrics = [{ scope: { name: "folio" }, metrics: converted }];
     return { resourceMetrics: { resource: this.#resource, scopeMetrics }, errors: [] };
@@ -256,19 +256,19 @@ function histograms(name: string, samples: readonly Sample[]): { labels: Attribu
   for (const { metricName, labels, value } of samples) {
     const { le, ...rest } = labels as Readonly<Record<string, string | number>>;
     const key = JSON.stringify(rest);
-    const one = found.get(key) ?? { labels: rest, below: [], sum: 0, count: 0 };
-    found.set(key, one);
-    if (metricName === `${name}_sum`) one.sum = value;
-    else if (metricName === `${name}_count`) one.count = value;
-    else if (le !== "+Inf") one.below.push([Number(le), value]);
+    const histogram = found.get(key) ?? { labels: rest, below: [], sum: 0, count: 0 };
+    found.set(key, histogram);
+    if (metricName === `${name}_sum`) histogram.sum = value;
+    else if (metricName === `${name}_count`) histogram.count = value;
+    else if (le !== "+Inf") histogram.below.push([Number(le), value]);
   }
   return [...found.values()].map(({ labels, below, sum, count }) => {
     const totals = [...below.map(([, total]) => total), count];
-    const counts = totals.map((total, place) => total - (totals[place - 1] ?? 0));
+    const counts = totals.map((total, index) => total - (totals[index - 1] ?? 0));
     return { labels, value: { buckets: { boundaries: below.map(([bound]) => bound), counts }, sum, count } };
   });
 }
 
-function timeOf(ms: number): HrTime {
+function toHrTime(ms: number): HrTime {
   return [Math.floor(ms / 1000), (ms % 1000) * 1e6];
 }

@@ -109,7 +109,12 @@ class GrpcProxy {
     return (call, respond) => {
       const options = { deadline: call.getDeadline() };
       const upstream = this.#client.makeUnaryRequest<Buffer, Buffer>(
-        ...([path, identity, identity, call.request, forwardedMetadata(call), options] as const),
+        path,
+        identity,
+        identity,
+        call.request,
+        forwardedMetadata(call),
+        options,
         (error, response) => {
           if (error === null) respond(null, response);
           else respond(toStatus(error));
@@ -124,7 +129,12 @@ class GrpcProxy {
     return (call) => {
       const options = { deadline: call.getDeadline() };
       const upstream = this.#client.makeServerStreamRequest<Buffer, Buffer>(
-        ...([path, identity, identity, call.request, forwardedMetadata(call), options] as const),
+        path,
+        identity,
+        identity,
+        call.request,
+        forwardedMetadata(call),
+        options,
       );
       upstream.once("metadata", (initial) => echoRequestId(call, initial));
       upstream.once("error", (error: ServiceError) => call.emit("error", toStatus(error)));

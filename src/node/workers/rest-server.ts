@@ -66,7 +66,12 @@ function divert({ server }: RestApp, takes: (request: IncomingMessage, response:
 
 /** Hop-by-hop headers (RFC 9110 §7.6.1). Node sets its own for the second connection. */
 const HOP_BY_HOP: ReadonlySet<string> = new Set([
-  ...["connection", "keep-alive", "proxy-connection", "te", "trailer", "upgrade"],
+  "connection",
+  "keep-alive",
+  "proxy-connection",
+  "te",
+  "trailer",
+  "upgrade",
 ]);
 /** Headers that are passed on only from trusted proxies. */
 const PROXY_HEADERS: ReadonlySet<string> = new Set(["x-forwarded-host", "x-forwarded-proto", "x-forwarded-port"]);
@@ -112,14 +117,14 @@ function pipeResponse(upstream: ClientRequest, request: IncomingMessage, respons
   upstream.on("error", (error: NodeJS.ErrnoException) => {
     // The proxy is transparent: if the node broke the connection, so does the proxy.
     if (response.headersSent || !UNREACHED.has(error.code)) response.destroy();
-    else refuse(request, response);
+    else rejectRequest(request, response);
   });
   response.once("close", () => {
     if (!response.writableFinished) upstream.destroy();
   });
 }
 
-function refuse({ headers: requestHeaders }: IncomingMessage, response: ServerResponse): void {
+function rejectRequest({ headers: requestHeaders }: IncomingMessage, response: ServerResponse): void {
   const problem = new Problem("NOT_EXECUTED", "The node is shutting down.");
   const headers = { "cache-control": "no-store", connection: "close" };
   const stream = retryStream(requestHeaders, 1);

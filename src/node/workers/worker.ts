@@ -40,7 +40,7 @@ export async function runWorker(config: Config): Promise<void> {
     tls: security.callers,
     isHandedOver: true,
     crash: (violation: Error) => {
-      logger.fatal({ err: violation }, "this worker process violated an invariant and exits");
+      logger.fatal({ err: violation }, "this worker process violated an invariant and is exiting");
       process.exitCode = 1;
       // Disconnect rather than exit, so that the log line is sent first.
       process.disconnect();

@@ -30,7 +30,7 @@ t.test("the longest-idle connection is evicted to make room, and this is logged 
   await takesTwoConnections(t, port);
   t.match(
     log.filter(({ connections_max }) => connections_max !== undefined),
-    [{ level: 40, connections_max: 2, dropped: 1, msg: /^the gRPC port has all the connections/ }],
+    [{ level: 40, connections_max: 2, dropped: 1, msg: /^the gRPC port has reached its connection limit/ }],
   );
   t.ok(await isHealthy(t, address), "a new caller is served");
 });

@@ -299,7 +299,7 @@ t.test("long journal reads are notified when the caller disconnects", async (t) 
     leave();
     ended = until(() => options?.isAborted?.() === true);
     await ended;
-    throw new OperatingFailure("NOT_EXECUTED", "The caller has left.");
+    throw new OperatingFailure("NOT_EXECUTED", "The client disconnected.");
   };
   for (const path of [
     "audit/SG",

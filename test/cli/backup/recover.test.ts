@@ -52,7 +52,7 @@ t.test(
       await t.rejects(soloNode(dataDir), {
         code: "DAMAGED",
         message:
-          /recovering is there: `folio recover --new-cluster` .*interrupted.*Way out: run it again.*--safety-distance 10/,
+          /recovering exists: `folio recover --new-cluster` .*interrupted.*Run the command again.*--safety-distance 10/,
       });
     }
     const smaller = await folio([...line, "3"]);

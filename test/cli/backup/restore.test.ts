@@ -35,7 +35,7 @@ t.test("restore creates a node of a new cluster that continues where the backup 
   t.equal(node.backend.cluster().clusterId, report.cluster_id);
   await node.stop(1000);
   rmSync(join(dataDir, "log"), { recursive: true });
-  await t.rejects(soloNode(dataDir), { code: "DAMAGED", message: /log is missing, though state-1 beside it/ });
+  await t.rejects(soloNode(dataDir), { code: "DAMAGED", message: /log is missing, but the state in state-1 exists/ });
   t.same(readdirSync(dataDir), ["state-1"], "without its log it hands out nothing, and keeps what it has");
 });
 
@@ -96,7 +96,7 @@ t.test("a full disk fails the restore, and a retry into the same folder works", 
   writeFileSync(join(dataDir, "restoring"), "");
   const { code, stderr } = await folio([...line, "--safety-distance", "10"]);
   t.equal(code, 0, stderr);
-  t.match(stderr, /^folio: what an interrupted run of `folio restore` left in .*new is replaced\n$/);
+  t.match(stderr, /^folio: replacing the partial data that an interrupted `folio restore` left in .*new\n$/);
   const { node } = await soloNode(dataDir);
   t.same(await draw(node, "SG", 1), [16]);
   await node.stop(1000);

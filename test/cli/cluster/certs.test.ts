@@ -27,9 +27,9 @@ t.test("folio certs creates the CA once, and node and host certificates on each 
   const joiners = certificate("node-auto/tls.crt");
   t.ok(joiners.checkHost("joiner.folio") && joiners.checkHost("folio.example"));
   writeFileSync(join(folder, "ca.key"), "not a key");
-  t.match(await folio(line), { code: 2, stderr: /no authority that this command has made/ });
+  t.match(await folio(line), { code: 2, stderr: /not a certificate authority created by this command/ });
   rmSync(join(folder, "ca.key"));
-  t.match(await folio(line), { code: 2, stderr: /ca\.crt is there, but .*ca\.key is not/ });
+  t.match(await folio(line), { code: 2, stderr: /ca\.crt exists, but .*ca\.key is missing/ });
 });
 
 t.test("folio certs reports which value is invalid", async (t) => {

@@ -64,7 +64,7 @@ t.test("without a leader, a membership change fails as not executed and gives th
   const lines = ["members remove 2", "members promote 2", "members transfer"];
   for (const { code, stderr } of await Promise.all(lines.map((line) => folio(`${line} --deadline 2000`, env)))) {
     t.equal(code, 6);
-    t.match(stderr, /^folio: NOT_EXECUTED: no leader took it: .*knows no leader/);
+    t.match(stderr, /^folio: NOT_EXECUTED: no leader accepted the request: .*does not know the leader/);
   }
 });
 

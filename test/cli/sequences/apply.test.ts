@@ -97,7 +97,7 @@ t.test("apply requires an administrator, and an invalid file is rejected before 
   t.match(await apply(FILE, "--dry-run", "other"), { code: 5 });
   t.match(await apply("sequences:\n  INV:\n    colour: red\n"), {
     code: 2,
-    stderr: `folio: ${file}: line 3: INV: "colour" is no setting; expected one of format_template, `,
+    stderr: `folio: ${file}: line 3: INV: "colour" is not a valid setting; expected one of format_template, `,
   });
   t.match(await folio("apply /nowhere.yaml"), { code: 2, stderr: "folio: /nowhere.yaml: there is no such file\n" });
 });

@@ -41,11 +41,11 @@ t.test("folders are created one level at a time, and a failure gives the reason"
   const below = join(folder, "file", "a");
   t.throws(() => makeFolders(below), {
     name: "FolderFailure",
-    message: `the folder ${below} cannot be made: ${join(folder, "file")} is no folder`,
+    message: `the folder ${below} cannot be created: ${join(folder, "file")} is not a folder`,
   });
   t.throws(() => makeFolders(noPlace), {
     name: "FolderFailure",
-    message: /cannot be made: .*ENOENT.*\/proc\/folio-test/,
+    message: /cannot be created: .*ENOENT.*\/proc\/folio-test/,
   });
 });
 
@@ -57,13 +57,13 @@ t.test("a node exits with an error if its folder can't be created", { skip }, as
     PEER_PORT: "0",
   });
   t.equal(code, 1, output);
-  t.match(output, `this node cannot start: the folder ${noPlace} cannot be made`);
+  t.match(output, `this node cannot start: the folder ${noPlace} cannot be created`);
 });
 
 t.test("a cluster exits with an error if its folder can't be created", { skip }, async (t) => {
   const { code, output } = await run(t, t.testdir(), `${folio} cluster --data-dir ${noPlace}`);
   t.equal(code, 2, output);
-  t.match(output, `folio cluster: the folder ${noPlace} cannot be made`);
+  t.match(output, `folio cluster: the folder ${noPlace} cannot be created`);
 });
 
 t.test(

@@ -72,7 +72,7 @@ t.test("joining a running cluster", async (t) => {
 
     const early = await folio(`members add 4 ${address} --deadline 2000`, env);
     t.equal(early.code, 4);
-    t.match(early.stderr, /cannot be reached: .*; a node started with JOIN joins by itself/);
+    t.match(early.stderr, /cannot be reached: .*; a node started with JOIN joins automatically/);
     const child = await node(
       t,
       { ports: own, dataDir: join(dataDir, "by-hand") },
@@ -84,7 +84,7 @@ t.test("joining a running cluster", async (t) => {
     });
     const another = await folio(`members add 5 ${address} --deadline 2000`, env);
     t.equal(another.code, 4);
-    t.match(another.stderr, /node 4 answers, not node 5/);
+    t.match(another.stderr, /is node 4, not node 5/);
 
     const added = await folio(`members add 4 ${address} --voter`, env);
     t.equal(added.code, 0, added.stderr);

@@ -194,8 +194,8 @@ t.test("empty nodes can be added manually to a restored or recovered initial mem
   const survivor = ["--data-dir", machines.dataDir(2), "--node-id", "2", "--safety-distance", "1000", "--yes"];
   const recovered = await folio(["recover", "--new-cluster", ...survivor]);
   t.equal(recovered.code, 0, recovered.stderr);
-  t.match(recovered.stderr, /What the others committed after entry \d+/);
-  t.match(recovered.stderr, /Members 1 \(127\.0\.0\.1:\d+\), 3 \(127\.0\.0\.1:\d+\) are out for good/);
+  t.match(recovered.stderr, /the other nodes committed after entry \d+/);
+  t.match(recovered.stderr, /Members 1 \(127\.0\.0\.1:\d+\), 3 \(127\.0\.0\.1:\d+\) are permanently removed/);
   for (const id of [1, 3]) await rm(machines.dataDir(id), { recursive: true });
   for (const id of [1, 2, 3]) await machines.start(id, { PEERS });
   await machines.ready(2);

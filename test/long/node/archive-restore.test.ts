@@ -172,7 +172,7 @@ t.test("--replace refuses to repeat a number of the data that it replaces, and k
     );
   const names = await readdir(world.path("node"));
 
-  t.match(await replace("10"), { code: 4, stderr: /INV has reached 25.* --safety-distance at least 20/ });
+  t.match(await replace("10"), { code: 4, stderr: /INV has reached 25.* --safety-distance to at least 20/ });
   t.match(await replace("20", "--dry-run"), { code: 0 });
   t.same(await readdir(world.path("node")), names, "neither changes anything");
 

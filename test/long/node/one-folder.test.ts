@@ -68,7 +68,7 @@ t.test("stores being filled by another process are left alone, and are usable on
     fillStores(lineInSheet(dataDir), () => Promise.resolve()),
     /is in use/,
   );
-  await t.rejects(openStores(lineInSheet(dataDir)), { code: "DAMAGED", message: /still runs/ });
+  await t.rejects(openStores(lineInSheet(dataDir)), { code: "DAMAGED", message: /still running/ });
   const filled = await other.tell("go on");
   t.equal(filled.kind, "done");
   if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);

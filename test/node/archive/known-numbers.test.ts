@@ -88,7 +88,10 @@ t.test("a restored node waits if the old cluster went on after the restore", asy
   await drawAndStop(world, "old", 50);
 
   const early = await world.start("new");
-  await t.rejects(early.draw("INV"), { code: "NOT_EXECUTED", message: /went on after this node's data was restored/ });
+  await t.rejects(early.draw("INV"), {
+    code: "NOT_EXECUTED",
+    message: /kept running after this node's data was restored/,
+  });
   await folio(["start-afresh", world.archive, "--keep", early.backend.cluster().clusterId, "--yes"]);
   await until(() => early.backend.cluster().ready);
 });

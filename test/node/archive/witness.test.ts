@@ -78,7 +78,7 @@ t.test("without an answer from the archive, a node with data warns and an empty 
   await empty.stop();
 
   await rename(world.path("unmounted"), world.archive);
-  await until(() => node.log.some((line) => line.includes("is over")));
+  await until(() => node.log.some((line) => line.includes("is resolved")));
   await node.stop();
   t.match(await world.restore(world.archive, "restored", "--safety-distance", "0"), { code: 0 });
   t.equal(await drawAndStop(world, "restored", 1), 7, "the archive has caught up");

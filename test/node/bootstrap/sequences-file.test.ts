@@ -68,16 +68,19 @@ t.test("sequences may share settings by reference", (t) => {
 });
 
 const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> = {
-  "nothing at all": ["", /^expected sequences: and below it/],
-  "a list": ["- INV\n", /^expected sequences:/],
-  "no sequence": ["sequences:\n", /^line 1: expected sequences:/],
-  "a name beside them": ["INV:\n  start: 1\n", /^line 1: "INV" stands here; expected sequences:/],
-  "a broken prefix": ["sequences:\n  A B:\n", /^line 2: "A B" is no prefix: a prefix must be 1 to 50 characters/],
-  "a list for a prefix": ["sequences:\n  [A]: {}\n", /^line 1: .* is no prefix/],
+  "nothing at all": ["", /^expected a sequences: key with an entry/],
+  "a list": ["- INV\n", /^expected a sequences: key/],
+  "no sequence": ["sequences:\n", /^line 1: expected a sequences: key/],
+  "a name beside them": ["INV:\n  start: 1\n", /^line 1: unexpected key "INV"; expected a sequences: key/],
+  "a broken prefix": [
+    "sequences:\n  A B:\n",
+    /^line 2: "A B" is not a valid prefix: a prefix must be 1 to 50 characters/,
+  ],
+  "a list for a prefix": ["sequences:\n  [A]: {}\n", /^line 1: .* is not a valid prefix/],
   "text for settings": ["sequences:\n  INV: yearly\n", /^line 2: INV: expected settings below it/],
   "an unknown setting": [
     "sequences:\n  INV:\n    start: 1\n    template: x\n",
-    /^line 4: INV: "template" is no setting; expected one of format_template, padding_length/,
+    /^line 4: INV: "template" is not a valid setting; expected one of format_template, padding_length/,
   ],
   "a number that is none": [
     "sequences:\n  INV:\n    start: 1\n    padding_length: four\n",
@@ -90,19 +93,19 @@ const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> 
   ],
   "a value that a comment swallowed": [
     "sequences:\n  INV:\n    separator: #\n",
-    /^line 3: INV: separator has no value; an empty text is written ""/,
+    /^line 3: INV: separator has no value; write "" for an empty string/,
   ],
   "a template without quotes": [
     "sequences:\n  INV:\n    format_template: {PREFIX}{SEQ}\n",
-    /^line 3: it is not valid YAML .* goes in quotes/,
+    /^line 3: it is not valid YAML .* in quotes/,
   ],
   "a template that is a map": [
     "sequences:\n  INV:\n    format_template: {SEQ}\n",
-    /^line 3: INV: format_template must be text.*goes in quotes/,
+    /^line 3: INV: format_template must be text.*put values that begin with .* in quotes/,
   ],
-  tabs: ["sequences:\n\tINV:\n", /^line 2: lines must be indented by spaces, not by tabs/],
-  "a sequence twice": ["sequences:\n  INV: {}\n  INV: {}\n", /^line 3: this name stands here for the second time/],
-  "two documents": ["sequences:\n  INV: {}\n---\na: 1\n", /^line 3: the file must hold one document/],
+  tabs: ["sequences:\n\tINV:\n", /^line 2: lines must be indented with spaces, not tabs/],
+  "a sequence twice": ["sequences:\n  INV: {}\n  INV: {}\n", /^line 3: duplicate key/],
+  "two documents": ["sequences:\n  INV: {}\n---\na: 1\n", /^line 3: the file must contain only one YAML document/],
   "a reference to nothing": ["sequences:\n  INV: *gone\n", /line 2|gone/],
   "a thousand levels": [`sequences: ${"[".repeat(100_000)}`, /nested too deeply|not valid YAML/],
   "too many": [
@@ -122,8 +125,10 @@ t.test("a missing, oversized or non-UTF-8 sequences file gets a clear error", as
   await t.rejects(readSequencesFile("/nowhere/sequences.yaml"), { message: "there is no such file" });
   await t.rejects(readSequencesFile(tmpdir()), { message: "it is a folder, not a file" });
   const latin1 = await fileOf(t, Buffer.from(SAMPLE, "latin1"));
-  await t.rejects(readSequencesFile(latin1), { message: "line 5: it must be text in UTF-8: save it so" });
+  await t.rejects(readSequencesFile(latin1), { message: "line 5: it is not valid UTF-8: save it with UTF-8 encoding" });
   const unmarked = await fileOf(t, Buffer.from(SAMPLE.replace("ü", "u"), "utf16le"));
   await t.rejects(readSequencesFile(unmarked), { message: /UTF-8/ });
-  await t.rejects(readSequencesFile(await fileOf(t, "#".repeat(1_048_577))), { message: /at most 1048576 bytes/ });
+  await t.rejects(readSequencesFile(await fileOf(t, "#".repeat(1_048_577))), {
+    message: /not be larger than 1048576 bytes/,
+  });
 });

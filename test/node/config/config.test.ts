@@ -322,7 +322,7 @@ t.test("PEERS is id=host:port, comma-separated, with each member once", (t) => {
     "1=a b:7070",
   ];
   for (const value of wrong) t.equal(fault({ PEERS: value }).variable, "PEERS", `${value} is refused`);
-  t.match(fault({ PEERS: "1=a:1,2" }).message, /^PEERS holds "2"; expected id=host:port/);
+  t.match(fault({ PEERS: "1=a:1,2" }).message, /^PEERS contains "2"; expected id=host:port/);
   t.match(fault({ PEERS: "1=::1:7070" }).message, "an IPv6 address needs brackets: [::1]:7070.");
   t.match(fault({ PEERS: "1=a:1,1=b:1" }).message, /names the id 1 twice/);
   t.match(fault({ PEERS: "1=a:1,2=a:1" }).message, /names the address a:1 twice/);
@@ -343,7 +343,7 @@ t.test("JOIN is host:port, comma-separated", (t) => {
   for (const value of ["10.0.0.1", "1=10.0.0.1:7070", "a:0", "a:65536", "a:1,", "a b:1", ":7070"]) {
     t.equal(fault({ ...joining, JOIN: value }).variable, "JOIN", `${value} is refused`);
   }
-  t.match(fault({ ...joining, JOIN: "a:1,b" }).message, /^JOIN holds "b"; expected peer addresses as host:port/);
+  t.match(fault({ ...joining, JOIN: "a:1,b" }).message, /^JOIN contains "b"; expected peer addresses as host:port/);
   t.end();
 });
 
@@ -386,7 +386,7 @@ t.test("heartbeats must fit three times into an election timeout", (t) => {
 t.test("two listeners cannot share a port", (t) => {
   t.strictSame(fault({ PORT: "9090" }), {
     variable: "GRPC_PORT",
-    message: "GRPC_PORT is 9090, like PORT; expected a different port.",
+    message: "GRPC_PORT is 9090, the same as PORT; expected a different port.",
   });
   t.end();
 });

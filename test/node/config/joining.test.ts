@@ -17,7 +17,7 @@ t.test("OTHER_PEERS adds addresses to probe, and doesn't make an initial member 
     const { peers, join, otherAddresses } = loadConfig({ ...founder, AUTO_REJOIN });
     t.same([peers.length, join, otherAddresses], [2, [], ["c:7070"]]);
   }
-  t.throws(() => loadConfig({ ...founder, OTHER_PEERS: "3=c:7070" }), /^OTHER_PEERS holds .*host:port/);
+  t.throws(() => loadConfig({ ...founder, OTHER_PEERS: "3=c:7070" }), /^OTHER_PEERS contains .*host:port/);
 });
 
 t.test("a joining node creates no cluster, and becomes a voter by default", (t) => {

@@ -35,7 +35,7 @@ t.test("secrets can be read from files, one per line", (t) => {
   writeFileSync(at("large"), "hush".repeat(20_000));
   const wrong = [
     [{ API_KEYS_FILE: at("absent") }, /^API_KEYS_FILE is .+absent", which cannot be read: ENOENT/],
-    [{ API_KEYS_FILE: at("large") }, /more than 65536 bytes/],
+    [{ API_KEYS_FILE: at("large") }, /larger than 65536 bytes/],
     [{ API_KEYS_FILE: at("empty") }, /which is empty/],
     [{ API_KEYS_FILE: at("one"), API_KEYS: "hush" }, /API_KEYS is set too; expected only one of them/],
   ] as const;

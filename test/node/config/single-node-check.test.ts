@@ -1,6 +1,6 @@
 import t from "tap";
 import { loadConfig } from "../../../src/node/config/config.js";
-import { founderDoubts } from "../../../src/node/config/single-node-check.js";
+import { founderWarnings } from "../../../src/node/config/single-node-check.js";
 import { fault } from "./config-fault.js";
 
 t.test("a node meant to have peers creates no single-node cluster if PEERS or JOIN is missing or misspelt", (t) => {
@@ -30,7 +30,7 @@ t.test("a node with no sign of peers runs alone by default, on its own peer port
   for (const env of [...alone, { PEER_PORT: "0" }, { PORT: "8081", GRPC_PORT: "9091", DATA_DIR: "/data" }]) {
     const config = loadConfig(env);
     t.strictSame(config.peers, [{ id: 1, address: "127.0.0.1:7070" }]);
-    t.match(founderDoubts(config, env), [/PEERS and JOIN are empty: .* creates its own cluster/]);
+    t.match(founderWarnings(config, env), [/PEERS and JOIN are empty: .* creates its own cluster/]);
   }
   t.strictSame(loadConfig({ PEER_PORT: "7071" }).peers, [{ id: 1, address: "127.0.0.1:7071" }]);
   t.end();
@@ -38,9 +38,9 @@ t.test("a node with no sign of peers runs alone by default, on its own peer port
 
 t.test("an initial member is warned if PEERS lists it with a port other than its own", (t) => {
   const peers = { NODE_ID: "2", PEERS: "1=10.0.0.1:7070,2=10.0.0.2:7071" };
-  t.match(founderDoubts(loadConfig(peers), peers), [/PEERS names this node at 10\.0\.0\.2:7071, .* PEER_PORT 7070/]);
-  t.strictSame(founderDoubts(loadConfig({ ...peers, PEER_PORT: "7071" }), peers), []);
+  t.match(founderWarnings(loadConfig(peers), peers), [/PEERS lists this node at 10\.0\.0\.2:7071, .* PEER_PORT 7070/]);
+  t.strictSame(founderWarnings(loadConfig({ ...peers, PEER_PORT: "7071" }), peers), []);
   const joiner = { NODE_ID: "2", JOIN: "10.0.0.1:7070" };
-  t.strictSame(founderDoubts(loadConfig(joiner), joiner), []);
+  t.strictSame(founderWarnings(loadConfig(joiner), joiner), []);
   t.end();
 });

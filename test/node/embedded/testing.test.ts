@@ -13,7 +13,7 @@ t.test("a test can simulate the year rollover in one line", async (t) => {
   t.match(again, { fullNumber: "INV2026-0002", replayed: true });
   t.throws(() => {
     folio.now = "2026-12-31";
-  }, /must not go back/);
+  }, /can't go back/);
 });
 
 t.test("every call returns the same results and errors as a real cluster", async (t) => {

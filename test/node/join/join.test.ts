@@ -102,7 +102,7 @@ t.test("with NODE_ID=auto, the leader assigns the id once, and it is saved with 
 t.test("an id that the node's certificate doesn't cover is given back", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
   await t.rejects(claimIdentity({ ...joining, hasCertificate: true }, "auto"), {
-    message: /assigned the id 4, which this node's certificate is not for: upgrade the other nodes first/,
+    message: /assigned the id 4, which this node's certificate does not cover: upgrade the other nodes first/,
   });
   t.match(cluster.asked, [
     { nodeId: 0, leastId: 10_000 },
@@ -125,7 +125,7 @@ t.test("a lost store is never recreated under the same store id", async (t) => {
   await closeStores(await openStores(known));
   await t.rejects(openStores({ ...known, store: { id: "f".repeat(32), exists: true } }), { code: "FOREIGN" });
   rmSync(pathOf(dataDir, "log"), { recursive: true });
-  await t.rejects(openStores(known), { code: "DAMAGED", message: /is missing, though it was made before.*--rejoin/ });
+  await t.rejects(openStores(known), { code: "DAMAGED", message: /existed before, but is now missing.*--rejoin/ });
 });
 
 t.test("after a crash before the reply was saved, the same store retries and gets the same id", async (t) => {
@@ -145,7 +145,7 @@ t.test("a rejection is logged once, and the node retries until it is admitted", 
   const configuration = await join(joining, { nodeId: 4, storeId: STORE });
   t.same(configuration, { clusterId: "c", members: [] });
   t.equal(cluster.asked.length, 4);
-  t.same(notices, ["Not a member yet, retrying: the cluster refuses: a change is under way"]);
+  t.same(notices, ["Not a member yet, retrying: the cluster rejected the request: a change is under way"]);
 });
 
 t.test("a stopping node doesn't retry its join request", async (t) => {
@@ -220,7 +220,7 @@ t.test("the node keeps its directory and retries until its removal is confirmed"
     cluster.asked,
     Array.from({ length: 3 }, () => ({ kind: "remove", nodeId: 4, storeId: STORE })),
   );
-  t.match(notices, [/still leaving.* is in progress/i, /still leaving.*shutting down/i, /has left the cluster before/]);
+  t.match(notices, [/still leaving.* is in progress/i, /still leaving.*shutting down/i, /previously left the cluster/]);
   t.notOk(existsSync(pathOf(dataDir, "log")));
 });
 
@@ -258,7 +258,7 @@ t.test("a damaged claim fails startup with instructions", async (t) => {
     const refused = {
       name: "StorageFailure",
       code: "DAMAGED",
-      message: /note of who this node is.*claim\).*folio repair --rejoin/,
+      message: /node's identity file is damaged.*claim\).*folio repair --rejoin/,
     };
     await t.rejects(claimIdentity(joining, "auto"), refused, text);
     await t.rejects(claimIdentity(joining, "auto"), { message: JSON.stringify(text) }, "what may still tell the id");

@@ -63,7 +63,7 @@ t.test("with no leader before the deadline, the request certainly wasn't execute
   const { ask } = nodes({ a: [reply("notLeader")] });
   t.match(await askLeader(promote, { ask, addresses: ["a"], deadlineMs: 150 }), {
     kind: "unheard",
-    why: "a knows no leader",
+    why: "a does not know the leader",
   });
   t.match(await askLeader(promote, { ask, addresses: ["x"], deadlineMs: 150 }), {
     kind: "unheard",

@@ -3,7 +3,7 @@ import t from "tap";
 import { CertificateWatcher } from "../../../src/lib/tls/certificate-watcher.js";
 import { JOINER_NAME } from "../../../src/lib/tls/node-names.js";
 import { loadConfig } from "../../../src/node/config/config.js";
-import { openSecurity, plainPeersDoubt } from "../../../src/node/join/tls.js";
+import { openSecurity, plainPeersWarning } from "../../../src/node/join/tls.js";
 import { SecurePeers } from "../../../src/raft/transport/grpc/tls.js";
 import { certify, certifyNode, putFiles, testAuthority, watched } from "../../lib/certificates.js";
 
@@ -23,7 +23,7 @@ t.test("a node doesn't start if the TLS folder has no certificate for it", async
   two.close();
   const joining = { NODE_ID: "auto", JOIN: "127.0.0.1:7070", DATA_DIR: "/data", PEER_TLS_DIR: folder };
   await t.rejects(started(joining), {
-    message: /that of node 2; with NODE_ID=auto it needs the DNS name joiner\.folio, as `folio certs --joiners`/,
+    message: /that of node 2; with NODE_ID=auto it needs the DNS name joiner\.folio, which `folio certs --joiners`/,
   });
   const { folder: joiners } = await watched(t, "auto", await certify(authority, JOINER_NAME), cert);
   for (const id of ["auto", "10000"]) (await started({ ...joining, NODE_ID: id, PEER_TLS_DIR: joiners })).close();
@@ -49,8 +49,8 @@ t.test("an unusable renewed certificate logs a warning, and the previous one sta
   t.ok(new SecurePeers({ certificates: watch, isChangingOver: false }));
   const cutOff = { ...next, cert: `${next.cert}\n${cert.slice(0, cert.length / 2)}` };
   for (const [issued, why] of [
-    [cutOff, /^warn: .*stay in force: .*tls\.crt.* cannot serve: bad end line/],
-    [another, /^warn: .*stay in force: the certificate is that of node 2; expected node 1's/],
+    [cutOff, /^warn: .*keeping the current ones: .*tls\.crt.* cannot be used: bad end line/],
+    [another, /^warn: .*keeping the current ones: the certificate is that of node 2; expected node 1's/],
   ] as const) {
     await putFiles(folder, issued, cert);
     await watch.reread();
@@ -63,10 +63,10 @@ t.test("an unusable renewed certificate logs a warning, and the previous one sta
 });
 
 t.test("an exposed peer port without TLS gets a warning with advice", (t) => {
-  const doubt = (env: NodeJS.ProcessEnv) => plainPeersDoubt(loadConfig(env));
+  const doubt = (env: NodeJS.ProcessEnv) => plainPeersWarning(loadConfig(env));
   const beyond = { HOST: "10.0.0.1" };
   t.match(doubt(beyond), {
-    problem: /peer port 7070 speaks without TLS on 10\.0\.0\.1/,
+    problem: /peer port 7070 has no TLS on 10\.0\.0\.1/,
     remedy: /folio certs.*PEER_TLS_DIR/,
   });
   t.match(doubt({ ...beyond, PEER_TLS_DIR: "/tls", TLS_OPTIONAL: "true" }), { remedy: /remove TLS_OPTIONAL/ });

@@ -150,7 +150,7 @@ t.test("a lost log isn't recreated if its state exists, and nothing is removed",
       for (const attempt of ["the first start", "the next one"]) {
         const { code, message } = await failureOf(openStores(dataDir));
         t.equal(code, "DAMAGED", `${generation}: ${loss}, ${attempt}`);
-        t.match(message, `The log is missing, though ${state} beside it`);
+        t.match(message, `The log is missing, but the state in ${state} exists`);
         t.match(message, /folio repair --rejoin.*folio restore/);
       }
       t.same(await readdir(dataDir), before, "no other log is left behind");
@@ -231,10 +231,10 @@ t.test("partly filled stores are rejected, and the interrupted run can be repeat
   t.same(first.notices, []);
   const { code, message } = await failureOf(openStores(interrupted));
   t.equal(code, "DAMAGED");
-  t.match(message, /restoring is there: `folio restore` into .*interrupted was interrupted.*Way out: run it again/);
+  t.match(message, /restoring exists: `folio restore` into .*interrupted was interrupted.*Run the command again/);
   const again = filled(interrupted, async () => undefined);
   const end = await again.end;
-  t.match(again.notices, [/interrupted run of `folio restore` left .* is replaced/]);
+  t.match(again.notices, [/replacing the partial data that an interrupted `folio restore` left/]);
   const stores = await openStores(interrupted);
   t.match(survey(stores, 1), { applied: end, logEnd: end });
   await close(stores);
@@ -291,7 +291,7 @@ t.test("a failed recovery keeps its marker and its parameters, and a damaged mar
   await close(stores);
   const { code, message } = await failureOf(openStores(place.dataDir));
   t.equal(code, "DAMAGED");
-  t.match(message, /recovering is there: .*the same --safety-distance 100 or a larger one/);
+  t.match(message, /recovering exists: .*with --safety-distance 100 or more/);
   const { interrupted } = await planKeeperIn(place.dataDir);
   t.same(interrupted, { knownUntil, safetyDistance: 100 });
   await t.rejects(
@@ -306,10 +306,10 @@ t.test("a failed recovery keeps its marker and its parameters, and a damaged mar
   ]) {
     t.match(
       (await failure).message,
-      /mark of an interrupted `folio recover --new-cluster` is damaged: "folio recovery format=1 known"/,
+      /marker file of an interrupted `folio recover --new-cluster` is damaged: "folio recovery format=1 known"/,
     );
   }
   await rm(join(place.dataDir, "recovering"));
   await writeFile(join(place.dataDir, "restoring"), "");
-  t.match((await failureOf(openToRecover(place))).message, /restoring is there/);
+  t.match((await failureOf(openToRecover(place))).message, /restoring exists/);
 });

@@ -90,9 +90,9 @@ t.test("recovery reports what the survivor has before changing anything", async 
     newestTime: log.time,
   });
   const loss = possibleLoss(known).join("\n");
-  t.match(loss, /after entry 7, which is of 2026-11-20T08:00:01.000Z is lost/);
+  t.match(loss, /after entry 7 \(2026-11-20T08:00:01.000Z\) is lost/);
   t.match(loss, /Entries 5 to 7 .* may not have committed/);
-  t.match(loss, /2 \(node-2:7070\), 3 \(node-3:7070\) are out for good/);
+  t.match(loss, /2 \(node-2:7070\), 3 \(node-3:7070\) are permanently removed/);
   await close(stores);
 });
 
@@ -216,10 +216,10 @@ t.test("recovery is rejected without changes if there is nothing to recover", as
   const { directory, stores } = await survivor();
   await t.rejects(
     recoverNewCluster(stores, { ...CLUSTER, nodeId: 2 }, directory.planKeeper()),
-    /no member of the cluster/,
+    /not a member of the cluster/,
   );
   const tooFar = { ...CLUSTER, safetyDistance: 1, now: Date.UTC(2060, 0) };
-  await t.rejects(recoverNewCluster(stores, tooFar, directory.planKeeper()), /Set the clock first/);
+  await t.rejects(recoverNewCluster(stores, tooFar, directory.planKeeper()), /Correct the clock first/);
   await close(stores);
   const same = directory.open();
   t.match(survey(same, 1), { term: 4, logEnd: { index: 7 }, applied: { index: 4 } });
@@ -239,7 +239,7 @@ t.test("recovery doesn't trust a log that lost entries the state has applied", a
   });
   await close(stores);
   const short = directory.open();
-  t.throws(() => survey(short, 1), /entries are lost here/);
+  t.throws(() => survey(short, 1), /entries are lost on this node/);
   await t.rejects(recoverNewCluster(short, CLUSTER, directory.planKeeper()), RecoveryRefused);
   await close(short);
 });
@@ -254,7 +254,7 @@ t.test("a state older than the start of its log is reported as such, not as lost
   t.throws(() => survey(old, 1), {
     name: "RecoveryRefused",
     message:
-      /log begins behind entry 6, but the state has only applied entry 0: .*Recover another node, or restore a backup/,
+      /log starts after entry 6, but the state has only applied entry 0: .*Recover another node, or restore a backup/,
   });
   await close(old);
 });

@@ -362,7 +362,7 @@ t.test("rows that don't match the header's entry, and an implausible clock, are 
   await close(stores);
   const next = new Directory().open();
   const tooFar = { ...CLUSTER, safetyDistance: 1, now: Date.UTC(2060, 0) };
-  await t.rejects(restore(next, partsOf(await backupOf(old)), tooFar), /Set the clock first/);
+  await t.rejects(restore(next, partsOf(await backupOf(old)), tooFar), /Correct the clock first/);
   await close(next);
 });
 

@@ -30,16 +30,16 @@ t.test("every transition is counted and logged in a sentence, with its data", as
   const registry = new Registry();
   const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
   const told: readonly (readonly [Transition, string])[] = [
-    [{ kind: "roleChanged", role: "leader", term: 2, why: "a quorum voted" }, "now leader in term 2: a quorum voted"],
-    [{ kind: "leaderChanged", leader: 1, term: 2 }, "node 1 leads term 2"],
+    [{ kind: "roleChanged", role: "leader", term: 2, why: "a quorum voted" }, "became leader in term 2: a quorum voted"],
+    [{ kind: "leaderChanged", leader: 1, term: 2 }, "node 1 is the leader in term 2"],
     [{ kind: "leaderChanged", leader: undefined, term: 3 }, "no leader known in term 3"],
-    [{ kind: "termOpened", term: 2, index: 9 }, "term 2 opened with entry 9"],
+    [{ kind: "termOpened", term: 2, index: 9 }, "committed the first entry of term 2, at index 9"],
     [
       { kind: "configurationChanged", configuration: { clusterId: "c", members: [] }, index: 1 },
-      "configuration of entry 1: 0 members",
+      "configuration changed at entry 1: 0 members",
     ],
     [{ kind: "truncated", from: 5, to: 7 }, "removed entries 5 to 7, which never committed"],
-    [{ kind: "transferEnded", target: 2, outcome: "handedOver" }, "leadership handed over to node 2"],
+    [{ kind: "transferEnded", target: 2, outcome: "handedOver" }, "transferred leadership to node 2"],
     [{ kind: "transferEnded", target: 2, outcome: "timedOut" }, "node 2 did not take over leadership in time"],
   ];
   for (const [transition] of told) telemetry.transition(transition);
@@ -96,9 +96,9 @@ t.test("snapshots are logged with their peer and outcome, and log compactions ar
   t.same(
     lines.map(({ level, msg }) => `${level}: ${msg}`),
     [
-      "info: snapshot of entry 9 to node 2 sent",
-      "warn: snapshot from node 1 not fetched: the connection broke",
-      "info: snapshot of entry 9 for a backup sent",
+      "info: sent a snapshot at entry 9 to node 2",
+      "warn: snapshot transfer from node 1 failed: the connection broke",
+      "info: sent a snapshot at entry 9 for a backup",
     ],
   );
   const text = await registry.metrics();

@@ -312,7 +312,7 @@ t.test("a listener that can't bind fails with an error that names the address", 
   const one = await world.start(1, new Witness());
   const { port } = one.transport;
   await t.rejects(world.start(2, new Witness(), { port }), {
-    message: new RegExp(`the peer port cannot listen on 127.0.0.1:${port}: another process listens there`),
+    message: new RegExp(`the peer port cannot listen on 127.0.0.1:${port}: the address is already in use`),
   });
 });
 

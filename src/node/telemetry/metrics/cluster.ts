@@ -21,23 +21,23 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     },
   });
   const term = gauge("raft_term", "Current term.");
-  const leader = gauge("raft_leader_id", "Id of the leader as this node knows it; 0 when none is known.");
+  const leader = gauge("raft_leader_id", "Id of the current leader; 0 if none is known.");
   const commit = gauge("raft_commit_index", "Index of the last entry known to be committed.");
   const applied = gauge("raft_applied_index", "Index of the last entry applied to the state.");
-  const logEntries = gauge("storage_log_entries", "Entries that this node's log holds since it was last cut.");
-  const logBytes = gauge("storage_log_bytes", "Bytes of the entries that this node's log holds.");
-  const voters = gauge("raft_voters", "How many members vote.");
-  const healthy = gauge("raft_cluster_healthy", "1 if a leader is known and a quorum was in touch lately.");
-  const ready = gauge("raft_node_ready", "1 if this node serves.");
+  const logEntries = gauge("storage_log_entries", "Entries in this node's log after compaction.");
+  const logBytes = gauge("storage_log_bytes", "Size of this node's log in bytes.");
+  const voters = gauge("raft_voters", "Number of voting members.");
+  const healthy = gauge("raft_cluster_healthy", "1 if a leader is known and a quorum responded recently.");
+  const ready = gauge("raft_node_ready", "1 if this node is ready to serve requests.");
   const timeAhead = gauge("cluster_time_ahead_seconds", "How far the cluster's time is ahead of this node's clock.");
   const backup = gauge(
     "backup_timestamp_seconds",
-    "When a backup was last made and verified, since the epoch; 0 if none was reported.",
+    "Time of the last verified backup, in seconds since the epoch; 0 if none was reported.",
   );
   const archiveLag = gauge("archive_lag_seconds", "Age of the oldest entry that isn't archived; 0 without BACKUP_TO.");
-  const archiving = gauge("archive_enabled", "1 if this node has BACKUP_TO.");
-  const match = perMember("raft_member_match_index", "Up to here the member's durable log equals the leader's.");
-  const lag = perMember("raft_member_lag_entries", "Entries that the member is behind the leader's last one.");
+  const archiving = gauge("archive_enabled", "1 if BACKUP_TO is set on this node.");
+  const match = perMember("raft_member_match_index", "Highest log index known to be replicated to the member.");
+  const lag = perMember("raft_member_lag_entries", "Number of entries by which the member lags behind the leader.");
 
   function setCluster(cluster: ClusterView): void {
     const own = cluster.nodes.find((node) => node.id === cluster.nodeId)?.role ?? "unknown";

@@ -14,7 +14,7 @@ const BYTES = [
   },
   {
     name: "storage_disk_free_bytes",
-    help: "What is free on the disk that holds this node's data.",
+    help: "Free space on the disk that holds this node's data.",
     of: ({ bavail, bsize }: StatsFs) => bavail * bsize,
   },
 ];

@@ -11,7 +11,9 @@ export class RangeMetrics {
   constructor(registry: Registry) {
     this.#used = new Gauge({
       name: "sequence_range_used_ratio",
-      help: "Share of the range up to the maximum that was used as of this node's start or last draw; only for sequences with a maximum.",
+      help:
+        "Fraction of a sequence's range that is used, as of this node's " +
+        "start or last draw. Only for sequences with a maximum.",
       labelNames: ["prefix"],
       registers: [registry],
     });

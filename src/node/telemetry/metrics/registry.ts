@@ -45,12 +45,12 @@ class StorageMetrics {
     const registers = [registry];
     this.#scrubbedBytes = new Counter({
       name: "storage_scrubbed_bytes_total",
-      help: "Bytes of tables on disk that were checked while the node ran.",
+      help: "Bytes of on-disk tables verified by the background scrub.",
       registers,
     });
     this.#scrubbedAt = new Gauge({
       name: "storage_scrub_timestamp_seconds",
-      help: "When a directory's tables last passed their check, since the epoch; 0 before the first time.",
+      help: "Time of the last successful scrub, in seconds since the epoch; 0 before the first.",
       registers,
     });
   }
@@ -102,10 +102,10 @@ function measureEventLoopLag(registry: Registry): void {
     for (const { gauge, ms } of gauges) gauge.set(ms(delays) / 1000);
     delays.reset();
   };
-  const gauges = GAUGES.map(([name, help, ms], place) => {
+  const gauges = GAUGES.map(([name, help, ms], index) => {
     registry.removeSingleMetric(name);
     // The first gauge is collected first, and sets them all.
-    const gauge = new Gauge({ name, help, registers: [registry], ...(place === 0 ? { collect: setAll } : {}) });
+    const gauge = new Gauge({ name, help, registers: [registry], ...(index === 0 ? { collect: setAll } : {}) });
     return { gauge, ms };
   });
 }

@@ -15,7 +15,7 @@ export class ReplicaTelemetry implements ReplicaObserver {
 
   transition(transition: Transition): void {
     this.#metrics.transition(transition);
-    this.#logger.info({ transition }, sentence(transition));
+    this.#logger.info({ transition }, describeTransition(transition));
   }
 
   entryPacked(packed: { readonly index: number; readonly commands: number; readonly bytes: number }): void {
@@ -37,15 +37,15 @@ export class ReplicaTelemetry implements ReplicaObserver {
 
   logCut(cut: { readonly baseIndex: LogIndex; readonly entries: number }): void {
     this.#metrics.logCut(cut);
-    this.#logger.debug({ cut }, "log cut");
+    this.#logger.debug({ cut }, "log compacted");
   }
 
   snapshotTransferred(moved: SnapshotTransferred): void {
     this.#metrics.snapshotTransferred(moved);
     const { direction, peer, index, failure } = moved;
-    const whose = peer === undefined ? "for a backup" : `${direction === "sent" ? "to" : "from"} node ${peer}`;
-    if (failure === undefined) this.#logger.info({ moved }, `snapshot of entry ${index} ${whose} ${direction}`);
-    else this.#logger.warn({ moved }, `snapshot ${whose} not ${direction}: ${failure}`);
+    const counterpart = peer === undefined ? "for a backup" : `${direction === "sent" ? "to" : "from"} node ${peer}`;
+    if (failure === undefined) this.#logger.info({ moved }, `${direction} a snapshot at entry ${index} ${counterpart}`);
+    else this.#logger.warn({ moved }, `snapshot transfer ${counterpart} failed: ${failure}`);
   }
 
   stateDiverged(divergence: StateDivergence): void {
@@ -62,23 +62,23 @@ export class ReplicaTelemetry implements ReplicaObserver {
   }
 }
 
-function sentence(transition: Transition): string {
+function describeTransition(transition: Transition): string {
   switch (transition.kind) {
     case "roleChanged":
-      return `now ${transition.role} in term ${transition.term}: ${transition.why}`;
+      return `became ${transition.role} in term ${transition.term}: ${transition.why}`;
     case "leaderChanged":
       return transition.leader === undefined
         ? `no leader known in term ${transition.term}`
-        : `node ${transition.leader} leads term ${transition.term}`;
+        : `node ${transition.leader} is the leader in term ${transition.term}`;
     case "termOpened":
-      return `term ${transition.term} opened with entry ${transition.index}`;
+      return `committed the first entry of term ${transition.term}, at index ${transition.index}`;
     case "configurationChanged":
-      return `configuration of entry ${transition.index}: ${transition.configuration.members.length} members`;
+      return `configuration changed at entry ${transition.index}: ${transition.configuration.members.length} members`;
     case "truncated":
       return `removed entries ${transition.from} to ${transition.to}, which never committed`;
     case "transferEnded":
       return transition.outcome === "handedOver"
-        ? `leadership handed over to node ${transition.target}`
+        ? `transferred leadership to node ${transition.target}`
         : `node ${transition.target} did not take over leadership in time`;
   }
 }

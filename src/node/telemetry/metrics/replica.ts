@@ -19,7 +19,7 @@ export class ReplicaMetrics {
   readonly #commandsPerEntry: Histogram;
   readonly #entryDuration: Histogram;
   /** Entries of this leader that are not applied yet, ascending. */
-  #underWay: { readonly index: number; readonly packedAt: number }[] = [];
+  #unapplied: { readonly index: number; readonly packedAt: number }[] = [];
   readonly #packedBytes: Counter;
   readonly #entriesPerWrite: Histogram;
   readonly #writeDuration: Histogram;
@@ -41,23 +41,19 @@ export class ReplicaMetrics {
       new Histogram({ name, help, buckets, registers });
     this.#commandsPerEntry = histogram(
       "raft_commands_per_entry",
-      "Commands that this node, as leader, packed into one entry.",
+      "Commands per log entry that this node appended as leader.",
       COUNT_BUCKETS,
     );
     this.#entryDuration = histogram(
       "raft_entry_duration_seconds",
-      "From packing an entry, as leader, to having applied it: the log write, the others' answers, and apply.",
+      "Time from appending an entry as leader to applying it, including the log write and replication.",
       WRITE_BUCKETS_SECONDS,
     );
-    this.#packedBytes = counter("raft_packed_bytes_total", "Bytes of the entries packed by this node as leader.");
-    this.#entriesPerWrite = histogram(
-      "storage_log_entries_per_write",
-      "Entries that shared one synced write of the log.",
-      COUNT_BUCKETS,
-    );
+    this.#packedBytes = counter("raft_packed_bytes_total", "Bytes of log entries that this node appended as leader.");
+    this.#entriesPerWrite = histogram("storage_log_entries_per_write", "Entries per synced log write.", COUNT_BUCKETS);
     this.#writeDuration = histogram(
       "storage_log_write_duration_seconds",
-      "Duration of one synced write of the log.",
+      "Duration of synced log writes.",
       WRITE_BUCKETS_SECONDS,
     );
     this.#writtenBytes = counter("storage_log_written_bytes_total", "Bytes written to the log.");
@@ -65,7 +61,7 @@ export class ReplicaMetrics {
     this.#commandsApplied = counter("raft_commands_applied_total", "Commands applied to the state.");
     this.#checkpointDuration = histogram(
       "storage_checkpoint_duration_seconds",
-      "Duration of one synced checkpoint of the state.",
+      "Duration of state checkpoints.",
       WRITE_BUCKETS_SECONDS,
     );
     this.#checkpointBytes = counter("storage_checkpoint_bytes_total", "Bytes written by checkpoints.");
@@ -75,7 +71,7 @@ export class ReplicaMetrics {
       labelNames: ["kind"],
       registers,
     });
-    this.#entriesCut = counter("storage_log_entries_cut_total", "Entries removed from the log below a checkpoint.");
+    this.#entriesCut = counter("storage_log_entries_cut_total", "Entries removed by log compaction.");
     this.#snapshots = new Counter({
       name: "raft_snapshots_total",
       help: "Snapshots sent and fetched by this node.",
@@ -90,7 +86,7 @@ export class ReplicaMetrics {
     });
     this.#divergences = new Counter({
       name: "raft_state_divergence_total",
-      help: "Findings that this node's state differs from a peer's at the same entry: one of them is wrong.",
+      help: "Times that this node's state was found to differ from a peer's at the same log index.",
       labelNames: ["what"],
       registers,
     });
@@ -105,11 +101,11 @@ export class ReplicaMetrics {
   transition(transition: Transition): void {
     this.#transitions.labels(transition.kind).inc();
     // A new leader may overwrite these entries.
-    if (transition.kind === "leaderChanged") this.#underWay = [];
+    if (transition.kind === "leaderChanged") this.#unapplied = [];
   }
 
   entryPacked(packed: { readonly index: number; readonly commands: number; readonly bytes: number }): void {
-    this.#underWay.push({ index: packed.index, packedAt: performance.now() });
+    this.#unapplied.push({ index: packed.index, packedAt: performance.now() });
     this.#commandsPerEntry.observe(packed.commands);
     this.#packedBytes.inc(packed.bytes);
   }
@@ -121,9 +117,9 @@ export class ReplicaMetrics {
   }
 
   entryApplied(applied: { readonly index: number; readonly commands: number }): void {
-    const [first] = this.#underWay;
+    const [first] = this.#unapplied;
     if (first !== undefined && first.index <= applied.index) {
-      this.#underWay.shift();
+      this.#unapplied.shift();
       this.#entryDuration.observe((performance.now() - first.packedAt) / 1000);
     }
     this.#entriesApplied.inc();

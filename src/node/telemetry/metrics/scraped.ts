@@ -10,15 +10,19 @@ const WATCHED: readonly SecurityWarning["about"][] = ["draws", "peers"];
 const PEER_COUNTERS = [
   { name: "raft_peer_frames_sent_total", help: "Frames sent to peers.", of: "framesSent" },
   { name: "raft_peer_frames_received_total", help: "Frames received from peers.", of: "framesReceived" },
-  { name: "raft_peer_frames_dropped_total", help: "Frames dropped: no stream, or a full buffer.", of: "framesDropped" },
+  {
+    name: "raft_peer_frames_dropped_total",
+    help: "Frames dropped because the peer was disconnected or its buffer was full.",
+    of: "framesDropped",
+  },
   { name: "raft_peer_sent_bytes_total", help: "Bytes sent to peers.", of: "bytesSent" },
   { name: "raft_peer_received_bytes_total", help: "Bytes received from peers.", of: "bytesReceived" },
-  { name: "raft_peer_streams_opened_total", help: "Streams to and from peers that came up.", of: "streamsOpened" },
+  { name: "raft_peer_streams_opened_total", help: "Streams opened to and from peers.", of: "streamsOpened" },
 ] as const;
 
 export function registerTransportCounters(registry: Registry, stats: () => TransportStats): void {
   for (const { name, help, of } of PEER_COUNTERS) registerCounter(registry, name, help, () => stats()[of]);
-  registerGauge(registry, "raft_peers_connected", "Peers that a stream is up to now.", () => stats().peersConnected);
+  registerGauge(registry, "raft_peers_connected", "Currently connected peers.", () => stats().peersConnected);
 }
 
 /** Counts of dropped and queued log lines. */
@@ -28,18 +32,18 @@ export interface LineCounts {
 }
 
 export function registerLogMetrics(registry: Registry, counts: LineCounts): void {
-  const droppedHelp = "Lines of the log that were dropped, since stdout did not take them.";
+  const droppedHelp = "Log lines dropped because stdout could not keep up.";
   registerCounter(registry, "log_lines_dropped_total", droppedHelp, () => counts.dropped);
-  registerGauge(registry, "log_lines_waiting", "Lines of the log that stdout has not taken yet.", () => counts.waiting);
+  registerGauge(registry, "log_lines_waiting", "Log lines waiting to be written to stdout.", () => counts.waiting);
 }
 
 export function registerKeyGauges(
   registry: Registry,
   usage: () => { readonly count: number; readonly max: number },
 ): void {
-  const countHelp = "Idempotency keys that the cluster remembers; a client's lane counts as one.";
+  const countHelp = "Idempotency keys stored in the cluster. A client's lane counts as one key.";
   registerGauge(registry, "idempotency_keys", countHelp, () => usage().count);
-  const maxHelp = "With this many idempotency keys, calls with a new key are rejected.";
+  const maxHelp = "The limit of stored idempotency keys. At the limit, requests with a new key are rejected.";
   registerGauge(registry, "idempotency_keys_max", maxHelp, () => usage().max);
 }
 
@@ -53,7 +57,7 @@ export interface CertificateExpiry {
 export function registerCertificateGauge(registry: Registry, certificates: () => readonly CertificateExpiry[]): void {
   const gauge = new Gauge({
     name: "tls_certificate_expiry_timestamp_seconds",
-    help: "When this node's certificate for peers or callers, or an authority above it, expires, since the epoch.",
+    help: "Expiry of this node's peer or client-facing certificate chain, in seconds since the epoch.",
     labelNames: ["to"],
     registers: [registry],
     collect: () => {
@@ -65,7 +69,7 @@ export function registerCertificateGauge(registry: Registry, certificates: () =>
 export function registerSafetyGauge(registry: Registry, notes: () => readonly SecurityWarning[]): void {
   const gauge = new Gauge({
     name: "unprotected_access",
-    help: "1 where others than this machine can draw without a key (draws), or speak as a node without a certificate (peers).",
+    help: "1 if remote hosts can draw numbers without a key (draws) or connect as a node without a certificate (peers).",
     labelNames: ["to"],
     registers: [registry],
     collect: () => {
