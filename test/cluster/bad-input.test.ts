@@ -142,7 +142,7 @@ t.test("invalid requests and node shutdowns", async (t) => {
     t.match((await draw(cluster, 1, { prefix: "BAD" })).body, { counter: 1 });
   });
 
-  await t.test("SIGTERM of the leader under load: clients of the others see no error and no fault", async (t) => {
+  await t.test("clients of the other nodes see no errors when the leader gets SIGTERM under load", async (t) => {
     const leader = await agreedLeader(cluster);
     const others = cluster.ids.filter((id) => id !== leader);
     const load = startLoad(cluster, { prefix: "TERM", clients: 8, nodes: others, draws: 1_000_000 });

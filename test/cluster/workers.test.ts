@@ -62,9 +62,9 @@ async function said(origin: string, request: string): Promise<string> {
   return text(socket);
 }
 
-t.test("a node with front processes responds like one without, and shuts down cleanly", async (t) => {
+t.test("a node with worker processes responds like one without, and shuts down cleanly", async (t) => {
   const { node, origin, grpcAddress, asked, lines } = await nodeWithWorkers(t);
-  await t.test("REST", async (t) => {
+  await t.test("REST requests get the same responses through workers", async (t) => {
     t.match(await asked("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
     const keyed = { headers: { "idempotency-key": "order-1" } };
     t.match(await asked("/api/v1/next/SG", "key-of-erp", keyed), { body: { full_number: "SG000002" } });
@@ -102,7 +102,7 @@ t.test("a node with front processes responds like one without, and shuts down cl
       "GET /api/v1/next/SG HTTP/1.1\r\nHost: node\r\nReferer: http://elsewhere.example/\r\nConnection: close\r\n\r\n";
     t.match(await said(origin, image), "HTTP/1.1 403 Forbidden");
   });
-  await t.test("gRPC", async (t) => {
+  await t.test("gRPC calls get the same responses through workers", async (t) => {
     const client = new FolioClient({ addresses: [grpcAddress], apiKey: "key-of-erp" });
     t.equal((await client.next("SG")).fullNumber, "SG000007");
     const many = await Promise.all(Array.from({ length: 100 }, () => client.next("MANY")));
@@ -115,7 +115,7 @@ t.test("a node with front processes responds like one without, and shuts down cl
     }
     client.close();
   });
-  await t.test("calls through front processes are counted as usual, and recorded with their callers", async (t) => {
+  await t.test("calls through worker processes are counted as usual, and recorded with their callers", async (t) => {
     const counted = async () => String((await asked("/metrics")).body["text"]);
     await until(async () =>
       /http_requests_total\{method="GET",route="\/api\/v1\/next\/:prefix",status="200"\} 4/.test(await counted()),
@@ -124,7 +124,7 @@ t.test("a node with front processes responds like one without, and shuts down cl
     t.match(answered("/api/v1/status/:prefix"), { caller: HOST, pid: node.pid });
     t.match(answered("/api/v1/next/:prefix"), { caller: HOST });
   });
-  await t.test("a front process that exits is replaced, and callers continue", async (t) => {
+  await t.test("a worker process that exits is replaced, and clients keep working", async (t) => {
     const front = lines().find((line) => line["msg"] === "answered" && line["pid"] !== node.pid)?.["pid"];
     process.kill(Number(front), "SIGKILL");
     await until(() => lines().some((line) => String(line["msg"]).startsWith("a worker process exited")));

@@ -8,7 +8,7 @@ import { startTestServer } from "../api/harness/rest.js";
 import { until } from "../cluster/harness/wait.js";
 import { silentConnection, stayingConnections, takesTwoConnections } from "../support/silent-connection.js";
 
-t.test("the connection that was idle for longest makes room, and one line says so", async (t) => {
+t.test("at the connection limit, the longest-idle connection is closed and this is logged once", async (t) => {
   const { app, log } = await startTestServer(t, { connectionsMax: 2 });
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
   const port = Number(new URL(url).port);
@@ -34,7 +34,7 @@ t.test("a connection isn't evicted until its request finishes", async (t) => {
   await until(() => busy.closed);
 });
 
-t.test("all addresses of a name share one limit", { timeout: 20_000 }, async (t) => {
+t.test("all addresses of a host name share one connection limit", { timeout: 20_000 }, async (t) => {
   const { app } = await startTestServer(t, { connectionsMax: 2, lookup: async () => ["127.0.0.1", "127.0.0.2"] });
   const port = await app.listenAt("several.test", 0);
   t.equal(await stayingConnections(t, port, ["127.0.0.1", "127.0.0.2"]), 2);

@@ -28,7 +28,7 @@ t.test("a formula can't be injected where a spreadsheet splits on semicolons", (
   t.end();
 });
 
-t.test("control characters can't control a terminal", (t) => {
+t.test("CSV output replaces control characters", (t) => {
   t.equal(csvField("\u001b[31mred"), "?[31mred");
   t.end();
 });

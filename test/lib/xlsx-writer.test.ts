@@ -13,7 +13,7 @@ function tablesOf(file: Uint8Array): (readonly string[])[][] {
   });
 }
 
-t.test("a full sheet continues on the next, and every value stays as it is", async (t) => {
+t.test("rows beyond the sheet limit continue on a new sheet, with their values unchanged", async (t) => {
   const workbook = new WorkbookWriter(["a", "b"], 3);
   const rows = [
     ["007", "=1+1"],

@@ -83,7 +83,7 @@ t.test("a command waits until every member supports it", async (t) => {
   t.equal(backend.callsWaiting, 0, "it was not even proposed");
 });
 
-t.test("concurrent number lookups are unlimited, but searches across all sequences are limited", async (t) => {
+t.test("number lookups have no concurrency limit, but searches across all sequences do", async (t) => {
   const cluster = await new VirtualCluster(1).start();
   cluster.untilReady();
   const backend = backendOf(cluster.leader);
@@ -94,7 +94,7 @@ t.test("concurrent number lookups are unlimited, but searches across all sequenc
   t.ok(searched.some(({ status }) => status === "rejected"));
 });
 
-t.test("a new cluster below its level reports that it is starting, not that it needs an upgrade", async (t) => {
+t.test("a new cluster that hasn't raised its level yet reports that it is starting, not that it needs an upgrade", async (t) => {
   const refusals: Promise<unknown>[] = [];
   const command = { machine: 1, payload: new Uint8Array() };
   for (const size of [1, 3, 5]) {

@@ -80,7 +80,7 @@ async function draw(node: RunningNode): Promise<number> {
 }
 
 for (const name of ["port", "grpcPort", "peerPort"] as const) {
-  t.test(`a node whose ${name} is in use names it, and leaves nothing open`, async (t) => {
+  t.test(`a node whose ${name} is in use reports that port and leaves nothing open`, async (t) => {
     const config = await configOf(await directoryOf(t));
     const taken = await takenPort(t);
     await t.rejects(start({ ...config, [name]: taken }), { message: new RegExp(String(taken)) });
@@ -148,7 +148,7 @@ t.test("a node keeps all its data after a clean shutdown", async (t) => {
   await second.stop(1000);
 });
 
-t.test("a peer of this cluster is probed again, in case it was recovered under another name", async (t) => {
+t.test("a peer is probed again, in case it was recovered into a new cluster", async (t) => {
   const answers = ["own", undefined, "theirs"];
   let streams = 2;
   const described = { nodeId: 2, storeId: STORE_ID, empty: false, version: "test", level: 1 };

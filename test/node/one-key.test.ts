@@ -56,7 +56,7 @@ async function surfacesOf(test: Test): Promise<{ readonly sell: Sell; readonly v
   return { sell, version: () => replica.inventory.tables.product("A")?.version ?? 0 };
 }
 
-t.test("two changes with one key, on any ports, are the same request or the second is rejected", async (t) => {
+t.test("two changes with the same idempotency key are deduplicated or rejected, whichever ports they use", async (t) => {
   const { sell, version } = await surfacesOf(t);
   const asked = fc
     .record({

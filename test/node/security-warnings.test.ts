@@ -20,7 +20,7 @@ function notesOf(env: NodeJS.ProcessEnv, hasBackup = true) {
 const beyond = { HOST: "10.0.0.1" };
 const closed = { API_KEYS: "a-key", ADMIN_API_KEYS: "another-key", TLS_DIR: "/tls", PEER_TLS_DIR: "/tls" };
 
-t.test("a node warns what is exposed, to whom, and which setting protects it", async (t) => {
+t.test("security warnings say what is exposed, to whom, and which setting protects it", async (t) => {
   t.same(notesOf({ ...beyond, ...closed }), []);
   for (const [env, about, problem, remedy] of [
     [{ API_KEYS: "" }, "draws", /over the network can draw numbers and read everything without a key/, /API_KEYS/],

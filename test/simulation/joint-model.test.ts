@@ -27,7 +27,7 @@ function accepts(retry: { readonly version: number; readonly steadyTime: number 
   return !findings.includes("one key, one result");
 }
 
-t.test("a key with another version must be rejected after two minutes, and only then (seed 857512)", async (t) => {
+t.test("a reused key with a different version is rejected only after two minutes (seed 857512)", async (t) => {
   const accepted = (version: number, steadyTime: number) =>
     [SOLD, REJECTED].filter((outcome) => accepts({ version, steadyTime }, outcome));
   t.same(accepted(2, 119_999), [SOLD]);

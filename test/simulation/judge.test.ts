@@ -7,7 +7,7 @@ import { judge } from "../../bench/history/judge.js";
 import { isLinearizableByBruteForce } from "./history/brute-force.js";
 import { HISTORY, STEPPED_HISTORY } from "./history/random-history.js";
 
-t.test("the judge agrees with an exhaustive search on small histories", async (t) => {
+t.test("the history checker agrees with an exhaustive search on small histories", async (t) => {
   for (const [histories, numRuns] of [
     [HISTORY, 20_000],
     [STEPPED_HISTORY, 5000],
@@ -60,7 +60,7 @@ t.test("each rule catches the smallest history that violates it", async (t) => {
   t.equal(ruleOf([draw("a", 1, early), draw("a", 1, late)]), "linearizable", "a replay is no second draw");
 });
 
-t.test("a hole is filled by an unknown draw of its size that was invoked in time, and by nothing else", async (t) => {
+t.test("a gap in a history is only explained by a draw of the same size with an unknown outcome that started in time", async (t) => {
   const around = [draw("a", 1, { invoked: 0, returned: 1 }), draw("b", 3, { invoked: 2, returned: 5 })];
   t.equal(ruleOf([...around, unknown("u", 1, 4)]), "linearizable");
   t.equal(ruleOf([...around, unknown("u", 2, 4)]), "no unexplained gap", "too large");
@@ -72,7 +72,7 @@ t.test("a hole is filled by an unknown draw of its size that was invoked in time
   t.equal(ruleOf([...wide, unknown("u", 3, 0), unknown("v", 2, 0)]), "no unexplained gap");
 });
 
-t.test("where the step changes, a hole may be filled under any step that may have been in force", async (t) => {
+t.test("after a step change, a gap may be explained under any step that could have been in effect", async (t) => {
   const stepped = (id: string, first: number, last: number, step: number, invoked: number): DrawAttempt => ({
     kind: "draw",
     id,
@@ -94,7 +94,7 @@ t.test("where the step changes, a hole may be filled under any step that may hav
   t.equal(rule([...known, stepped("c", 13, 13, 3, 6)]), "no number twice", "13 begins behind 10, where 11 was drawn");
 });
 
-t.test("a linearizable read fits between the draws, and a stale one doesn't", async (t) => {
+t.test("the history checker accepts a linearizable read and rejects a stale one", async (t) => {
   const read = (current: number, invoked: number, returned: number): Operation => ({
     kind: "read",
     id: "r",
@@ -154,7 +154,7 @@ t.test("local reads never go back within a session", async (t) => {
   t.equal(ruleOf([local("a", 5, 2, 0), local("b", 6, 1, 2)]), "local reads monotonic");
 });
 
-t.test("the judge handles 50,000 draws, 1,000 of them with unknown outcomes", async (t) => {
+t.test("the history checker handles 50,000 draws, 1,000 of them with unknown outcomes", async (t) => {
   const operations: Operation[] = [];
   for (let place = 0; place < 50_000; place++) {
     const times = { invoked: 3 * place, returned: 3 * place + 5 };
@@ -163,7 +163,7 @@ t.test("the judge handles 50,000 draws, 1,000 of them with unknown outcomes", as
   t.equal(ruleOf(operations), "linearizable");
 });
 
-t.test("large draws are reserved for holes that nothing else can fill (seed 200523)", (t) => {
+t.test("the history checker saves large unknown draws for gaps that nothing else explains (seed 200523)", (t) => {
   const draws: UnknownDraw[] = [];
   const invoke = (invoked: number, sizes: Readonly<Record<number, number>>): void => {
     for (const [size, times] of Object.entries(sizes)) {
@@ -185,7 +185,7 @@ t.test("large draws are reserved for holes that nothing else can fill (seed 2005
   t.end();
 });
 
-t.test("hundreds of small draws aren't tried for holes that only large ones can fill (seed 40019533)", (t) => {
+t.test("the history checker doesn't try small draws for gaps that only large ones can explain (seed 40019533)", (t) => {
   const draws: UnknownDraw[] = [];
   const sizes: Readonly<Record<number, number>> = {
     1: 340,

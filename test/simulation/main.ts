@@ -35,7 +35,7 @@ async function simulate(options: Options): Promise<number> {
   if (options.mutant === undefined) return run(options, await import("./run.js"));
   const mutant = MUTANTS.find(({ bug }) => bug === options.mutant);
   if (mutant !== undefined) return withMutant(mutant, (mutated) => run(options, mutated));
-  print(`There is no mutant ${options.mutant}; there are ${MUTANTS.map(({ bug }) => bug).join(", ")}.`);
+  print(`Unknown mutant ${options.mutant}. Valid mutants: ${MUTANTS.map(({ bug }) => bug).join(", ")}.`);
   return 1;
 }
 
@@ -96,7 +96,7 @@ function report({ plan, violation, simulatedMs, figures }: Printed, options: Opt
     );
   } else {
     print(`  ${violation.checker}: ${violation.message}`);
-    print(`  again: npm run simulate -- ${sameRun(plan.seed, options)} --trace    smaller: with --shrink`);
+    print(`  to reproduce: npm run simulate -- ${sameRun(plan.seed, options)} --trace    (add --shrink to minimize)`);
   }
 }
 

@@ -15,7 +15,7 @@ export async function runModel(options: Options, print: (line: string) => void):
       playSeeds(options, print, model),
     );
   }
-  print(`There is no mutant ${options.mutant}; there are ${RULE_MUTANTS.map(({ bug }) => bug).join(", ")}.`);
+  print(`Unknown mutant ${options.mutant}. Valid mutants: ${RULE_MUTANTS.map(({ bug }) => bug).join(", ")}.`);
   return 1;
 }
 

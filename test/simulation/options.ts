@@ -20,24 +20,24 @@ export interface Options {
 /** @param simulate is given what is wanted, once all of it is sound */
 export function simulateCommand(simulate: (options: Options) => Promise<void>): Command {
   return new Command("simulate")
-    .description("Runs the real cluster in a simulated world and tries to break it. A run is a seed.")
-    .option("--seed <number>", "run this seed alone", wholeNumber)
-    .option("--from <number>", "the first seed of many", wholeNumber, 1)
+    .description("Runs the real cluster code under simulated faults and checks its invariants. Each seed is one run.")
+    .option("--seed <number>", "run only this seed", wholeNumber)
+    .option("--from <number>", "the first seed to run", wholeNumber, 1)
     .option("--seeds <count>", "how many seeds to run", count, 100)
     .option("--minutes <minutes>", "run seeds until this much time has passed", duration)
     .addOption(
-      new Option("--jobs <count>", `how many seeds run at once, each in a thread of its own (1 to ${JOBS_MAX} here)`)
+      new Option("--jobs <count>", `how many seeds run in parallel threads (1 to ${JOBS_MAX} on this machine)`)
         .argParser(jobCount)
         .default(1)
         .conflicts(["seed", "mutant", "mutants"]),
     )
-    .option("--nodes <count>", "how many nodes found the cluster, in every run; otherwise the seed decides", count)
-    .option("--shrink", "make a failing run smaller, with the same finding", false)
-    .option("--trace [file]", "print what happened in a single seed, or write it to a file")
-    .option("--mutants", "plant every known bug in a copy and see who catches it", false)
-    .option("--mutant <bug>", "plant this bug, as the table names it, in a copy and run that")
+    .option("--nodes <count>", "the number of initial nodes; by default the seed decides", count)
+    .option("--shrink", "minimize a failing run while keeping the same violation", false)
+    .option("--trace [file]", "print a single seed's trace, or write it to a file")
+    .option("--mutants", "plant each known bug in a copy of the code, and report which checker catches it", false)
+    .option("--mutant <bug>", "plant this bug (see --mutants) in a copy of the code, and run that")
     .addOption(
-      new Option("--model", "judge random lives of sequences by the ledger, without a cluster")
+      new Option("--model", "check random sequence histories against the reference model, without a cluster")
         .default(false)
         .conflicts(["jobs", "nodes", "trace", "mutants"]),
     )
@@ -54,7 +54,7 @@ function wholeNumber(text: string): number {
 /** A run of nothing would hold, whatever is broken. */
 function count(text: string): number {
   const value = wholeNumber(text);
-  if (value === 0) throw new InvalidArgumentError("must be a whole number from 1");
+  if (value === 0) throw new InvalidArgumentError("must be a whole number of at least 1");
   return value;
 }
 

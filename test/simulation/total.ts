@@ -39,7 +39,7 @@ export class Total {
     return [
       `${this.#runs} runs of ${secondsEach.toFixed(1)} simulated seconds, ${this.#steps} steps, ${this.#effects} commands`,
       `${this.#speed} by the clock, ${(this.#simulatedMs / cpuMs).toFixed(0)} times by CPU time`,
-      `longest wait for a draw once a quorum was healthy: ${(100 * this.#livenessShare).toFixed(0)} % of the time that it may take`,
+      `longest wait for a draw once a quorum was healthy: ${(100 * this.#livenessShare).toFixed(0)}% of the limit`,
     ];
   }
 }

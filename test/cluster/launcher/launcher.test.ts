@@ -79,7 +79,7 @@ t.test("nodes get the launcher's options, but not Folio variables from the test'
   await cluster.stop();
 });
 
-t.test("a killed node is gone at once and comes back by restart, under another process id", async (t) => {
+t.test("a killed node exits at once, and restarts with a new process id", async (t) => {
   const surprises: NodeExit[] = [];
   const cluster = await fakeCluster(t, { onUnexpectedExit: (exit) => surprises.push(exit) });
   await cluster.start();
@@ -95,7 +95,7 @@ t.test("a killed node is gone at once and comes back by restart, under another p
   await cluster.stop();
 });
 
-t.test("a paused node keeps its process, and stop ends even that one", async (t) => {
+t.test("a paused node's process stays alive, and stop still terminates it", async (t) => {
   const cluster = await fakeCluster(t);
   await cluster.start();
   await cluster.kill(3, "SIGSTOP");
@@ -175,7 +175,7 @@ t.test("an existing cluster starts with a majority if one node dies or is late",
   await t.rejects(founding.startMajority(), { name: "LaunchError", message: /^node 2 exited with code 3/ });
 });
 
-t.test("initial members that exit are dropped for good once a serving node doesn't list them", async (t) => {
+t.test("initial members that exit are forgotten once a serving node no longer lists them", async (t) => {
   const leftOut: number[] = [];
   const remembered: Members[] = [];
   const cluster = await fakeCluster(t, {
@@ -224,7 +224,7 @@ t.test("startup fails at once if the remaining node still needs the nodes that e
   t.strictSame(cluster.ids, [1, 2, 3]);
 });
 
-t.test("a port in use is named with the node that wanted it, before anything is started", async (t) => {
+t.test("a port conflict is reported with the affected node before anything starts", async (t) => {
   const ports = await freePorts(3, host);
   const squatter = createServer();
   await new Promise<void>((resolve) => {

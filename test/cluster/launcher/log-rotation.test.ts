@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { LOG_BYTES_MAX, NodeProcess } from "../../../src/cli/launcher/node-process.js";
 
-t.test("a full log replaces the earlier one, and the running node writes on from the start", async (t) => {
+t.test("a full log file is rotated, and the running node keeps writing to the emptied file", async (t) => {
   const logPath = join(t.testdir({ "node.log": "earlier run\n", "node.log.1": "oldest\n" }), "node.log");
   const program = `
     fs.writeSync(1, Buffer.alloc(${LOG_BYTES_MAX}, "line\\n"));

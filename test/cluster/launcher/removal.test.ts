@@ -17,7 +17,7 @@ t.test("a node isn't removed if too few voters would remain, until the dead one 
   t.equal(await next(cluster.rest(2), "SG"), "SG000002");
 });
 
-t.test("a cluster whose client calls need a key grows and shrinks as well", async (t) => {
+t.test("a cluster that requires API keys can add and remove nodes", async (t) => {
   const cluster = await inProcessCluster(t, { nodesMax: 4, env: { API_KEYS: "a-client" } });
   t.equal(await cluster.addNode(), 4);
   const byHand = await folio(["members", "remove", "2", "--server", cluster.rest(1), "--api-key", ADMIN_KEY]);

@@ -62,7 +62,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
   });
 
   await t.test(
-    "kill -9 of the leader under load: clients of the survivors see no error and no number twice or missing",
+    "after kill -9 of the leader under load, the survivors' clients see no errors, duplicates or gaps",
     async (t) => {
       const leader = await agreedLeader(cluster);
       const survivors = cluster.ids.filter((id) => id !== leader);
@@ -107,7 +107,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
   });
 
   await t.test(
-    "kill -9 of all nodes under load: every acknowledged number is there, and the next one follows",
+    "after kill -9 of all nodes under load, every acknowledged number survives and numbering continues",
     async (t) => {
       const load = startLoad(cluster, { prefix: "ALL", clients: 16, nodes: cluster.ids, draws: 1_000_000 });
       await until(() => load.drawn > 200);

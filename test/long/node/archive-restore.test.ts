@@ -115,7 +115,7 @@ t.test("a damaged or missing segment is named, and --until restores what comes b
   t.ok((await drawAndStop(world, "new", 1)) > 100);
 });
 
-t.test("a new leader replaces a damaged end with a full backup, and a restore names a damaged one", async (t) => {
+t.test("a new leader replaces a damaged last segment with a full backup, and a restore reports a damaged backup", async (t) => {
   const world = await archiveWorld(t);
   const last = (await threeRuns(world)).at(-1) ?? "";
   const sound = await readFile(last);
@@ -134,7 +134,7 @@ t.test("a new leader replaces a damaged end with a full backup, and a restore na
   t.match((await folio(["restore", world.archive, "--dry-run"])).stderr, `${fulls[1]} is damaged`);
 });
 
-t.test("a restore stops if its digest differs from the archive's, and the cluster doesn't", async (t) => {
+t.test("a digest mismatch with the archive stops a restore, but not the running cluster", async (t) => {
   const world = await archiveWorld(t);
   await threeRuns(world);
   // What a leader with wrong results would have written.

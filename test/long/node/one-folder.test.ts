@@ -59,7 +59,7 @@ async function assertFilled(t: Test, dataDir: string, storeId: string): Promise<
   await closeStores(stores);
 }
 
-t.test("stores being filled by another process are left alone, and are usable once it finishes", async (t) => {
+t.test("stores that another process is restoring are left alone, and are usable once it finishes", async (t) => {
   const dataDir = join(await temporaryFolder(t), "node-1");
   const other = new OtherProcess(t);
   const filling = await other.tell({ kind: "fill", dataDir });
@@ -79,7 +79,7 @@ t.test("stores being filled by another process are left alone, and are usable on
   if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
 });
 
-t.test("stores left half filled by a killed process are replaced", async (t) => {
+t.test("stores left half restored by a killed process are replaced", async (t) => {
   const dataDir = join(await temporaryFolder(t), "node-1");
   const other = new OtherProcess(t);
   t.match(await other.tell({ kind: "fill", dataDir }), { kind: "holds" });
@@ -90,7 +90,7 @@ t.test("stores left half filled by a killed process are replaced", async (t) => 
   if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
 });
 
-t.test("of two concurrent fills of one folder, one succeeds and its data is kept", async (t) => {
+t.test("of two concurrent restores into one folder, one succeeds and its data is kept", async (t) => {
   const folder = await temporaryFolder(t);
   const both = [new OtherProcess(t), new OtherProcess(t)];
   let wins = 0;
@@ -105,7 +105,7 @@ t.test("of two concurrent fills of one folder, one succeeds and its data is kept
   t.ok(wins > ROUNDS / 2, `${wins} of ${ROUNDS}`);
 });
 
-t.test("a node started while its folder is being filled keeps what it opened, or doesn't start", async (t) => {
+t.test("a node started during a restore into its folder either keeps the stores it opened or doesn't start", async (t) => {
   const folder = await temporaryFolder(t);
   const filler = new OtherProcess(t);
   const node = new OtherProcess(t);

@@ -156,7 +156,7 @@ t.test(
   },
 );
 
-t.test("an unused node stops at once, even if its own settings are still waiting for a leader", async (t) => {
+t.test("an idle node stops at once, even while its initial settings are waiting for a leader", async (t) => {
   const trio = await Trio.start(t, [1], { REQUEST_DEADLINE_MS: String(HOUR_MS) });
   await trio.life(1).node.stop(HOUR_MS);
   t.pass("the node has stopped");

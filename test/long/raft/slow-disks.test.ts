@@ -53,7 +53,7 @@ for (const [nodes, syncMs] of [
   [5, 700],
   [5, 2000],
 ] as const) {
-  t.test(`with disks of ${syncMs} ms, all ${nodes} nodes start again and elect one leader`, async (t) => {
+  t.test(`with ${syncMs} ms disk writes, all ${nodes} nodes restart and elect one leader`, async (t) => {
     for (let seed = 1; seed <= 8; seed++) {
       const cluster = await new VirtualCluster(nodes, seed).start();
       cluster.untilReady();
@@ -64,7 +64,7 @@ for (const [nodes, syncMs] of [
     }
   });
 
-  t.test(`with disks of ${syncMs} ms, one of ${nodes} nodes takes over from a leader that died`, async (t) => {
+  t.test(`with ${syncMs} ms disk writes, one of ${nodes} nodes takes over from a crashed leader`, async (t) => {
     for (let seed = 1; seed <= 8; seed++) {
       const cluster = await new VirtualCluster(nodes, seed).start();
       cluster.untilReady();
@@ -93,7 +93,7 @@ t.test("two equal candidates don't split the vote in every term when the third n
 });
 
 // Found by the simulator (seed 110003281): the repetition of a registration took an entry, and so a write, before all draws.
-t.test("a starting node waits for its first registration at a slow leader, not for the retries", async (t) => {
+t.test("a starting node's repeated session registrations don't queue up at a slow leader", async (t) => {
   const syncMs = 3000;
   const cluster = new VirtualCluster(3, 7);
   cluster.options = { requestDeadlineMs: 60_000 };

@@ -123,7 +123,7 @@ t.test("a joiner recovers from a crash and a membership change during its snapsh
   t.equal(load.violation(), undefined);
 });
 
-t.test("two snapshots are sent at once, others wait for their turn", async (t) => {
+t.test("at most two snapshots are sent at once, and further requests wait", async (t) => {
   const cluster = await clusterOf(1, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   const [first] = cluster.nodes;
@@ -283,7 +283,7 @@ t.test("a node that cannot fetch its snapshot does not fill the log with registr
   cluster.untilReady();
 });
 
-t.test("a store whose id is reassigned during a write still records that, and stops on request", async (t) => {
+t.test("a node whose id is reassigned during a log write finishes the write and can still be stopped", async (t) => {
   const cluster = await clusterOf(3, {});
   const node = aFollower(cluster);
   const core = node.replica?.core;

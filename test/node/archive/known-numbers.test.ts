@@ -81,7 +81,7 @@ t.test("--until after the archive's end restores everything, even if the clock w
   t.equal(await drawAndStop(world, "new", 1), 12);
 });
 
-t.test("a restored node waits if the old cluster went on after the restore", async (t) => {
+t.test("a restored node waits if the old cluster kept running after the restore", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "old", 5);
   await world.restore(world.archive, "new", "--safety-distance", "10");
@@ -96,7 +96,7 @@ t.test("a restored node waits if the old cluster went on after the restore", asy
   await until(() => early.backend.cluster().ready);
 });
 
-t.test("a slow start doesn't use up the time that the archive has to answer", async (t) => {
+t.test("a slow start doesn't count towards the archive's response timeout", async (t) => {
   let now = 0;
   const gates: (Closure | undefined)[] = [];
   const archiver = new Archiver({

@@ -29,7 +29,7 @@ t.test("a folder works as an archive target, and is never created", async (t) =>
   await t.rejects(missing.write("a/b", []), /doesn't exist/);
 });
 
-t.test("a segment reads as it was written, and any change to its bytes or name is noticed", async (t) => {
+t.test("an archive segment round-trips, and any change to its bytes or name is detected", async (t) => {
   const holding = (bytes: Uint8Array) =>
     ({
       name: "memory",

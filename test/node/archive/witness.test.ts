@@ -67,7 +67,7 @@ t.test("a disk that is behind the archive says so, and `folio recover` continues
   await (await world.start("node")).waitsWith(/cluster was replaced/);
 });
 
-t.test("without an answer from the archive, a node with data warns and an empty one waits", async (t) => {
+t.test("if the archive is unreachable, a node with data warns and an empty node waits", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "node", 5);
   await rename(world.archive, world.path("unmounted"));
@@ -98,7 +98,7 @@ t.test("an idle cluster writes nothing, and a draw is archived without another c
   t.same(await world.objects(), before);
 });
 
-t.test("a cluster can't use another one's archive, unless that one is given up", async (t) => {
+t.test("a cluster can't use another cluster's archive unless that cluster was abandoned", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "first", 5);
   await drawAndStop(world, "second", 1, { BACKUP_TO: "" });
@@ -109,7 +109,7 @@ t.test("a cluster can't use another one's archive, unless that one is given up",
   t.equal(await second.draw("INV"), 2);
 });
 
-t.test("no cluster is created beside backup files, or beside data that a restore moved aside", async (t) => {
+t.test("no cluster is created if the archive has backup files, or a restore moved data aside", async (t) => {
   const world = await archiveWorld(t);
   await writeFile(join(world.archive, "folio-20260101T000000Z.backup"), "");
   await (await world.start("beside-files", IMPATIENT)).waitsWith(/holds folio-20260101T000000Z.backup/);

@@ -68,7 +68,7 @@ async function drawEagerly({ backend }: RunningNode): Promise<CommandResult> {
 const YEARLY = `sequences:\n  INV:\n    format_template: "{PREFIX}{YYYY}-{SEQ:4}"\n    reset_rule: yearly\n`;
 const RESETS = { kind: "definition", definition: { resetRule: "yearly", version: 1, explicit: true } };
 
-t.test("a new cluster has the sequences of its file before the first draw", async (t) => {
+t.test("a new cluster creates the sequences in SEQUENCES_FILE before the first draw", async (t) => {
   // This setting needs a higher level than a new cluster starts with.
   const file = `${YEARLY}    any_date: true\n`;
   // The retention is longer than the cluster allows. Neither may block seeding.

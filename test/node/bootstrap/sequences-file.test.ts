@@ -35,10 +35,10 @@ t.test("YAML and JSON files are equivalent, in any order and encoding", async (t
   const saved = {
     json,
     "a byte-order mark": `\ufeff${SAMPLE}`,
-    "lines of Windows": SAMPLE.replaceAll("\n", "\r\n"),
-    "lines of old Macs": SAMPLE.replaceAll("\n", "\r"),
+    "Windows line endings": SAMPLE.replaceAll("\n", "\r\n"),
+    "classic Mac line endings": SAMPLE.replaceAll("\n", "\r"),
     "UTF-16": Buffer.from(`\ufeff${SAMPLE}`, "utf16le"),
-    "UTF-16, the other way round": Buffer.from(`\ufeff${SAMPLE}`, "utf16le").swap16(),
+    "UTF-16 with the opposite byte order": Buffer.from(`\ufeff${SAMPLE}`, "utf16le").swap16(),
   };
   for (const [how, content] of Object.entries(saved)) {
     t.equal((await readSequencesFile(await fileOf(t, content))).hash, hash, how);
@@ -59,7 +59,7 @@ t.test("values that look like numbers, dates or booleans stay strings in text fi
   t.end();
 });
 
-t.test("sequences may share settings by reference", (t) => {
+t.test("sequences may share settings through YAML anchors", (t) => {
   const { sequences } = parseSequences(`sequences:
   A: &yearly { reset_rule: yearly, format_template: "{PREFIX}{YYYY}-{SEQ:4}" }
   B: { <<: *yearly, description: second }`);
@@ -68,30 +68,30 @@ t.test("sequences may share settings by reference", (t) => {
 });
 
 const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> = {
-  "nothing at all": ["", /^expected a sequences: key with an entry/],
+  "an empty file": ["", /^expected a sequences: key with an entry/],
   "a list": ["- INV\n", /^expected a sequences: key/],
   "no sequence": ["sequences:\n", /^line 1: expected a sequences: key/],
-  "a name beside them": ["INV:\n  start: 1\n", /^line 1: unexpected key "INV"; expected a sequences: key/],
-  "a broken prefix": [
+  "an unknown top-level key": ["INV:\n  start: 1\n", /^line 1: unexpected key "INV"; expected a sequences: key/],
+  "an invalid prefix": [
     "sequences:\n  A B:\n",
     /^line 2: "A B" is not a valid prefix: a prefix must be 1 to 50 characters/,
   ],
-  "a list for a prefix": ["sequences:\n  [A]: {}\n", /^line 1: .* is not a valid prefix/],
-  "text for settings": ["sequences:\n  INV: yearly\n", /^line 2: INV: expected settings below it/],
+  "a list as a prefix": ["sequences:\n  [A]: {}\n", /^line 1: .* is not a valid prefix/],
+  "a string instead of settings": ["sequences:\n  INV: yearly\n", /^line 2: INV: expected settings below it/],
   "an unknown setting": [
     "sequences:\n  INV:\n    start: 1\n    template: x\n",
     /^line 4: INV: "template" is not a valid setting; expected one of format_template, padding_length/,
   ],
-  "a number that is none": [
+  "an invalid number": [
     "sequences:\n  INV:\n    start: 1\n    padding_length: four\n",
     /^line 4: INV: padding_length must be an integer from 0 to/,
   ],
-  "a flag that is none": ["sequences:\n  INV:\n    is_active: yes\n", /^line 3: INV: is_active must be true or false/],
-  "an unknown word": [
+  "an invalid boolean": ["sequences:\n  INV:\n    is_active: yes\n", /^line 3: INV: is_active must be true or false/],
+  "an unknown enum value": [
     "sequences:\n  INV:\n    reset_rule: jährlich\n",
     /^line 3: INV: reset_rule must be one of never, daily, weekly, monthly, quarterly, yearly/,
   ],
-  "a value that a comment swallowed": [
+  "a value that YAML reads as a comment": [
     "sequences:\n  INV:\n    separator: #\n",
     /^line 3: INV: separator has no value; write "" for an empty string/,
   ],
@@ -104,10 +104,10 @@ const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> 
     /^line 3: INV: format_template must be text.*put values that begin with .* in quotes/,
   ],
   tabs: ["sequences:\n\tINV:\n", /^line 2: lines must be indented with spaces, not tabs/],
-  "a sequence twice": ["sequences:\n  INV: {}\n  INV: {}\n", /^line 3: duplicate key/],
+  "a duplicate sequence": ["sequences:\n  INV: {}\n  INV: {}\n", /^line 3: duplicate key/],
   "two documents": ["sequences:\n  INV: {}\n---\na: 1\n", /^line 3: the file must contain only one YAML document/],
-  "a reference to nothing": ["sequences:\n  INV: *gone\n", /line 2|gone/],
-  "a thousand levels": [`sequences: ${"[".repeat(100_000)}`, /nested too deeply|not valid YAML/],
+  "an undefined alias": ["sequences:\n  INV: *gone\n", /line 2|gone/],
+  "a thousand levels of nesting": [`sequences: ${"[".repeat(100_000)}`, /nested too deeply|not valid YAML/],
   "too many": [
     `sequences:\n${Array.from({ length: 1001 }, (_, place) => `  P${place}:\n`).join("")}`,
     /it has 1001 sequences; expected at most 1000/,
@@ -115,7 +115,7 @@ const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> 
 };
 
 for (const [what, [text, message]] of Object.entries(wrong)) {
-  t.test(`${what}: the message names the location and what was expected`, (t) => {
+  t.test(`the error for ${what} names the location and what was expected`, (t) => {
     t.throws(() => parseSequences(text), { name: "SequencesFileError", message });
     t.end();
   });

@@ -377,7 +377,7 @@ t.test("the retained log tail must be smaller than the log limit", (t) => {
   t.end();
 });
 
-t.test("heartbeats must fit three times into an election timeout", (t) => {
+t.test("HEARTBEAT_MS must be at most a third of the election timeout", (t) => {
   t.equal(fault({ HEARTBEAT_MS: "101" }).variable, "HEARTBEAT_MS");
   t.equal(loadConfig({ HEARTBEAT_MS: "100" }).heartbeatMs, 100);
   t.end();

@@ -31,7 +31,7 @@ t.test("the soft limit is read from the system's limits table", (t) => {
   t.end();
 });
 
-t.test("connections take a share of a small limit, and never more than a fixed number", (t) => {
+t.test("the connection limit is a share of the file descriptor limit, up to a fixed maximum", (t) => {
   t.strictSame(connectionsMaxFor(200), { rest: 75, grpc: 50 });
   t.strictSame(connectionsMaxFor(1024), { rest: 384, grpc: 256 });
   t.strictSame(connectionsMaxFor(1_048_576), { rest: 10_000, grpc: 10_000 });

@@ -117,7 +117,7 @@ t.test("misspelt variable names are reported, and common environment variables a
   t.end();
 });
 
-t.test("the environment of the old inventory system gets a hint until it is replaced", async (t) => {
+t.test("variables of the old inventory system get a hint until their replacements are set", async (t) => {
   const store = { CENTRAL_API_URL: "http://inventory:8081", PORT: "8083" };
   t.match(misspeltVariables(store), [{ given: "CENTRAL_API_URL", meant: /STORE_ID.*STORE_PORT.*JOIN/ }]);
   t.equal(loadConfig(store).port, 8083, "the node still starts");

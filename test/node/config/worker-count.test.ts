@@ -3,7 +3,7 @@ import { parseCpuQuota, workerCount, workerCountFor } from "../../../src/node/co
 
 const GIBIBYTE = 2 ** 30;
 
-t.test("front processes use the CPUs that the node doesn't need", async (t) => {
+t.test("worker processes use the CPUs that the node doesn't need", async (t) => {
   t.strictSame(
     [1, 2, 3.9].map((processors) => workerCountFor(processors)),
     [0, 0, 0],

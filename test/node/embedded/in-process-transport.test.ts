@@ -28,7 +28,7 @@ t.test("a stream is opened again while the cluster has no leader", async (t) => 
   t.same(getEventListeners(signal, "abort"), []);
 });
 
-t.test("a refused stream leaves no listener on the caller's signal", async (t) => {
+t.test("a rejected stream leaves no listener on the caller's abort signal", async (t) => {
   const { signal } = new AbortController();
   await t.rejects(failingFirst(["NOT_FOUND"]).open("exportRecords", REQUEST, { signal }), { code: "NOT_FOUND" });
   t.same(getEventListeners(signal, "abort"), []);

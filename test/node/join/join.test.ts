@@ -70,7 +70,7 @@ function joiner(t: Test, cluster = new Cluster(), dataDir = t.testdir()) {
   return { cluster, dataDir, joining, notices };
 }
 
-t.test("a node with an explicit id needs no claim", async (t) => {
+t.test("a node with an explicit id needs no identity file", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
   t.equal(await isIdentityKnown(dataDir, 4), true);
   t.same(await claimIdentity(joining, 4), { nodeId: 4, store: undefined });
@@ -99,7 +99,7 @@ t.test("with NODE_ID=auto, the leader assigns the id once, and it is saved with 
   t.equal(await isIdentityKnown(dataDir, 4), false, "it has to make sure first that it has left");
 });
 
-t.test("an id that the node's certificate doesn't cover is given back", async (t) => {
+t.test("an assigned id that the node's certificate doesn't cover is released", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
   await t.rejects(claimIdentity({ ...joining, hasCertificate: true }, "auto"), {
     message: /assigned the id 4, which this node's certificate does not cover: upgrade the other nodes first/,
@@ -239,7 +239,7 @@ t.test("a leaving node records its intent first, and is done only when the leade
   t.same([...cluster.members], [[4, "f".repeat(32)]], "nobody else is removed");
 });
 
-t.test("clearing the directory is idempotent, and removes the claim", async (t) => {
+t.test("clearing the data directory is idempotent, and removes the identity file", async (t) => {
   const dataDir = t.testdir({ log: { CURRENT: "x" }, "other.txt": "x" });
   await writeClaim(dataDir, { storeId: STORE, nodeId: 4, stage: "leaving" });
   await clearDirectory(dataDir);
@@ -248,7 +248,7 @@ t.test("clearing the directory is idempotent, and removes the claim", async (t) 
   t.ok(existsSync(pathOf(dataDir, "other.txt")));
 });
 
-t.test("a damaged claim fails startup with instructions", async (t) => {
+t.test("a damaged identity file fails startup with instructions", async (t) => {
   const { dataDir, joining } = joiner(t);
   await writeClaim(dataDir, { storeId: STORE, nodeId: 65_535, stage: "claimed" });
   const path = pathOf(dataDir, "claim");

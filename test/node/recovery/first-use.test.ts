@@ -64,7 +64,7 @@ t.test("distances add up when a restored cluster is lost too", async (t) => {
   t.equal(await (await world.start("third")).draw("LOST"), 1011);
 });
 
-t.test("a series that is lost with a restore's replaced data is covered, or the restore is refused", async (t) => {
+t.test("a restore with --replace skips past series that only the replaced data has, or is rejected", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "node", 1);
   const node = await world.start("node", OFF);

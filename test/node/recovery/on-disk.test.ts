@@ -209,7 +209,7 @@ t.test("a node starts after a crash at any point of its first start", async (t) 
   }
 });
 
-t.test("partly filled stores are rejected, and the interrupted run can be repeated", async (t) => {
+t.test("partly restored stores are rejected, and the interrupted restore can be repeated", async (t) => {
   const folder = await temporaryFolder(t);
   const parts = await backedUp(join(folder, "old"));
   const filled = (dataDir: string, then: () => Promise<void>) => {
@@ -241,7 +241,7 @@ t.test("partly filled stores are rejected, and the interrupted run can be repeat
   t.same((await readdir(interrupted)).sort(), ["log", "state-1"]);
 });
 
-t.test("a failed fill leaves the folder unchanged", async (t) => {
+t.test("a failed restore leaves the folder unchanged", async (t) => {
   const folder = await temporaryFolder(t);
   const full = new Error("no space left on device");
   const fail = async () => {

@@ -183,7 +183,7 @@ t.test("a restored cluster continues from its backup, with one member and no old
   await close(next);
 });
 
-t.test("a safety distance is skipped in every known period and scope, and in those begun since", async (t) => {
+t.test("a restore skips the safety distance in every known period and scope, and in periods that started since", async (t) => {
   const long = "x".repeat(150);
   const site = (name: string) => ({ scope: { ...NOWHERE, site: name } });
   const old = oldCluster([

@@ -17,7 +17,7 @@ function collecting(level: string) {
   return { lines, logger: createLogger({ level, nodeId: 3 }, sink) };
 }
 
-t.test("a line is JSON with the level's name, a time and the node", async (t) => {
+t.test("a log line is JSON with the level name, a timestamp and the node id", async (t) => {
   const { lines, logger } = collecting("info");
   logger.debug("unseen");
   logger.warn({ request_id: "r" }, "seen");

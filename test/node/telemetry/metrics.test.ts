@@ -35,7 +35,7 @@ async function sample(registry: Registry, line: string): Promise<number | undefi
   return found === undefined ? undefined : Number(found.slice(line.length + 1));
 }
 
-t.test("draws are counted by outcome: in numbers if any were issued, otherwise in requests", async (t) => {
+t.test("successful draws are counted in numbers, and failed ones in requests", async (t) => {
   const { backend, edge, registry } = measured();
   const outcomes: readonly (() => Promise<CommandResult>)[] = [
     async () => ({ ...drawn, count: 5 }),

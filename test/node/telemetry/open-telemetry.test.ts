@@ -47,7 +47,7 @@ t.test("standard OpenTelemetry variables are honoured, and invalid values are re
   t.match(warnings, [/^OTEL_TRACES_SAMPLER /, /^OTEL_TRACES_SAMPLER_ARG /, /^OTEL_METRIC_EXPORT_INTERVAL /]);
 });
 
-t.test("spans carry the resource that was asked for, and only the node's own faults are errors", async (t) => {
+t.test("spans carry the configured resource, and only server errors are marked as errors", async (t) => {
   const { endpoint, spans, resource } = await collector(t);
   const attributes = "deployment.environment.name=shop,service.name=hidden";
   const env = { OTEL_RESOURCE_ATTRIBUTES: attributes, OTEL_SERVICE_NAME: "numbers" };

@@ -48,7 +48,7 @@ function joined() {
   return { backend, draws, credentials, proposed, messages, propose };
 }
 
-t.test("the node authenticates a forwarded draw, and the front process holds no keys", async (t) => {
+t.test("the node authenticates a forwarded draw, and the worker process holds no keys", async (t) => {
   const { credentials, proposed, messages, propose } = joined();
   const principalOf = async (key?: string, token?: string) => {
     const authorisation = credentials.authorise(
@@ -81,7 +81,7 @@ t.test("the node authenticates a forwarded draw, and the front process holds no 
   t.equal(messages.length, 1, "what comes at once goes in one message");
 });
 
-t.test("a front process learns with each answer whether its node leads", async (t) => {
+t.test("each response tells a worker process whether its node is the leader", async (t) => {
   const { backend, draws, credentials, propose } = joined();
   for (const isLeader of [true, false]) {
     backend.isLeader = isLeader;

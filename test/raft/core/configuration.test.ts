@@ -7,7 +7,7 @@ function clusterIdsToldBy(cluster: CoreCluster, id: number): string[] {
   );
 }
 
-t.test("the first leader names the cluster, and every node reports the name", (t) => {
+t.test("the first leader sets the cluster id, and every node reports it", (t) => {
   const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1 });
   cluster.timeOut(cluster.node(2));
   cluster.settle();

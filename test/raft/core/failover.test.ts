@@ -11,7 +11,7 @@ function killedUnderLoad() {
   return { cluster, followers };
 }
 
-t.test("two followers whose PreVotes cross elect one of them without another timeout", (t) => {
+t.test("two followers with simultaneous PreVotes elect one of them without another timeout", (t) => {
   const { cluster, followers } = killedUnderLoad();
   for (const follower of followers) cluster.tick(follower);
   cluster.settle([2, 3]);
@@ -19,7 +19,7 @@ t.test("two followers whose PreVotes cross elect one of them without another tim
   t.end();
 });
 
-t.test("a follower withdraws only once for a rival that cannot win", (t) => {
+t.test("a follower defers only once to a candidate that cannot win", (t) => {
   const { cluster, followers } = killedUnderLoad();
   for (const role of ["follower", "preCandidate"]) {
     for (const follower of followers) cluster.timeOut(follower);

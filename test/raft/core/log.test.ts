@@ -150,7 +150,7 @@ t.test("the active configuration at every index is the newest one still in the l
   t.end();
 });
 
-t.test("membership dates from the first configuration of the member's latest unbroken run", (t) => {
+t.test("joinedIndex is the start of the member's latest uninterrupted membership", (t) => {
   fc.assert(
     fc.property(anyLog, ({ log, model }) => {
       const configurations = model.configurations();

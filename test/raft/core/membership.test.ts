@@ -36,7 +36,7 @@ t.test("a membership change returns its log position and completes when that com
   t.end();
 });
 
-t.test("an id belongs to a store, and a store has one id", (t) => {
+t.test("a node id belongs to one store, and a store has one node id", (t) => {
   const cluster = led(3, 0, 1);
   const newcomer = memberOf(4, "learner");
   const add = (member: Partial<typeof newcomer>) =>

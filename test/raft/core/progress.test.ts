@@ -101,7 +101,7 @@ t.test("a peer waits for a snapshot depending on the log's base and the entry it
   t.end();
 });
 
-t.test("a match frees the window of everything up to it", (t) => {
+t.test("an acknowledgement frees the in-flight window up to its index", (t) => {
   const progress = startingAt(1);
   progress.matched(0, 0);
   t.equal(progress.mode, "replicate");

@@ -88,7 +88,7 @@ t.test("a learner gets the log, but its copies and its votes do not count", (t) 
   t.end();
 });
 
-t.test("a deposed leader learns the term from the answer to its heartbeat", (t) => {
+t.test("a deposed leader learns the new term from the reply to its heartbeat", (t) => {
   const cluster = led();
   cluster.now += 200;
   cluster.timeOut(cluster.node(2));
@@ -114,7 +114,7 @@ t.test("a deposed leader learns the term from the answer to its heartbeat", (t) 
   t.end();
 });
 
-t.test("a request from before the log's base is answered with what is committed and durable", (t) => {
+t.test("an append below the log's base is acknowledged with the committed, durable index", (t) => {
   const core = coreAfterSnapshot();
   const request: AppendRequest = {
     type: "appendRequest",
@@ -132,7 +132,7 @@ t.test("a request from before the log's base is answered with what is committed 
   t.end();
 });
 
-t.test("the leader of a higher term may truncate what is not committed, and nothing else", (t) => {
+t.test("a leader of a higher term may only truncate uncommitted entries", (t) => {
   const core = coreAfterSnapshot();
   const body = { kind: "noop" } as const;
   const request = { type: "appendRequest", from: 2, to: 1, term: 4, leaderCommit: 6, round: 1 } as const;
@@ -161,7 +161,7 @@ t.test("misuse of the core by its host stops the node", (t) => {
   t.end();
 });
 
-t.test("a second leader of the same term stops the node that leads it (Election Safety)", (t) => {
+t.test("a leader stops if it hears from another leader of the same term (Election Safety)", (t) => {
   const cluster = led();
   const intruder: RaftMessage = {
     type: "appendRequest",
@@ -178,7 +178,7 @@ t.test("a second leader of the same term stops the node that leads it (Election 
   t.end();
 });
 
-t.test("after every tick and turn the next deadline lies ahead, in every role", (t) => {
+t.test("the next deadline is in the future after every tick and turn, in every role", (t) => {
   const cluster = new CoreCluster({ voters: 3, learners: 1, seed: 3, clusterId: "c" });
   for (let count = 0; count < 300; count++) {
     for (const node of cluster.nodes) {
@@ -236,7 +236,7 @@ t.test("a commit-only announcement gets no reply unless it is rejected", (t) => 
 });
 
 t.test(
-  "when the leader's connection breaks, a follower distrusts it and starts a PreVote within two heartbeats",
+  "when the connection to the leader breaks, a follower starts a PreVote within two heartbeats",
   (t) => {
     const cluster = led();
     const { core } = cluster.node(2);
@@ -263,7 +263,7 @@ t.test(
   },
 );
 
-t.test("a leader whose connection broke and came back is trusted again with its next request", (t) => {
+t.test("a leader that reconnects counts as alive again with its next request", (t) => {
   const cluster = led();
   const { core } = cluster.node(2);
   core.peerUnreachable(1, cluster.now);

@@ -18,7 +18,7 @@ t.test("a read at the leader waits for a round that begins after it", (t) => {
   t.end();
 });
 
-t.test("a read at a follower travels to the leader and back", (t) => {
+t.test("a follower gets its read index from the leader", (t) => {
   const cluster = ledByFirst();
   const read = cluster.read(cluster.node(3));
   t.equal(read.outcome, "waiting");
@@ -51,7 +51,7 @@ t.test("the leader rejects reads beyond the limit of pending reads", (t) => {
   t.end();
 });
 
-t.test("a refusal of an old term's request answers no round of a later term", (t) => {
+t.test("a rejection of an old term's request doesn't acknowledge a heartbeat round of a later term", (t) => {
   const cluster = ledByFirst();
   const [first, second] = [cluster.node(1), cluster.node(2)];
   // Rounds of term 1 go up by reading; the last request to node 2 is delayed.

@@ -325,7 +325,7 @@ t.test("the log is compacted once, up to what is applied and durable", (t) => {
   t.end();
 });
 
-t.test("compactions pending for one write are merged, keeping the later index, generation and tail loss", (t) => {
+t.test("compactions pending for one write are merged, keeping the later index and generation and any tail removal", (t) => {
   const cut = coreWith([1, 1, 3, 3], { commitIndex: 4 });
   cut.compact(1, 1);
   cut.compact(3, 1);

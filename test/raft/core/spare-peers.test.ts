@@ -15,7 +15,7 @@ for (const [voters, runToEnd] of [
   [3, [3, 3, 1]],
   [5, [3, 3, 3, 1, 1]],
 ] as const) {
-  t.test(`of ${voters} voters, a majority gets each entry at once, and the others a batch 10 ms later`, async (t) => {
+  t.test(`with ${voters} voters, a majority gets each entry at once and the rest get a batch 10 ms later`, async (t) => {
     const { cluster, leader, lastIndexes } = started(voters);
     const startedAt = cluster.now;
     for (const payload of ["a", "b"]) {
@@ -55,7 +55,7 @@ t.test("nothing is held back from a follower whose caller waits for the entry or
   t.same([read.outcome, lastIndexes()], [2, [2, 2, 2]]);
 });
 
-t.test("if the spare follower is the first to miss the leader, the other one campaigns at once", async (t) => {
+t.test("if the spare follower notices the leader's failure first, the up-to-date follower campaigns at once", async (t) => {
   const { cluster, leader } = started(3);
   cluster.propose(leader, "a", AT_LEADER);
   cluster.settle();

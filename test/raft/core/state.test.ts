@@ -114,7 +114,7 @@ t.test("a completed write only counts for entries that are still in the log", (t
   t.end();
 });
 
-t.test("a higher-term vote request is ignored while the leader is trusted, except in a transfer", (t) => {
+t.test("a higher-term vote request is ignored while the leader is alive, except in a leadership transfer", (t) => {
   const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c" });
   cluster.timeOut(cluster.node(1));
   cluster.settle();

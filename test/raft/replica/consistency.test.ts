@@ -83,7 +83,7 @@ for (const size of [1, 2, 3]) {
   });
 }
 
-t.test("a node whose rules alone threw returns no results from that entry on", async (t) => {
+t.test("a node that is the only one to throw in apply returns no results from that entry on", async (t) => {
   const cluster = await clusterOf(3, {});
   const wrong = aFollower(cluster);
   call(cluster, wrong, "before");
@@ -118,7 +118,7 @@ t.test("an unconfirmed failure survives a restart, and a voter that applies it l
   t.match(call(cluster, node, "next"), { result: 1 });
 });
 
-t.test("peers of an older version confirm a failure, or contradict it, at the next 64th entry", async (t) => {
+t.test("peers on an older version confirm or contradict a failed command at the next multiple of 64 entries", async (t) => {
   for (const isEverywhere of [true, false]) {
     const cluster = await clusterOf(3, {});
     const node = aFollower(cluster);
@@ -136,7 +136,7 @@ t.test("peers of an older version confirm a failure, or contradict it, at the ne
   }
 });
 
-t.test("in an idle cluster a different result is found within a second, and the log names the entry", async (t) => {
+t.test("in an idle cluster, divergence is detected within a second and logged with its entry", async (t) => {
   const cluster = await clusterOf(3, {});
   const wrong = aFollower(cluster);
   cluster.time.advance(5000);
@@ -151,7 +151,7 @@ t.test("in an idle cluster a different result is found within a second, and the 
   }
 });
 
-t.test("under load, too, a different result is found within a second", async (t) => {
+t.test("under load, divergence is detected within a second", async (t) => {
   const cluster = await clusterOf(5, {});
   const wrong = aFollower(cluster);
   const load = new Load(cluster);
@@ -210,7 +210,7 @@ t.test("a diverged node passes its log on if no other node can win an election w
   t.match(call(cluster, behind, "next"), { result: 3 });
 });
 
-t.test("in a tie both nodes reject callers, also after a restart, until the third decides", async (t) => {
+t.test("two nodes with different states both reject requests, even after a restart, until the third breaks the tie", async (t) => {
   const { cluster, leader, wrong, third } = await tie();
   await wrong.crash();
   await wrong.start();
@@ -221,7 +221,7 @@ t.test("in a tie both nodes reject callers, also after a restart, until the thir
   t.match(call(cluster, leader, "next"), { result: 102 });
 });
 
-t.test("an operator settles a tie that the third can't, because it needs a snapshot", async (t) => {
+t.test("an operator can break a tie when the third node can't because it needs a snapshot", async (t) => {
   const { cluster, leader, wrong, third } = await tie(SMALL);
   await third.start();
   cluster.time.advance(10_000);
@@ -231,7 +231,7 @@ t.test("an operator settles a tie that the third can't, because it needs a snaps
   t.match(trust(cluster, leader), { outcome: "refused", reason: /nothing to resolve/ });
 });
 
-t.test("a copy of a wrong state doesn't outvote the right one", async (t) => {
+t.test("a snapshot copy of a wrong state doesn't outvote the correct one", async (t) => {
   const cluster = await clusterOf(3, SMALL);
   const wrong = cluster.leader;
   const [right, copy] = cluster.followers as [VirtualNode, VirtualNode];
@@ -273,7 +273,7 @@ t.test("if an operator trusts both sides of a tie, they tie again until the next
   cluster.time.until(() => leader.isReady && OUT.test(reasonOf(wrong)));
 });
 
-t.test("a node that can't reach a majority can't be trusted, because the others may be serving", async (t) => {
+t.test("`members trust` is rejected on a node that can't reach a majority", async (t) => {
   const cluster = await clusterOf(3, {});
   const { leader } = cluster;
   const wrong = aFollower(cluster);
@@ -291,7 +291,7 @@ t.test("a node that can't reach a majority can't be trusted, because the others 
   t.match(call(cluster, leader, "next"), { result: 2 });
 });
 
-t.test("a majority of older versions contradicts a trusted node too, because they keep serving", async (t) => {
+t.test("a majority on an older version overrules even a trusted node, because that majority keeps serving", async (t) => {
   const cluster = await clusterOf(3, {});
   const { leader } = cluster;
   const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
@@ -388,7 +388,7 @@ t.test("a copy of damaged rows doesn't outvote the intact ones, although its ent
   t.match([right, wrong, copy].map(reasonOf), [/^$/, OUT, OUT]);
 });
 
-t.test("a copy's rows count once all voters have agreed on them", async (t) => {
+t.test("a snapshot copy's rows count as confirmed once all voters agree on them", async (t) => {
   const cluster = await clusterOf(3, { ...SMALL, ...ROWS });
   const [wrong, copy] = cluster.followers as [VirtualNode, VirtualNode];
   const load = new Load(cluster);
@@ -426,7 +426,7 @@ t.test("on a quiet cluster, rows are compared at the first entry of each day", a
   t.equal(divergences().length, 4, "it differs from both, and both from it");
 });
 
-t.test("a node that was away at midnight finds the day's entry in its log", async (t) => {
+t.test("a node that was offline at midnight compares rows at the day's first entry when it catches up", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const load = new Load(cluster);

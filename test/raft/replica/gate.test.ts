@@ -18,7 +18,7 @@ t.test("a leader that is closed to writes rejects its callers, but serves reads 
   cluster.time.until(() => later.result === 2);
 });
 
-t.test("a pause keeps results and reads back until it ends, and each command executes once", async (t) => {
+t.test("a paused gate withholds results and reads until it opens, and each command executes once", async (t) => {
   const cluster = await clusterOf(3, {});
   const node = aFollower(cluster);
   const inFlight = node.propose("in flight");

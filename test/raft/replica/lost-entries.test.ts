@@ -40,7 +40,7 @@ t.test("a node is stopped when the leader finds its log shorter than what it ack
   drawsOf(cluster, leader, 5);
 });
 
-t.test("a node that fell behind or had an unacknowledged tail removed isn't accused of data loss", async (t) => {
+t.test("a node that fell behind or had an unacknowledged tail truncated isn't reported as having lost data", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader } = cluster;
@@ -62,7 +62,7 @@ t.test("a node that fell behind or had an unacknowledged tail removed isn't accu
   t.equal(cluster.settledLines().length, 21);
 });
 
-t.test("a node that lacks the state its log builds on is stopped, and blames the state", async (t) => {
+t.test("a node whose state is older than the start of its log stops and reports the lost state", async (t) => {
   const cluster = await clusterOf(1, SMALL);
   const { leader: node } = cluster;
   const early = copyOf(node.logDisk);

@@ -105,7 +105,7 @@ t.test("a follower that stalls for five seconds causes no election and no failed
   t.equal(cluster.settledLines().length, 1001);
 });
 
-t.test("a wiped voter does not vote: the cluster knows it by the store that it lost", async (t) => {
+t.test("a wiped voter doesn't vote, because its store id has changed", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [first, second] = cluster.followers;

@@ -1,7 +1,7 @@
 import { story } from "./story.js";
 
 story(
-  "term and vote in two writes: the core asks for one, which a crash does or undoes as a whole",
+  "term and vote are written atomically, so a crash keeps both or neither",
   `
   3 nodes
   disk of 2: 1 1, term 4, vote for 3
@@ -34,7 +34,7 @@ story(
 );
 
 story(
-  "vote forgotten on step-down: a candidate that follows the leader of its term does not vote again in it",
+  "a candidate that steps down to follow a leader doesn't vote again in that term",
   `
   5 nodes
   # Nodes 1, 2 and 3 stand in term 1, each with its own vote. Nodes 4 and 5 vote for node 1.
@@ -76,7 +76,7 @@ story(
 );
 
 story(
-  "vote forgotten on step-down: a leader that steps down within its term does not vote again in it",
+  "a leader that steps down doesn't vote again in the same term",
   `
   3 nodes
   # Nodes 1 and 2 stand in term 1, and node 1 wins. The request of node 2 is late.
@@ -111,7 +111,7 @@ story(
 );
 
 story(
-  "replying before the hard state is durable: a vote leaves when it is on disk",
+  "a vote reply is only sent once the vote is durable",
   `
   3 nodes
   1 times out
@@ -133,7 +133,7 @@ story(
 );
 
 story(
-  "entries: an append is acknowledged when it is on disk, a heartbeat at once with what is there",
+  "an append is acknowledged once it is durable, and a heartbeat at once with the durable index",
   `
   3 nodes
   1 times out
@@ -155,7 +155,7 @@ story(
 );
 
 story(
-  "the term changes while a write is under way: its promise is not made any more",
+  "a reply that waits for a write is dropped if the term changes meanwhile",
   `
   3 nodes
   1 times out
@@ -184,7 +184,7 @@ story(
 );
 
 story(
-  "a completion credited after truncation: a new leader hears nothing before the older write is over",
+  "after a truncation, the new leader gets no acknowledgement until the earlier write has finished",
   `
   3 nodes
   1 times out
@@ -219,7 +219,7 @@ story(
 );
 
 story(
-  "a cut in flight when the tail is truncated earns nothing of that tail, nor of what takes its place",
+  "a compaction write in flight during a truncation marks neither the old nor the new tail as durable",
   `
   3 nodes
   disk of 1: 1 1 3, term 3
@@ -255,7 +255,7 @@ story(
 );
 
 story(
-  "the leader counts its own unsynced entry: alone, nothing commits before it is on disk",
+  "a single voter commits nothing before it is durable",
   `
   1 node
   1 times out
@@ -275,7 +275,7 @@ story(
 );
 
 story(
-  "a leader with a slow disk: two followers are a majority without it, and apply waits for its own disk",
+  "two followers commit without a leader whose disk is slow, but the leader only applies durable entries",
   `
   3 nodes
   1 times out
@@ -294,7 +294,7 @@ story(
 );
 
 story(
-  "a learner beside a voter that is alone: the term is on disk before the learner hears of it",
+  "a single voter makes its term durable before it contacts a learner",
   `
   1 node and 1 learner
   1 times out

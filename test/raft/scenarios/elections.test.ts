@@ -1,7 +1,7 @@
 import { story } from "./story.js";
 
 story(
-  "PreVote stuck on term mismatch: the one with the newer log and the older term catches up and wins",
+  "a node with a newer log but an older term learns the term from a PreVote rejection and wins",
   `
   3 nodes
   # Nodes 2 and 3 are terms ahead by elections that nobody won. Node 1 alone has entry 2.
@@ -32,7 +32,7 @@ story(
 );
 
 story(
-  "a node of a higher term tells the leader of it, and follows again",
+  "a node with a higher term makes the leader step down, and then rejoins as a follower",
   `
   3 nodes
   # Node 3 is terms ahead by elections that nobody won. The others lead and follow without it.
@@ -62,7 +62,7 @@ story(
 );
 
 story(
-  "a PreVote changes nothing: a node that was cut off comes back to the same leader and the same term",
+  "a partitioned node's PreVotes change neither the leader nor the term",
   `
   3 nodes
   1 times out
@@ -79,7 +79,7 @@ story(
 );
 
 story(
-  "election storm under a partial partition: in a chain of five, the middle keeps leading",
+  "in five nodes connected as a chain, the middle node stays leader",
   `
   5 nodes
   connected: 1-2 2-3 3-4 4-5
@@ -96,7 +96,7 @@ story(
 );
 
 story(
-  "a leader at the end of the chain steps down, and one that reaches a majority takes over",
+  "a leader at the end of a chain steps down, and a node that reaches a majority takes over",
   `
   5 nodes
   1 times out
@@ -112,7 +112,7 @@ story(
 );
 
 story(
-  "a deposed leader that hears nothing steps down by itself (CheckQuorum)",
+  "an isolated leader steps down (CheckQuorum)",
   `
   3 nodes
   1 times out
@@ -125,7 +125,7 @@ story(
 );
 
 story(
-  "a core that is told of its node's own stall does not stand",
+  "a follower doesn't campaign because of its own stall",
   `
   3 nodes
   1 times out
@@ -143,7 +143,7 @@ story(
 );
 
 story(
-  "a candidate that hears the leader of its own term follows it",
+  "a candidate steps down when it hears from the leader of its term",
   `
   3 nodes
   1 times out
@@ -169,7 +169,7 @@ story(
 );
 
 story(
-  "leadership is handed over only to a node that holds the whole log, without a PreVote",
+  "leadership transfer waits until the target has the whole log, and skips PreVote",
   `
   3 nodes
   1 times out
@@ -197,7 +197,7 @@ story(
 );
 
 story(
-  "a transfer whose message is lost ends after an election timeout, and the leader goes on",
+  "a leadership transfer whose message is lost times out, and the leader continues",
   `
   3 nodes
   1 times out
@@ -214,7 +214,7 @@ story(
 );
 
 story(
-  "whoever hears the leader refuses PreVotes (§4.2.3)",
+  "a node with a live leader rejects PreVotes (§4.2.3)",
   `
   3 nodes
   1 times out
@@ -228,7 +228,7 @@ story(
 );
 
 story(
-  "a late 'stand now' makes a lagging node stand, and nobody votes for it",
+  "a delayed TimeoutNow makes a lagging node campaign, but it gets no votes",
   `
   3 nodes
   1 times out

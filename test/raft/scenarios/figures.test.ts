@@ -1,7 +1,7 @@
 import { story } from "./story.js";
 
 story(
-  "Figure 7: a new leader brings six divergent logs to its own",
+  "Figure 7: a new leader repairs six divergent logs",
   `
   7 nodes
   # The leader of term 8, at the top of the figure.
@@ -32,7 +32,7 @@ story(
 );
 
 story(
-  "Figure 7, follower (f): one step back passes over a whole term",
+  "Figure 7, follower (f): backtracking skips a whole term at a time",
   `
   2 nodes
   disk of 1: 1 1 1 4 4 5 5 6 6 6, term 7
@@ -60,7 +60,7 @@ story(
 );
 
 story(
-  "Figure 8: an entry of an earlier term is not committed by counting its copies",
+  "Figure 8: an entry of an earlier term is not committed by counting replicas",
   `
   5 nodes
   requests carry 1 entry
@@ -117,7 +117,7 @@ story(
 );
 
 story(
-  "Figure 8, (e): once an entry of its own term is on a majority, all before it is committed for good",
+  "Figure 8 (e): once an entry of the current term is on a majority, all earlier entries are committed",
   `
   5 nodes
   disk of 1: 1 2, term 3

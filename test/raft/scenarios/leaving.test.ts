@@ -1,7 +1,7 @@
 import { story } from "./story.js";
 
 story(
-  "§4.2.2, the leader removes itself: it does not count itself, leads until that has committed, and hands over",
+  "a leader that removes itself doesn't count itself, and transfers leadership once the removal commits (§4.2.2)",
   `
   3 nodes
   1 times out
@@ -33,7 +33,7 @@ story(
 );
 
 story(
-  "§4.2.2, a removed leader of two: until its removal has committed, nobody else can be elected, so it stands",
+  "a removed leader of a two-node cluster campaigns until its removal has committed (§4.2.2)",
   `
   2 nodes
   1 times out
@@ -67,7 +67,7 @@ story(
 );
 
 story(
-  "§4.2.3, a server that was removed and does not know it disturbs nobody",
+  "a removed server that doesn't know of its removal can't disrupt the cluster (§4.2.3)",
   `
   3 nodes
   1 times out
@@ -87,7 +87,7 @@ story(
 );
 
 story(
-  "§4.2.3, a server that is removed is told so, and never stands again",
+  "a removed server learns of its removal and never campaigns again (§4.2.3)",
   `
   3 nodes
   1 times out
@@ -105,7 +105,7 @@ story(
 );
 
 story(
-  "who was removed may come back: it fetches a snapshot, and does not go through the time without it",
+  "a removed server that is added again fetches a snapshot instead of replaying the entries it missed",
   `
   3 nodes
   1 times out
@@ -125,7 +125,7 @@ story(
 );
 
 story(
-  "an id that was given up is free for another store, and nothing that the former one said counts",
+  "a removed id can be reused by another store, and the old store's replies don't count",
   `
   3 nodes
   1 times out

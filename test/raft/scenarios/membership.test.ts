@@ -1,7 +1,7 @@
 import { story } from "./story.js";
 
 story(
-  "a membership change before an entry of the term has committed: two first changes would be decided apart",
+  "a leader rejects membership changes until an entry of its term has committed",
   `
   4 nodes and 1 learner
   1 times out
@@ -45,7 +45,7 @@ story(
 );
 
 story(
-  "a configuration is in force as soon as it is in the log, not when it is applied",
+  "a configuration takes effect when it is appended, not when it is applied",
   `
   3 nodes and 1 learner
   1 times out
@@ -63,7 +63,7 @@ story(
 );
 
 story(
-  "a configuration that is truncated is rolled back: who was removed is a voter again",
+  "truncating a configuration entry rolls it back, so a removed voter is a voter again",
   `
   3 nodes
   1 times out
@@ -89,7 +89,7 @@ story(
 );
 
 story(
-  "a configuration that is truncated from a node that crashed is not in force when it comes back",
+  "a configuration entry that is truncated after a crash no longer takes effect",
   `
   3 nodes
   1 times out
@@ -107,7 +107,7 @@ story(
 );
 
 story(
-  "§4.1, one change at a time: the next one waits until this one has committed",
+  "a membership change waits until the previous one has committed (§4.1)",
   `
   5 nodes
   1 times out
@@ -126,7 +126,7 @@ story(
 );
 
 story(
-  "§4.1, growing from three to five and shrinking back, one at a time",
+  "a cluster grows from three to five voters and shrinks back, one at a time (§4.1)",
   `
   3 nodes and 2 spares
   1 times out
@@ -158,7 +158,7 @@ story(
 );
 
 story(
-  "no change whose voters do not answer: it would never commit, and nothing after it",
+  "a membership change is rejected if the new configuration has no responsive majority",
   `
   3 nodes
   1 times out
@@ -175,7 +175,7 @@ story(
 );
 
 story(
-  "a leader that is new counts on nobody that it has not heard yet (seed 401464)",
+  "a new leader doesn't count voters as healthy until they have replied (seed 401464)",
   `
   3 nodes
   1 times out
@@ -194,7 +194,7 @@ story(
 );
 
 story(
-  "a change while leadership is being handed over is refused",
+  "a membership change is rejected during a leadership transfer",
   `
   3 nodes
   1 times out
@@ -207,7 +207,7 @@ story(
 );
 
 story(
-  "§4.2.1, catching up: a newcomer waits for its joining to commit, fetches a snapshot, and is promoted when it holds the log",
+  "a new learner waits for its addition to commit, fetches a snapshot, and is promoted once caught up (§4.2.1)",
   `
   3 nodes and 1 spare
   1 times out
@@ -245,7 +245,7 @@ story(
 );
 
 story(
-  "§4.2.1, a learner that answers no more is not made a voter, whatever it holds",
+  "an unresponsive learner is not promoted, even if its log is complete (§4.2.1)",
   `
   3 nodes and 1 learner
   1 times out
@@ -258,7 +258,7 @@ story(
 );
 
 story(
-  "learners neither stand nor decide, and no leadership is handed to them",
+  "learners don't campaign, don't count towards a majority, and can't be the target of a leadership transfer",
   `
   3 nodes and 1 learner
   1 times out
@@ -278,7 +278,7 @@ story(
 );
 
 story(
-  "§4.2.2, a learner votes when a candidate asks: the candidate may know of its promotion already",
+  "a learner grants votes, because the candidate may already know of its promotion (§4.2.2)",
   `
   2 nodes and 1 learner
   1 times out

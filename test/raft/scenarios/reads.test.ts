@@ -1,7 +1,7 @@
 import { story } from "./story.js";
 
 story(
-  "a read before the term's first entry has committed: the new leader may not know what is",
+  "a new leader serves no reads until its term's first entry has committed",
   `
   3 nodes
   1 times out
@@ -34,7 +34,7 @@ story(
 );
 
 story(
-  "a paused and deposed leader does not answer",
+  "a leader that was deposed while paused serves no stale read",
   `
   3 nodes
   1 times out
@@ -59,7 +59,7 @@ story(
 );
 
 story(
-  "answers to rounds that began before the read do not count",
+  "heartbeat rounds that started before a read don't confirm it",
   `
   3 nodes
   1 times out
@@ -77,7 +77,7 @@ story(
 );
 
 story(
-  "a refusal of an old term's request answers no round of a later term of the same leader",
+  "a rejection of an old term's request doesn't confirm a read in the same leader's later term",
   `
   3 nodes
   1 times out
@@ -119,7 +119,7 @@ story(
 );
 
 story(
-  "a round whose messages are lost begins again with the next heartbeat",
+  "a read round whose messages are lost is retried with the next heartbeat",
   `
   3 nodes
   1 times out

@@ -171,7 +171,7 @@ t.test("a paused node reads its buffered heartbeats before acting on its electio
   t.equal(leader.replica?.isLeader, true);
 });
 
-t.test("a reply to a read from before a restart doesn't answer a read after it", async (t) => {
+t.test("a ReadIndex reply from before a restart doesn't complete a read after it", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;

@@ -1,7 +1,7 @@
 import { story } from "./story.js";
 
 story(
-  "a heartbeat's success proves no more than its own prefix: a divergent tail does not count",
+  "a heartbeat reply only acknowledges the verified prefix, not a divergent tail",
   `
   3 nodes
   disk of 1: 1 2
@@ -32,7 +32,7 @@ story(
 );
 
 story(
-  "a stale refusal: what was refused long ago moves nothing back",
+  "a stale append rejection doesn't move a follower's progress back",
   `
   3 nodes
   disk of 1: 1 1 1
@@ -61,7 +61,7 @@ story(
 );
 
 story(
-  "a stale acknowledgement: it neither moves back nor ahead",
+  "a stale acknowledgement doesn't change a follower's progress",
   `
   3 nodes
   1 times out
@@ -81,7 +81,7 @@ story(
 );
 
 story(
-  "a delayed append with a matching prefix does not truncate what came after it",
+  "a delayed append with a matching prefix doesn't truncate later entries",
   `
   3 nodes
   1 times out
@@ -117,7 +117,7 @@ story(
 );
 
 story(
-  "a lost append is found by the next heartbeat and sent again",
+  "the next heartbeat detects a lost append, which is then resent",
   `
   3 nodes
   1 times out
@@ -137,7 +137,7 @@ story(
 );
 
 story(
-  "acknowledgements are lost until the window is full: a heartbeat's answer opens it again",
+  "a heartbeat reply reopens an in-flight window that lost acknowledgements have filled",
   `
   3 nodes
   requests carry 1 entry
@@ -164,7 +164,7 @@ story(
 );
 
 story(
-  "two foundings: the configuration of an entry that is truncated gives way to the one that takes its place",
+  "after two competing bootstraps, the winning configuration entry replaces the truncated one",
   `
   3 nodes, not founded
   # Node 1 is elected first, and names the cluster in an entry that reaches nobody.

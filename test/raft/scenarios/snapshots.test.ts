@@ -25,7 +25,7 @@ const DIVERGENT = `
 `;
 
 story(
-  "a snapshot over a divergent longer log leaves nothing of it",
+  "a snapshot replaces a longer divergent log completely",
   `
   ${DIVERGENT}
   3 begins to fetch
@@ -52,7 +52,7 @@ story(
 );
 
 story(
-  "a crash before an installed snapshot is on disk leaves the old log, and after it the new one: never a mixture",
+  "a crash during a snapshot install leaves the old log or the new one, never a mix",
   `
   ${DIVERGENT}
   3 begins to fetch
@@ -80,7 +80,7 @@ story(
 );
 
 story(
-  "the leader's heartbeats are answered while an installed snapshot waits for the disk, with what is on it",
+  "a follower replies to heartbeats with its durable index while a snapshot install is being written",
   `
   ${DIVERGENT}
   3 begins to fetch
@@ -101,7 +101,7 @@ story(
 );
 
 story(
-  "a write that was in flight when a snapshot replaced its entries earns nothing",
+  "a write in flight doesn't count as durable if a snapshot has replaced its entries",
   `
   3 nodes
   1 times out
@@ -136,7 +136,7 @@ story(
 );
 
 story(
-  "a vote that is granted while a snapshot waits for the disk waits for the same write",
+  "a vote granted during a snapshot install is sent only after the install is durable",
   `
   ${DIVERGENT}
   3 begins to fetch
@@ -157,7 +157,7 @@ story(
 );
 
 story(
-  "a snapshot that comes late changes nothing: the log came from somebody else meanwhile",
+  "a snapshot is ignored if the follower has caught up in the meantime",
   `
   ${DIVERGENT}
   3 begins to fetch
@@ -177,7 +177,7 @@ story(
 );
 
 story(
-  "who fell behind the log while it was away is given a snapshot, and then entries again",
+  "a follower whose next entry was compacted gets a snapshot, then entries again",
   `
   3 nodes
   1 times out
@@ -202,7 +202,7 @@ story(
 );
 
 story(
-  "who holds what it is told to fetch says so, and fetches nothing",
+  "a follower that already has the snapshot's last entry reports a match instead of fetching",
   `
   3 nodes
   1 times out
@@ -232,7 +232,7 @@ story(
 );
 
 story(
-  "a log that is cut keeps a tail: who is a little behind needs no snapshot",
+  "compaction keeps a tail, so a slightly lagging follower needs no snapshot",
   `
   3 nodes
   1 times out
@@ -252,7 +252,7 @@ story(
 );
 
 story(
-  "a follower cuts its log as it likes: what its leader sends from before that is known to agree",
+  "a follower treats entries below its own compaction point as matching",
   `
   3 nodes
   1 times out

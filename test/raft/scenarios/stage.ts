@@ -71,7 +71,7 @@ export class Stage {
       for (const node of fetching) if (cluster.beginFetch(node)) cluster.endFetch(node);
       for (const message of arriving) cluster.deliver(message);
     }
-    throw new Error("the cluster chatters without end");
+    throw new Error("the cluster never stops sending messages");
   }
 
   /** Time passes in steps of 1 ms; who is due looks at the clock; messages take 1 ms; disks that are not stuck write. */

@@ -37,7 +37,7 @@ const SENTENCES: readonly (readonly [RegExp, Step])[] = [
     (stage, [, from, to]) => {
       const [first, ...rest] = stage.cluster.take(Number(from), Number(to));
       stage.cluster.mail.push(...rest);
-      if (first === undefined) throw new Error("nothing is under way there");
+      if (first === undefined) throw new Error("no message is in flight on that link");
       stage.cluster.deliver(first);
     },
   ],
@@ -51,7 +51,7 @@ const SENTENCES: readonly (readonly [RegExp, Step])[] = [
     /^deliver (\w+)$/,
     (stage, [, name = ""]) => {
       const kept = stage.kept.get(name);
-      if (kept === undefined) throw new Error(`nothing was kept as ${name}`);
+      if (kept === undefined) throw new Error(`no message was saved as ${name}`);
       for (const message of kept) stage.cluster.deliver(message);
     },
   ],
@@ -59,7 +59,7 @@ const SENTENCES: readonly (readonly [RegExp, Step])[] = [
     /^keep (\d) -> (\d) as (\w+)$/,
     (stage, [, from, to, name = ""]) => {
       const taken = stage.cluster.take(Number(from), Number(to));
-      if (taken.length === 0) throw new Error("nothing is under way there");
+      if (taken.length === 0) throw new Error("no message is in flight on that link");
       stage.kept.set(name, taken);
     },
   ],
@@ -85,7 +85,7 @@ const SENTENCES: readonly (readonly [RegExp, Step])[] = [
     /^disk of (\d) writes$/,
     (stage, [, id]) => {
       stage.stuck.delete(Number(id));
-      if (stage.node(id).write === undefined) throw new Error("no write is in flight there");
+      if (stage.node(id).write === undefined) throw new Error("that node has no write in flight");
       stage.cluster.completeWrite(stage.node(id));
     },
   ],
@@ -178,7 +178,7 @@ const SENTENCES: readonly (readonly [RegExp, Step])[] = [
     /^expect (\d) -> (\d): (.+)$/,
     (stage, [, from, to, text]) => {
       const under = stage.cluster.mail.filter((message) => message.from === Number(from) && message.to === Number(to));
-      equal(under.map(wording).join(" | ") || "nothing", text, `under way from ${from} to ${to}`);
+      equal(under.map(wording).join(" | ") || "nothing", text, `messages in flight from ${from} to ${to}`);
     },
   ],
 ];
@@ -218,5 +218,5 @@ function play(stage: Stage, line: string): void {
     step(stage, words);
     return;
   }
-  throw new Error("no sentence reads like this");
+  throw new Error("unknown scenario step");
 }

@@ -17,7 +17,7 @@ function written(writer: BinaryWriter, kind: Kind, value: string | number | bigi
   }
 }
 
-test("numbers are written as the library writes them, and refused as there", async (t) => {
+test("the fast protobuf writer encodes and rejects the same numbers as the library", async (t) => {
   const [own, library] = [new WireWriter(), new BinaryWriter()];
   const strange = [1.5, Number.NaN, 2 ** 60, "12345678901", 2n ** 63n];
   for (const value of [...NUMBERS, ...NUMBERS.map((number) => -number), 1_766_268_000_123, ...strange]) {

@@ -35,7 +35,7 @@ t.test("the node finds its own commands in the entry, and only those", async (t)
   t.same(world.tally.lines, ["theirs", "ours", "too"]);
 });
 
-t.test("commands that are duplicates, below the mark or sessionless do nothing, even within one entry", async (t) => {
+t.test("duplicate commands, commands below the low-water mark and commands without a session have no effect", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, registrationOf(1, "this life")));
   world.apply(
@@ -90,7 +90,7 @@ t.test("time never goes backwards, whatever timestamp a leader assigns", async (
   t.equal(readJournal(world.state, 2)?.time, 500);
 });
 
-t.test("two machines cannot share a number", async (t) => {
+t.test("two state machines cannot share an id", async (t) => {
   const second: Machine = {
     id: 7,
     name: "a second tally",

@@ -38,7 +38,7 @@ t.test("a late registration from before a restart closes the newer session", asy
   );
 });
 
-t.test("a tag executes once, even out of order, and never below the mark", async (t) => {
+t.test("a request executes once, even out of order, and never below the low-water mark", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
   t.equal(table.admit(5, 2).kind, "execute");
@@ -64,7 +64,7 @@ t.test("a closed or unknown session admits no commands", async (t) => {
   t.throws(() => table.recordApplied(5, 1, { index: 6, ordinal: 0 }), { name: "InvariantViolation" });
 });
 
-t.test("tags below the mark are forgotten, so a session only holds what is in flight", async (t) => {
+t.test("requests below the low-water mark are forgotten, so a session only holds those in flight", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
   for (let request = 1; request <= 10_000; request++) {

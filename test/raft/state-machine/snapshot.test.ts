@@ -48,7 +48,7 @@ function same(nodes: Three, entry: Entry, session: number) {
   return one;
 }
 
-t.test("a tag executed before a snapshot doesn't execute again after it", async (t) => {
+t.test("a request executed before a snapshot doesn't execute again after it", async (t) => {
   const log = founded();
   const first = log.one(2, 3, draw("INV"));
   const nodes = three(log.entries);

@@ -16,7 +16,7 @@ function tableOf(capacity: number) {
   return { table, stored, loaded };
 }
 
-test("as many rows stay in memory as the table may keep", async (t) => {
+test("a table caches rows up to its capacity", async (t) => {
   const { table, loaded } = tableOf(100);
   for (let key = 0; key < 100; key++) table.put(String(key), { value: key });
   table.flush();
@@ -26,7 +26,7 @@ test("as many rows stay in memory as the table may keep", async (t) => {
   t.same(loaded, [], "none was read again");
 });
 
-test("beyond that, rows go that nobody asked for, and are read again", async (t) => {
+test("beyond its capacity, a table evicts unused rows and reloads them on demand", async (t) => {
   const { table, loaded } = tableOf(10);
   for (let key = 0; key < 200; key++) {
     table.put(String(key), { value: key });
@@ -39,7 +39,7 @@ test("beyond that, rows go that nobody asked for, and are read again", async (t)
   t.same(loaded, ["1"]);
 });
 
-test("a changed row is never dropped before it is stored", async (t) => {
+test("a dirty row is never evicted before it is flushed", async (t) => {
   const { table, stored, loaded } = tableOf(2);
   for (let key = 0; key < 50; key++) table.put(String(key), { value: key });
   for (let key = 0; key < 50; key++) t.equal(table.get(String(key))?.value, key);

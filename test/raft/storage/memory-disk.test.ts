@@ -19,7 +19,7 @@ import {
 
 const randomId = () => STORE_ID;
 
-t.test("a simulator decides when a write is durable", (t) => {
+t.test("the memory disk lets the simulator decide when a write becomes durable", (t) => {
   const later: (() => void)[] = [];
   const disk = new MemoryDisk();
   const store = openMemoryLogStore({ disk, nodeId: 1, randomId, defer: (callback) => later.push(callback) });
@@ -70,7 +70,7 @@ t.test("a failed checkpoint fails all later ones, and its changes can still be r
   t.same(await page(store), ["a=1", "b=2"]);
 });
 
-t.test("a simulator can damage what is stored", async (t) => {
+t.test("the memory disk lets the simulator corrupt stored rows", async (t) => {
   const disk = new MemoryDisk("disk of node 1");
   const store = openMemoryLogStore({ disk, nodeId: 1, randomId });
   await fillLog(store, 3);

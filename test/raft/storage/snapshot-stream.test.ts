@@ -128,7 +128,7 @@ t.test("every bit flip in a snapshot file is detected", async (t) => {
   t.equal(noticed, file.length * 8);
 });
 
-t.test("any changed byte of any chunk is noticed by the chunk itself", async () => {
+t.test("a chunk's checksum detects any changed byte", async () => {
   fc.assert(
     fc.property(pages, fc.nat(), fc.nat(), fc.integer({ min: 1, max: 255 }), (all, which, at, change) => {
       const chunks = chunksOf(all);

@@ -50,7 +50,7 @@ export function callsContract(t: Test, name: string, makeWorld: () => World): vo
       await body(t, world);
     });
 
-  check("every request arrives as it was sent, and every reply comes back as it was given", async (t, world) => {
+  check("requests and replies arrive unchanged", async (t, world) => {
     const one = await world.start(1, new Witness());
     const heard: ChangeMembersRequest[] = [];
     let reply: ChangeMembersReply | undefined;
@@ -65,7 +65,7 @@ export function callsContract(t: Test, name: string, makeWorld: () => World): vo
     t.strictSame(heard, REQUESTS);
   });
 
-  check("a node says who it is", async (t, world) => {
+  check("describe returns the node's identity", async (t, world) => {
     const one = await world.start(1, new Witness());
     const description: Description = {
       nodeId: 1,
@@ -85,7 +85,7 @@ export function callsContract(t: Test, name: string, makeWorld: () => World): vo
     t.strictSame(await world.calls.describe(one.address, 10_000), { ...description, clusterId: "", empty: true });
   });
 
-  check("where nobody listens, nothing has happened, and the sentence says where", async (t, world) => {
+  check("a call to an address with no listener fails as unreachable and names the address", async (t, world) => {
     const one = await world.start(1, new Witness());
     await one.transport.stop();
     for (const call of [
@@ -98,7 +98,7 @@ export function callsContract(t: Test, name: string, makeWorld: () => World): vo
     }
   });
 
-  check("no answer by the deadline, and a late one harms nobody", async (t, world) => {
+  check("a call times out at its deadline, and a late reply is ignored", async (t, world) => {
     const one = await world.start(1, new Witness());
     let answer: (reply: ChangeMembersReply) => void = () => {};
     one.witness.onMembersChange = (_request, done) => {
@@ -111,7 +111,7 @@ export function callsContract(t: Test, name: string, makeWorld: () => World): vo
     await world.calls.describe(one.address, 10_000);
   });
 
-  check("a node that stops before it answered leaves the fate open", async (t, world) => {
+  check("the outcome is unknown if the node stops before it replies", async (t, world) => {
     const one = await world.start(1, new Witness());
     one.witness.onMembersChange = () => {};
     const asked = failure(world.calls.changeMembers(one.address, { kind: "promote", nodeId: 2 }, 10_000));

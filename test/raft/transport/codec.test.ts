@@ -116,7 +116,7 @@ t.test("a forward rejected for an unknown reason still counts as rejected", asyn
   t.strictSame(message, { type: "forwardRejected", forwardId: 5, reason: "overloaded", leaderId: undefined });
 });
 
-t.test("frames are filled up to the limit, and a message that is larger travels alone", async (t) => {
+t.test("frames are filled up to the limit, and a larger message gets its own frame", async (t) => {
   const messages = [forwardOf(40, 1), forwardOf(40, 2), forwardOf(500, 3), forwardOf(10, 4), forwardOf(10, 5)];
   const frames = encodeFrames(messages, CLOCK, 120);
   const split = frames.map((frame) => decodeFrame(frame, ENDS).messages.length);
@@ -137,7 +137,7 @@ t.test("a frame without messages carries the clock", async (t) => {
   t.strictSame(decodeFrame(encodeOne([]), ENDS), { messages: [], clock: CLOCK, unknownCount: 0 });
 });
 
-t.test("a payload keeps at most twice its own size alive", async (t) => {
+t.test("a decoded payload retains at most twice its own size in memory", async (t) => {
   for (const size of [0, 1, 100, 5_000, 100_000]) {
     const payload = new Uint8Array(size).fill(7);
     const [message] = decodeFrame(encodeOne([appendOf(payload), forwardOf(300)]), ENDS).messages;

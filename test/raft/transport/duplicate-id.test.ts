@@ -28,7 +28,7 @@ t.test("a node that restarts repeatedly isn't reported as a duplicate", async (t
   t.notMatch(one.notices.join(), "two processes");
 });
 
-t.test("another store with a member's id is turned away, and the member keeps its stream", async (t) => {
+t.test("a connection from another store with a member's id is rejected, and the member keeps its stream", async (t) => {
   const world = worldOf(t);
   const isDuplicate = (_peer: number, storeId: string) => storeId !== "member";
   const one = await world.start(1, Object.assign(new Witness(), { isDuplicate }));

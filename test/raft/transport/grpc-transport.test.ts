@@ -57,7 +57,7 @@ async function impersonate(
   return { address: `127.0.0.1:${port}`, stop: () => server.forceShutdown() };
 }
 
-t.test("malformed bytes from a caller end its stream with the reason, and the node goes on", async (t) => {
+t.test("malformed bytes from a caller end its stream with the reason, and the node keeps running", async (t) => {
   const world = worldOf(t);
   const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
   await connect(one, two);
@@ -90,7 +90,7 @@ t.test("malformed bytes from a node that was dialled end the stream, and it is d
   t.equal(two.transport.stats.streamsMalformed, 1);
 });
 
-t.test("bytes that are not even HTTP/2 do the node no harm", async (t) => {
+t.test("a node survives connections that don't speak HTTP/2", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const socket = net.connect(one.transport.port, "127.0.0.1");

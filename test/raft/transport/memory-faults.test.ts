@@ -65,7 +65,7 @@ function transferring(world: VirtualWorld) {
   return { one, two, source, basket, fetch };
 }
 
-t.test("each chunk takes the link's time, there and back", async (t) => {
+t.test("each snapshot chunk takes one round trip on the simulated link", async (t) => {
   const world = new VirtualWorld(() => 10);
   const { basket, source } = transferring(world);
   world.run();

@@ -75,7 +75,7 @@ for (const { code, times, notices } of [
   { code: status.RESOURCE_EXHAUSTED, times: 1, notices: 1 },
 ]) {
   t.test(
-    `a call refused as ${status[code]}, ${times} times, is repeated; ${notices === 0 ? "nobody is" : "somebody is"} told`,
+    `a dial rejected ${times} times with ${status[code]} is retried ${notices === 0 ? "silently" : "with a warning"}`,
     async (t) => {
       const two = await listen({ code, details: "so it is", times });
       t.teardown(two.stop);

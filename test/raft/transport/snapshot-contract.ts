@@ -21,7 +21,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     [1, 2],
     [2, 1],
   ] as const) {
-    check(`all chunks of node ${sender} arrive at node ${receiver}, in order, and the end`, async (t, start) => {
+    check(`all chunks from node ${sender} reach node ${receiver} in order, followed by the end of the stream`, async (t, start) => {
       const [from, to] = [await start(sender), await start(receiver)];
       await connect(from, to);
       const [source, basket] = [new CountingSource({ chunks: 40, chunkBytes: 3 * KIB }), new Basket()];
@@ -35,7 +35,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     });
   }
 
-  check("one without chunks ends at once", async (t, start) => {
+  check("an empty snapshot ends at once", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [source, basket] = [new CountingSource({ chunks: 0 }), new Basket()];
@@ -45,7 +45,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.equal(basket.count, 0);
   });
 
-  check("a refusal reaches the receiver as a sentence", async (t, start) => {
+  check("the receiver gets the sender's reason for a rejection", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     one.witness.onSnapshot = (_from, _least, done) => setImmediate(() => done({ refusal: "this node is no member" }));
@@ -55,7 +55,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.match(await basket.untilEnded(), /^could not fetch a snapshot from node 1: .*this node is no member$/);
   });
 
-  check("a source that fails half-way ends the transfer, with its reason", async (t, start) => {
+  check("a source that fails midway ends the transfer with its error", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [source, basket] = [new CountingSource({ chunks: 20, failsAt: 7 }), new Basket()];
@@ -66,7 +66,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.strictSame([source.closed, basket.endings.length, basket.count <= 7], [1, 1, true]);
   });
 
-  check("who is no peer, and who is gone, cannot be asked", async (t, start) => {
+  check("fetching from an unknown or stopped node fails", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [unknown, unasked, gone] = [new Basket(), new Basket(), new Basket()];
@@ -79,7 +79,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.strictSame(unasked.endings, []);
   });
 
-  check("a receiver that cancels half-way hears nothing more, and the source is closed once", async (t, start) => {
+  check("a receiver that cancels midway gets no more calls, and the source is closed once", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [source, basket] = [new CountingSource({ chunks: 1_000_000 }), new Basket()];
@@ -97,7 +97,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.strictSame([basket.count, basket.endings, source.closed], [count, [], 1]);
   });
 
-  check("a source that is handed over after the receiver cancelled is closed", async (t, start) => {
+  check("a source that is opened after the receiver cancelled is closed", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     let answer: (answer: SnapshotResponse) => void = () => {};
@@ -120,7 +120,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.strictSame([source.closed, basket.count, basket.endings], [1, 0, []]);
   });
 
-  check("a sender that stops half-way closes its source, and the receiver learns of it", async (t, start) => {
+  check("a sender that stops midway closes its source, and the receiver gets an error", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [source, basket] = [new CountingSource({ chunks: 1_000_000 }), new Basket()];
@@ -133,7 +133,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.equal(basket.endings.length, 1);
   });
 
-  check("a receiver that stops half-way is silent, and the sender's source is closed", async (t, start) => {
+  check("a receiver that stops midway gets no more calls, and the sender's source is closed", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [source, basket] = [new CountingSource({ chunks: 1_000_000 }), new Basket()];
@@ -149,7 +149,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.strictSame([basket.count, basket.endings, source.closed, late.endings], [count, [], 1, []]);
   });
 
-  check("so many are sent at once, one more is refused, and one that ends makes room", async (t, start) => {
+  check("transfers beyond the concurrency limit are rejected until one ends", async (t, start) => {
     const [one, two, three] = [await start(1), await start(2), await start(3)];
     await connect(one, two, three);
     const sources = Array.from({ length: SNAPSHOTS_SERVED_MAX + 1 }, () => new CountingSource({ chunks: 300 }));
@@ -177,7 +177,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     for (const basket of baskets.slice(0, -1)) t.equal(await basket.untilEnded(), "whole");
   });
 
-  check("what a receiver does not take stays in the source", async (t, start) => {
+  check("a slow receiver applies backpressure to the source", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [source, basket] = [new CountingSource({ chunks: 200, chunkBytes: 256 * KIB }), new Basket()];
@@ -198,7 +198,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.equal(basket.bytes, 200 * 256 * KIB);
   });
 
-  check("50 MB go through while messages go on, in both directions", async (t, start) => {
+  check("messages keep flowing in both directions during a 50 MB transfer", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [source, basket] = [new CountingSource({ chunks: 200, chunkBytes: 256 * KIB }), new Basket()];
@@ -218,7 +218,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.strictSame([one.witness.count("disconnected 2"), two.witness.count("disconnected 1")], [0, 0]);
   });
 
-  check("a node that is nobody's peer may fetch: it joins", async (t, start) => {
+  check("a joining node can fetch a snapshot before it is a peer", async (t, start) => {
     const [member, joiner] = [await start(3), await start(2)];
     member.transport.setPeers([]);
     joiner.transport.setPeers([member]);

@@ -28,7 +28,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     [1, 2],
     [2, 1],
   ] as const) {
-    check(`node ${first} starts, then node ${second}: both learn that they are connected`, async (t, _world, start) => {
+    check(`both nodes get a connected event when node ${first} starts before node ${second}`, async (t, _world, start) => {
       const one = await start(first);
       one.transport.setPeers([]);
       await connect(one, await start(second));
@@ -36,7 +36,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     });
   }
 
-  check("messages arrive in order and whole, in both directions at once", async (t, _world, start) => {
+  check("messages arrive intact and in order, in both directions at once", async (t, _world, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const ids = Array.from({ length: 600 }, (_, index) => index + 1);
@@ -55,7 +55,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
   });
 
   check(
-    "Raft messages carry who sent them and to whom, and every frame the sender's clock",
+    "Raft messages carry their sender and recipient, and every frame carries the sender's clock",
     async (t, _world, start) => {
       const [one, two] = [await start(1), await start(2)];
       await connect(one, two);
@@ -69,7 +69,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     },
   );
 
-  check("each message reaches the node it was sent to, and no other", async (t, _world, start) => {
+  check("each message reaches only its recipient", async (t, _world, start) => {
     const [one, two, three] = [await start(1), await start(2), await start(3)];
     await connect(one, two, three);
     two.transport.send(1, [forward(21)]);
@@ -81,7 +81,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     t.strictSame([three.witness.forwardIds(2), two.witness.messages], [[23], []]);
   });
 
-  check("what is sent before a stream is up is dropped, not queued", async (t, _world, start) => {
+  check("messages sent before a stream is open are dropped, not queued", async (t, _world, start) => {
     const [one, two] = [await start(1), await start(2)];
     one.transport.send(2, [forward(1)]);
     meet(one, two);
@@ -92,7 +92,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     t.strictSame(two.witness.forwardIds(1), [3]);
   });
 
-  check("no event comes from within a call, and none for sending nothing", async (t, _world, start) => {
+  check("events never fire synchronously, and an empty send causes none", async (t, _world, start) => {
     const [one, two] = [await start(1), await start(2)];
     meet(one, two);
     t.strictSame([one.witness.log, two.witness.log], [[], []]);
@@ -104,7 +104,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     await one.witness.untilSaw("disconnected 2");
   });
 
-  check("a listener may send from within an event", async (t, world) => {
+  check("an event handler may send messages", async (t, world) => {
     const greeter = new Witness();
     const one = await world.start(1, greeter);
     const two = await world.start(2, new Witness());
@@ -116,7 +116,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     t.strictSame(two.witness.log, ["connected 1", "frame 1"]);
   });
 
-  check("a message of several MiB goes through, and so do many in one call", async (t, _world, start) => {
+  check("a message of several MiB is delivered, and so is a large batch", async (t, _world, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const payload = new Uint8Array(6 * MIB).map((_, index) => index % 253);
@@ -139,7 +139,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
 
   for (const restarted of [1, 2]) {
     check(
-      `node ${restarted} restarts: it is connected again, and only new messages arrive`,
+      `after node ${restarted} restarts, it reconnects and only new messages arrive`,
       async (t, world, start) => {
         const [one, two] = [await start(1), await start(2)];
         const [lasting, leaving] = restarted === 1 ? [two, one] : [one, two];
@@ -165,7 +165,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
   }
 
   check(
-    "a peer that leaves the set is disconnected, and one that comes back is connected",
+    "a peer is disconnected when it is removed from the peer list, and reconnected when it is added again",
     async (t, _world, start) => {
       const [one, two, three] = [await start(1), await start(2), await start(3)];
       await connect(one, two, three);
@@ -191,7 +191,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     t.strictSame(two.witness.log, ["connected 1"]);
   });
 
-  check("a stranger that calls is answered, and stays when it becomes a peer", async (t, _world, start) => {
+  check("a connection from an unknown node is accepted, and is kept when that node becomes a peer", async (t, _world, start) => {
     const [member, joiner] = [await start(1), await start(7)];
     member.transport.setPeers([]);
     joiner.transport.setPeers([member]);
@@ -208,7 +208,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
   });
 
   check(
-    "a stopped transport is silent, its peers learn of it, and stopping again does nothing",
+    "a stopped transport fires no events, its peers see the disconnect, and a second stop does nothing",
     async (t, _world, start) => {
       const [one, two] = [await start(1), await start(2)];
       await connect(one, two);

@@ -87,7 +87,7 @@ export class Consensus {
       const known = this.#previousTerms.get(key);
       if (known === undefined) this.#previousTerms.set(key, previous);
       else if (known !== previous) {
-        const text = `before entry ${index} of term ${term}, n${id} holds term ${previous} and another node ${known}`;
+        const text = `before entry ${index} of term ${term}, n${id} has term ${previous} but another node has term ${known}`;
         this.#report("log matching", text);
       }
     }
@@ -122,11 +122,11 @@ export class Consensus {
     // The configuration at a new base isn't a change.
     if (index === role.openingIndex || index === log.base.index) return;
     if (seen.configurationIndex > commitIndex) {
-      const text = `leader n${id} changes the membership at ${index}, though its change at ${seen.configurationIndex} has not committed`;
+      const text = `leader n${id} changed the membership at ${index} before its change at ${seen.configurationIndex} committed`;
       this.#report("one voter at a time", text);
     }
     if (commitIndex < role.openingIndex) {
-      this.#report("one voter at a time", `leader n${id} changes the membership before term ${term} has opened`);
+      this.#report("one voter at a time", `leader n${id} changed the membership before committing an entry in term ${term}`);
     }
     const changes = voterChanges(seen.configuration, configuration);
     if (changes > 1) this.#report("one voter at a time", `leader n${id} changes ${changes} voters at ${index}`);
@@ -135,7 +135,7 @@ export class Consensus {
   #checkCommit(node: WatchedNode, core: RaftCore, { commitIndex: before, configuration }: Seen): void {
     const { state } = core;
     const { commitIndex, log } = state;
-    if (commitIndex < before) this.#report("monotonic commit", `n${node.id} went back to commitIndex ${commitIndex}`);
+    if (commitIndex < before) this.#report("monotonic commit", `n${node.id}'s commitIndex decreased to ${commitIndex}`);
     if (state.role.name === "leader" && log.term(commitIndex) !== state.term) {
       const text = `leader n${node.id} of term ${state.term} committed entry ${commitIndex} of term ${log.term(commitIndex)} by counting`;
       this.#report("commitment of own term", text);
@@ -155,7 +155,7 @@ export class Consensus {
       if (known === undefined && index === this.#committed.length + 1 && index > log.base.index) {
         this.#committed.commit(term, inTerm);
       } else if (known !== term) {
-        const text = `n${id} takes entry ${index} of term ${term} for committed, others the one of term ${known}`;
+        const text = `n${id} considers entry ${index} committed with term ${term}, but other nodes committed it with term ${known}`;
         this.#report("state machine safety", text);
         return;
       }
@@ -172,7 +172,7 @@ export class Consensus {
     });
     if (counts.some(({ needed, held }) => held >= needed)) return;
     const disks = counts.map(({ voters, needed, held }) => `${held} of ${voters} voters' disks (${needed} are needed)`);
-    const text = `n${id} takes entry ${index} of term ${term} for committed, but it is on ${[...new Set(disks)].join(" or ")}`;
+    const text = `n${id} considers entry ${index} of term ${term} committed, but it is only on ${[...new Set(disks)].join(" or ")}`;
     this.#report("durable majority", text);
   }
 
@@ -181,20 +181,20 @@ export class Consensus {
     // Below its base it has committed, and a snapshot may be about to take its place.
     const term = log.term(index) ?? this.#committed.termAt(index);
     if (term !== undefined && durable.holds({ index, term })) return;
-    const text = `n${id} takes entry ${index} of term ${term} for durable, its disk holds ${durable.termAt(index)} and ends at ${durable.lastIndex}`;
+    const text = `n${id} considers entry ${index} of term ${term} durable, but its disk has ` + `term ${durable.termAt(index)} and ends at ${durable.lastIndex}`;
     this.#report("durableIndex is true", text);
   }
 
   #checkApplied(node: WatchedNode, core: RaftCore, before: LogIndex): void {
     const { appliedIndex, durable } = node;
-    if (appliedIndex < before) this.#report("monotonic apply", `n${node.id} went back to lastApplied ${appliedIndex}`);
+    if (appliedIndex < before) this.#report("monotonic apply", `n${node.id}'s lastApplied decreased to ${appliedIndex}`);
     if (appliedIndex > core.commitIndex || appliedIndex > durable.lastIndex) {
-      const text = `n${node.id} applied entry ${appliedIndex}, committed ${core.commitIndex}, durable ${durable.lastIndex}`;
+      const text = `n${node.id} applied entry ${appliedIndex}, but its commit index is ${core.commitIndex} and its durable index ${durable.lastIndex}`;
       this.#report("apply within the durable log", text);
     } else if (durable.termAt(appliedIndex) !== this.#committed.termAt(appliedIndex)) {
       this.#report(
         "state machine safety",
-        `n${node.id} applied an entry ${appliedIndex} that is not the committed one`,
+        `n${node.id} applied an entry at index ${appliedIndex} that differs from the committed one`,
       );
     }
   }

@@ -55,7 +55,7 @@ export class Effects {
       effect = this.#first(payload, context, result, record);
       this.#places.set(place, effect);
     } else if (Buffer.compare(effect.payload, payload) !== 0 || Buffer.compare(effect.record, record) !== 0) {
-      const text = `n${node} applied ${context.index}-${context.ordinal} with another outcome than the others`;
+      const text = `n${node} applied ${context.index}-${context.ordinal} with a different outcome than the other nodes`;
       this.#report("same effect everywhere", text);
     }
     this.#owners.set(result, effect);
@@ -65,9 +65,9 @@ export class Effects {
   recalled(node: number, context: CommandPlace, result: CommandResult): void {
     const effect = this.at(context.index, context.ordinal);
     const place = `${context.index}-${context.ordinal}`;
-    if (effect === undefined) this.#report("answers", `n${node} recalls ${place}, where nothing acted`);
+    if (effect === undefined) this.#report("answers", `n${node} looked up a result at ${place}, where no command was applied`);
     else if (isDeepStrictEqual(effect.result, result)) this.#owners.set(result, effect);
-    else this.#report("answers", `n${node} recalls another result of ${place} than there was`);
+    else this.#report("answers", `n${node} looked up a result at ${place} that differs from the original`);
   }
 
   #first(payload: Uint8Array, context: CommandContext, result: CommandResult, record: Uint8Array): Effect {
@@ -87,7 +87,7 @@ export class Effects {
     };
     const earlier = this.#byAttempt.get(attempt);
     if (earlier !== undefined) {
-      this.#report("at most once", `${attempt} acted in entry ${earlier.index} and again at ${index}-${ordinal}`);
+      this.#report("at most once", `${attempt} was applied in entry ${earlier.index} and again at ${index}-${ordinal}`);
     }
     this.#byAttempt.set(attempt, effect);
     for (const model of [this.memos, this.lives, ...(isOfLife(effect) ? [] : this.#models)]) model.applied(effect);
@@ -97,9 +97,9 @@ export class Effects {
   /** A waiter got this answer for its attempt. */
   answered(attempt: string, result: unknown): void {
     const effect = typeof result === "object" && result !== null ? this.#owners.get(result) : undefined;
-    if (effect === undefined) this.#report("answers", `${attempt} was answered, but nothing was ever applied for it`);
+    if (effect === undefined) this.#report("answers", `${attempt} got a result, but was never applied`);
     else if (effect.attempt !== attempt) {
-      this.#report("answers", `${attempt} was answered with the result of ${effect.attempt}`);
+      this.#report("answers", `${attempt} got the result of ${effect.attempt}`);
     }
   }
 }

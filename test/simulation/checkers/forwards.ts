@@ -24,7 +24,7 @@ export class Forwards {
     const origin = this.#origins.get(group);
     if (origin === undefined) this.#origins.set(group, id);
     else if (origin !== id) {
-      this.#report("forwarded once", `n${id} passes on forward #${message.forwardId}, which n${origin} has sent`);
+      this.#report("forwarded once", `n${id} relayed forward #${message.forwardId}, which came from n${origin}`);
     }
   }
 }

@@ -20,7 +20,7 @@ export class FullNumbers {
       for (let counter = first; counter <= last; counter += definition.step) {
         const text = render(counter);
         const earlier = this.#written.get(text);
-        if (earlier !== undefined) this.#report("no number twice", `${attempt} wrote ${text}, as ${earlier} had`);
+        if (earlier !== undefined) this.#report("no number twice", `${attempt} issued ${text}, which ${earlier} had already issued`);
         this.#written.set(text, attempt);
       }
     }

@@ -47,13 +47,13 @@ export class Promises {
   #checkMatch({ id, core, durable }: WatchedNode, index: LogIndex): void {
     const term = core?.termAt(index);
     if (term === undefined ? index <= durable.lastIndex : durable.holds({ index, term })) return;
-    const text = `n${id} acknowledges entry ${index} of term ${term}, its disk holds ${durable.termAt(index)} and ends at ${durable.lastIndex}`;
+    const text = `n${id} acknowledged entry ${index} of term ${term}, but its disk has term ` + `${durable.termAt(index)} and ends at ${durable.lastIndex}`;
     this.#report("durable before promised", text);
   }
 
   #checkTerm({ id, durable }: WatchedNode, type: string, term: Term): void {
     if (durable.hardState.term >= term) return;
-    const text = `n${id} sends a ${type} of term ${term}, its disk says ${durable.hardState.term}`;
+    const text = `n${id} sent a ${type} of term ${term}, but its durable term is ${durable.hardState.term}`;
     this.#report("durable before promised", text);
   }
 
@@ -62,7 +62,7 @@ export class Promises {
     if (durableTerm === term && votedFor !== candidate) {
       this.#report(
         "durable before promised",
-        `n${id} votes for n${candidate} in term ${term}, its disk says n${votedFor}`,
+        `n${id} voted for n${candidate} in term ${term}, but its durable vote is for n${votedFor}`,
       );
     }
     const votes = this.#votes.get(storeId) ?? new Map<Term, NodeId>();

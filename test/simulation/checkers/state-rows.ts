@@ -26,7 +26,7 @@ export class StateRows {
     const known = this.#headers.get(appliedIndex);
     if (known === undefined) this.#headers.set(appliedIndex, value);
     else if (Buffer.compare(known, value) !== 0) {
-      this.#report("same state everywhere", `n${id} has another header than others at entry ${appliedIndex}`);
+      this.#report("same state everywhere", `n${id}'s state header differs from the other nodes' at entry ${appliedIndex}`);
     }
   }
 
@@ -37,7 +37,7 @@ export class StateRows {
     const known = this.#hashes.get(index);
     if (known === undefined) this.#hashes.set(index, hash);
     else if (known !== hash) {
-      this.#report("same state everywhere", `n${id} holds other rows than others at its checkpoint ${index}`);
+      this.#report("same state everywhere", `n${id}'s rows differ from the other nodes' at checkpoint ${index}`);
     }
   }
 
@@ -50,7 +50,7 @@ export class StateRows {
   installed(id: NodeId, rows: readonly DiskRow[]): number {
     const index = appliedIndexIn(rows);
     if (this.#hashes.has(index)) this.checkpoint(id, rows);
-    else this.#report("same state everywhere", `n${id} installs a state at entry ${index} that nobody sent`);
+    else this.#report("same state everywhere", `n${id} installed a snapshot at entry ${index} that no node sent`);
     return index;
   }
 
@@ -58,7 +58,7 @@ export class StateRows {
   compare(nodes: readonly { readonly id: NodeId; readonly rows: readonly DiskRow[] }[]): void {
     const [first, ...others] = nodes.map(({ id, rows }) => ({ id, rows, hash: hashOf(rows) }));
     if (first === undefined) {
-      this.#report("same state everywhere", "no state was there to compare");
+      this.#report("same state everywhere", "there was no state to compare");
       return;
     }
     for (const { id, rows, hash } of others) {

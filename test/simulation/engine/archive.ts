@@ -172,8 +172,8 @@ export class SimulatedArchive {
     const report = (message: string) => this.#world.report(CHECKER, message);
     const target = memoryTarget(objects, async (call) => call());
     const [cluster, other] = (await readCatalog(target)).clusters;
-    if (other !== undefined) report("it holds two clusters");
-    if (cluster === undefined) return last === undefined ? undefined : report("it is empty");
+    if (other !== undefined) report("the archive holds two clusters");
+    if (cluster === undefined) return last === undefined ? undefined : report("the archive is empty");
     await this.#checkEntries(target, cluster.id);
     const state = () =>
       openMemoryStateStore({
@@ -191,13 +191,13 @@ export class SimulatedArchive {
         return journalLink(restored, index);
       });
       if (link !== journalLink(sound, index) && !this.#isTainted)
-        report(`a restore lacks entry ${index}, or has another`);
+        report(`entry ${index} is missing or different after a restore`);
     } catch (error) {
       // At a disaster, the full backup that the newest segments build on may have been under way.
       const lacksBase = (cluster.lastSegment?.base ?? 0) > (cluster.fulls.at(-1)?.index ?? 0);
       const isIncomplete = error instanceof ArchiveBroken || error instanceof ArchiveDamaged;
       if (isIncomplete && lacksBase && last === undefined) return;
-      if (!(error instanceof DigestMismatch && this.#isTainted)) report(`a restore fails: ${String(error)}`);
+      if (!(error instanceof DigestMismatch && this.#isTainted)) report(`the restore failed: ${String(error)}`);
     }
   }
 

@@ -214,7 +214,7 @@ export class Clients {
   }
 
   #end(attempt: Attempt): void {
-    if (attempt.isEnded) this.#world.report("answers", `${attempt.id} was answered twice`);
+    if (attempt.isEnded) this.#world.report("answers", `${attempt.id} got two responses`);
     attempt.isEnded = true;
   }
 
@@ -274,12 +274,12 @@ export class Clients {
     for (const id of this.#refused) {
       const effect = effects.of(id);
       if (effect !== undefined)
-        report("certain refusal", `${id} was answered NOT_EXECUTED, but acted in entry ${effect.index}`);
+        report("certain refusal", `${id} failed with NOT_EXECUTED, but was applied in entry ${effect.index}`);
     }
     for (const attempt of this.#open.values()) {
       this.#close(attempt, { kind: "unknown" }, undefined);
       if (!attempt.isEnded && isAlive(attempt.node))
-        report("every call ends", `${attempt.id} at n${attempt.node} has not ended`);
+        report("every call ends", `${attempt.id} at n${attempt.node} never completed`);
     }
   }
 }

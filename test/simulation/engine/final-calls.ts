@@ -73,7 +73,7 @@ export class FinalCalls {
       if (this.#simulation.clients.isAnswered(id) || !members.includes(node)) continue;
       this.#simulation.report(
         "liveness",
-        `${node.name} did not answer the linearizable read o${id} of a healed cluster`,
+        `${node.name} did not respond to the linearizable read o${id} after the cluster healed`,
       );
       return;
     }

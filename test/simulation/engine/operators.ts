@@ -139,7 +139,7 @@ export class Operators implements ClusterOperators {
       this.#world.later(200, () => {
         this.#inProgress.delete(node.id);
         if (!this.#world.isChaos) return;
-        trace?.note(node.name, "is switched off, as it was removed");
+        trace?.note(node.name, "is shut down because it was removed");
         node.switchOff();
       });
     });
@@ -150,7 +150,7 @@ export class Operators implements ClusterOperators {
     const node = this.#world.node(id);
     if (this.#inProgress.has(node.id) || committed.configuration === undefined) return;
     this.#inProgress.add(node.id);
-    trace?.note(node.name, `is to come back as a new member${keepsId ? " under its id" : ""}`);
+    trace?.note(node.name, `will rejoin as a new member${keepsId ? " under its id" : ""}`);
     const comeBack = () => {
       this.#inProgress.delete(node.id);
       if (!this.#world.isChaos) return;

@@ -109,7 +109,7 @@ function openState(world: World, node: ProcessOwner, log: LogStore): StateStore 
   if (hasSoundHeader(stateRows)) node.checkpointIndex = appliedIndexIn(stateRows);
   if (node.integrity === "sound") {
     if (node.checkpointIndex < recovery.base.index) {
-      const text = `${name} opened a state at ${node.checkpointIndex}, its log begins at ${recovery.base.index}`;
+      const text = `${name} opened a state at entry ${node.checkpointIndex}, but its log starts at ${recovery.base.index}`;
       world.report("recovery", text);
     }
     world.stateRows.opened(node.id, stateRows);
@@ -196,17 +196,17 @@ function watchMemberChange(world: World, { name, core }: ProcessOwner, { action,
   if (action !== "expire" || core === undefined) return;
   const { members } = core.state.log.configurationAt(core.lastIndex - 1);
   if (nodeId > world.founders.length && members.find(({ id }) => id === nodeId)?.kind === "learner") return;
-  world.report("only learners expire", `${name} removed n${nodeId} for its silence`);
+  world.report("only learners expire", `${name} removed n${nodeId} for being unreachable`);
 }
 
 function watchMessage(world: World, node: ProcessOwner, message: PeerMessage): void {
   world.promises.check(node, message);
   world.forwards.check(node, message);
   if (message.type === "status" && message.stateReport?.out === true && node.integrity !== "faulty") {
-    world.report("same state everywhere", `${node.name} is out, though its state is sound`);
+    world.report("same state everywhere", `${node.name} stopped serving as divergent, although its state is correct`);
   }
   if (node.isResuming && message.type === "voteRequest" && message.preVote) {
-    world.report("input before timers", `${node.name} stands for election before it has read its leader's heartbeats`);
+    world.report("input before timers", `${node.name} started an election before reading its leader's buffered heartbeats`);
   }
 }
 
@@ -231,7 +231,7 @@ function observerOf(world: World, node: ProcessOwner): ReplicaObserver {
       if (node.integrity !== "faulty") world.entryApplied(index);
     },
     checkpointWritten: () => trace?.note(name, `disk: checkpoint at ${node.checkpointIndex}`),
-    logCut: ({ baseIndex, entries }) => trace?.note(name, `disk: log cut at ${baseIndex}, ${entries} entries gone`),
+    logCut: ({ baseIndex, entries }) => trace?.note(name, `disk: log compacted to ${baseIndex}, ${entries} entries removed`),
     snapshotTransferred: ({ direction, peer, index, bytes, failure }) => {
       trace?.note(name, `snapshot at ${index} ${direction}, n${peer}, ${bytes} bytes: ${failure ?? "done"}`);
     },

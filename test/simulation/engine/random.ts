@@ -43,7 +43,7 @@ export class Random {
 
   pick<Item>(items: readonly Item[]): Item {
     const item = items[this.integer(0, items.length - 1)];
-    if (item === undefined) throw new Error("there is something to pick from");
+    if (item === undefined) throw new Error("cannot pick from an empty list");
     return item;
   }
 

@@ -70,7 +70,7 @@ async function checkArchive(simulation: Simulation): Promise<void> {
   const limitMs = Math.ceil(ARCHIVED_WITHIN_MS + transfersMs(simulation));
   await simulation.runUntil(queue.nowMs + limitMs, () => leader() !== undefined);
   const sound = leader();
-  if (sound === undefined) simulation.report("archive", `it still lags ${limitMs} ms after all was healed`);
+  if (sound === undefined) simulation.report("archive", `it still lags ${limitMs} ms after all faults were healed`);
   else await archive.check(sound);
   await settle(simulation, LIVENESS_TIMEOUTS * 2 * simulation.plan.electionTimeoutMs);
 }
@@ -89,7 +89,7 @@ function healQuorum(simulation: Simulation): { readonly quorum: SimulatedNode[];
   const isEverybodyWell = slowMs > 0 && faultRandom.chance(0.5);
   const quorum = isEverybodyWell ? simulation.members().filter(isSound) : chooseQuorum(simulation);
   if (!isEverybodyWell && faultRandom.chance(0.5)) partitionOutsiders(simulation, quorum);
-  trace?.note("world", `healed for good: ${quorum.map(({ name }) => name).join(" ")}; all else stays as it is`);
+  trace?.note("world", `permanently healed: ${quorum.map(({ name }) => name).join(" ")}; other faults remain`);
   for (const node of quorum) heal(simulation, node, quorum);
   // Retries at unreachable nodes would wait until everything is healed.
   simulation.clients.callAgainAt(quorum.map(({ id }) => id).toSorted((one, other) => one - other));
@@ -166,7 +166,7 @@ function partitionOutsiders(
     for (const to of nodes) {
       if (from === to || (quorum.includes(from) && quorum.includes(to)) || faultRandom.chance(0.5)) continue;
       network.weather(from.id, to.id).blocked = true;
-      trace?.note("world", `blocked for good: ${from.name}->${to.name}`);
+      trace?.note("world", `permanently blocked: ${from.name}->${to.name}`);
     }
   }
 }
@@ -209,7 +209,7 @@ async function drawUntilAnswered(
   while (simulation.violation === undefined && calls.answeredCount === 0) {
     const { nowMs } = simulation.queue;
     if (nowMs >= endMs) {
-      const text = `a healthy quorum ${quorum.map(({ name }) => name).join(" ")} answered no draw within ${limitMs} ms`;
+      const text = `the healthy quorum ${quorum.map(({ name }) => name).join(" ")} completed no draw within ${limitMs} ms`;
       simulation.report("liveness", text);
       return;
     }
@@ -270,7 +270,7 @@ async function answered(simulation: Simulation, calls: FinalCalls, limitMs: numb
     if (simulation.queue.nowMs >= endMs) {
       simulation.report(
         "liveness",
-        `${calls.count - calls.answeredCount} draws of a healed cluster got no answer in ${limitMs} ms`,
+        `${calls.count - calls.answeredCount} draws got no response within ${limitMs} ms after the cluster healed`,
       );
       return;
     }
@@ -307,7 +307,7 @@ async function administer(simulation: Simulation): Promise<void> {
   let isOver = false;
   operators.administer(requests, transfersMs(simulation), (failed) => {
     isOver = true;
-    if (failed !== undefined) simulation.report("liveness", `a healed cluster was asked in vain to ${failed}`);
+    if (failed !== undefined) simulation.report("liveness", `a healed cluster failed to ${failed}`);
   });
   // Operators give up in the end, and that is reported.
   await simulation.runUntil(Number.POSITIVE_INFINITY, () => isOver);
@@ -320,7 +320,7 @@ async function settle(simulation: Simulation, limitMs: number): Promise<void> {
     await simulation.runUntil(simulation.queue.nowMs + 25);
     const unrest = whyNotConverged(simulation.serving(), simulation.plan);
     if (unrest === undefined) return;
-    if (simulation.queue.nowMs >= endMs) simulation.report("convergence", `after ${limitMs} ms of health ${unrest}`);
+    if (simulation.queue.nowMs >= endMs) simulation.report("convergence", `${limitMs} ms after healing, ${unrest}`);
   }
 }
 
@@ -344,7 +344,7 @@ async function compareStates(simulation: Simulation, nodes: readonly SimulatedNo
   if (simulation.violation !== undefined) return;
   if (running.size > 0 || nodes.some(({ checkpointIndex }) => checkpointIndex !== index)) {
     const names = [...running].map(({ name }) => name).join(" ");
-    simulation.report("same state everywhere", `no last checkpoint of each to compare; still running: ${names}`);
+    simulation.report("same state everywhere", `not every node has a final checkpoint to compare; still running: ${names}`);
     return;
   }
   const sound = nodes

@@ -209,7 +209,7 @@ export class Simulation implements OperatorWorld {
       }
       if (!node.time.isPaused && node.extraSyncMs === 0) patienceMs -= LOOK_EVERY_MS;
       if (patienceMs <= 0)
-        this.report("ends when told to", `${node.name} has not ended ${ENDING_MS} ms after it was told to`);
+        this.report("ends when told to", `${node.name} has not stopped ${ENDING_MS} ms after it was told to`);
       // Promises settle between steps only where the run waits for one.
       this.awaited(Promise.resolve());
       this.later(LOOK_EVERY_MS, look);

@@ -9,9 +9,9 @@ import type { SimulatedNode } from "./simulated-node.js";
  */
 export function whyNotConverged(members: readonly SimulatedNode[], { log }: Pick<Plan, "log">): string | undefined {
   const leader = members.find(({ isLeader }) => isLeader)?.core;
-  if (leader === undefined) return "no member leads";
+  if (leader === undefined) return "there is no leader";
   const stranger = leader.peers.find((peer) => !leader.configuration.members.some(({ id }) => id === peer));
-  if (stranger !== undefined) return `n${leader.id} still serves n${stranger}, which is no member`;
+  if (stranger !== undefined) return `n${leader.id} still replicates to n${stranger}, which is not a member`;
   const entriesMax = Math.max(LIMITS.pinnedEntriesFactor * log.logEntriesMax, log.logTailEntries);
   for (const node of members) {
     const unrest = unrestAt(node, leader, entriesMax);
@@ -22,12 +22,12 @@ export function whyNotConverged(members: readonly SimulatedNode[], { log }: Pick
 
 function unrestAt(node: SimulatedNode, leader: RaftCore, entriesMax: number): string | undefined {
   const { core, appliedIndex, replica, checkpointIndex, durable } = node;
-  if (core === undefined) return "is no member";
+  if (core === undefined) return "is not a member";
   if (core.leader !== leader.id) return `follows ${core.leader === undefined ? "nobody" : `n${core.leader}`}`;
-  if (!core.hasQuorum) return "believes that no majority is there";
-  if (core.lastIndex !== leader.lastIndex) return `has a log up to ${core.lastIndex} of ${leader.lastIndex}`;
+  if (!core.hasQuorum) return "reports that it has no quorum";
+  if (core.lastIndex !== leader.lastIndex) return `has ${core.lastIndex} of the leader's ${leader.lastIndex} entries`;
   if (appliedIndex !== core.lastIndex) return `has applied ${appliedIndex} of ${core.lastIndex} entries`;
-  if (replica?.waitingCount !== 0) return `has not answered ${replica?.waitingCount} calls`;
+  if (replica?.waitingCount !== 0) return `has ${replica?.waitingCount} pending requests`;
   const spare = checkpointIndex - durable.base.index;
-  return spare > entriesMax ? `keeps ${spare} entries below its checkpoint, ${entriesMax} are allowed` : undefined;
+  return spare > entriesMax ? `keeps ${spare} entries below its checkpoint, but only ${entriesMax} are allowed` : undefined;
 }

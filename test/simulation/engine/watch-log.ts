@@ -12,7 +12,7 @@ export function checkRecovery(world: World, node: WorldNode, recovery: LogRecove
   withInFlight.applyInFlight();
   if (withInFlight.equals(recovery)) durable.applyInFlight();
   else if (!durable.equals(recovery)) {
-    world.report("recovery", `${node.name} opened a log to ${recovery.terms.length} that it never had`);
+    world.report("recovery", `${node.name} recovered a log of ${recovery.terms.length} entries that it never wrote`);
   }
   durable.inFlight = undefined;
   // A torn write whose rows happen to be all old or all new is none.
@@ -52,7 +52,7 @@ export function watchLog(world: World, node: WorldNode, log: LogStore): void {
 function checkHardState(world: World, { name, durable }: WorldNode, { hardState }: LogWrite): void {
   if (hardState === undefined) return;
   const { term, votedFor } = durable.hardState;
-  if (hardState.term < term) world.report("monotonic terms", `${name} writes term ${hardState.term} over ${term}`);
+  if (hardState.term < term) world.report("monotonic terms", `${name} overwrote term ${term} with term ${hardState.term}`);
   if (hardState.term === term && votedFor !== undefined && hardState.votedFor !== votedFor) {
     world.report("one vote per term", `${name} forgets its vote for n${votedFor} in term ${term}`);
   }
@@ -69,15 +69,15 @@ function checkNewcomer(world: World, { name, storeId }: WorldNode, { entries }: 
 /** A log is cut below what has committed, and below what the state holds without it; it never begins earlier again. */
 function checkCut(world: World, node: WorldNode, { position, configuration, stateGeneration }: LogCut): void {
   const { name, durable, checkpointIndex } = node;
-  const cut = `${name} cuts its log at entry ${position.index} of term ${position.term}`;
-  if (position.index <= durable.base.index) world.report("compaction", `${cut}, it began at ${durable.base.index}`);
+  const cut = `${name} compacted its log to entry ${position.index} of term ${position.term}`;
+  if (position.index <= durable.base.index) world.report("compaction", `${cut}, but it already started at ${durable.base.index}`);
   if (world.committed.termAt(position.index) !== position.term)
     world.report("compaction", `${cut}, which has not committed`);
   if (stateGeneration === undefined && position.index > checkpointIndex) {
-    world.report("compaction", `${cut}, its state is durable up to ${checkpointIndex}`);
+    world.report("compaction", `${cut}, but its state is only durable up to ${checkpointIndex}`);
   }
   const inForce = world.committed.configurationAt(position.index);
   if (JSON.stringify(inForce?.members) !== JSON.stringify(configuration.members)) {
-    world.report("compaction", `${cut}, with another membership than was in force there`);
+    world.report("compaction", `${cut}, with the wrong configuration for that index`);
   }
 }

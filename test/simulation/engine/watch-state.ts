@@ -36,7 +36,7 @@ function watchCheckpoints(world: World, node: WorldNode, state: StateStore): voi
     if (index > node.durable.lastIndex) {
       world.report(
         "apply within the durable log",
-        `${node.name} checkpoints entry ${index}, durable ${node.durable.lastIndex}`,
+        `${node.name} checkpointed entry ${index}, but its log is only durable up to ${node.durable.lastIndex}`,
       );
     }
     checkpoint((failure) => {
@@ -77,7 +77,7 @@ function watchInstalls(world: World, node: WorldNode, state: StateStore): void {
   const adopt = state.adopt.bind(state);
   state.adopt = (builder) => {
     if (node.durable.stateGeneration !== builder.generation) {
-      const text = `${node.name} puts its state ${builder.generation} in force, its log says ${node.durable.stateGeneration}`;
+      const text = `${node.name} adopted state generation ${builder.generation}, but its log names generation ${node.durable.stateGeneration}`;
       world.report("log before state", text);
     }
     adopt(builder);
@@ -129,7 +129,7 @@ export function watchMachine(world: World, node: WorldNode, machine: SequenceMac
     const { divergence } = world;
     if (divergence.doomed === "next") divergence.doomed = context;
     const { index, ordinal } = divergence.doomed ?? {};
-    if (index === context.index && ordinal === context.ordinal) throw new TypeError("a fault of this node alone");
+    if (index === context.index && ordinal === context.ordinal) throw new TypeError("an injected fault on this node only");
     divergence.applied(context, applied.record);
     return applied;
   };

@@ -19,7 +19,7 @@ export const ALL_CLOCKS_LEAP: FaultKind = {
     const byMs = numberOf(settings, "byMs");
     const leap = (ms: number) => {
       world.calendar.originMs += ms;
-      world.trace?.note("world", `all wall clocks leap by ${ms} ms`);
+      world.trace?.note("world", `all wall clocks jump by ${ms} ms`);
     };
     leap(byMs);
     if (byMs < DAY_MS || world.faultRandom.chance(0.5)) return;

@@ -55,6 +55,6 @@ export const FAULTS: readonly FaultKind[] = [
 
 export function faultNamed(name: string): FaultKind {
   const kind = FAULTS.find((fault) => fault.name === name);
-  if (kind === undefined) throw new Error(`there is no fault ${name}`);
+  if (kind === undefined) throw new Error(`unknown fault ${name}`);
   return kind;
 }

@@ -6,7 +6,7 @@ export const CUT_TRANSFERS: FaultKind = {
   weight: 3,
   plan: () => ({}),
   strike: (world) => {
-    world.trace?.note("world", "snapshots on their way are cut off");
+    world.trace?.note("world", "snapshot transfers in flight are interrupted");
     world.network.cutSnapshots();
   },
 };

@@ -34,6 +34,6 @@ export function targetOf(world: World, settings: FaultSettings): WorldNode | und
 
 export function numberOf(settings: FaultSettings, name: string): number {
   const value = settings[name];
-  if (typeof value !== "number") throw new Error(`the fault has a number ${name}`);
+  if (typeof value !== "number") throw new Error(`the fault's setting ${name} must be a number`);
   return value;
 }

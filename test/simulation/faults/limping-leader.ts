@@ -25,7 +25,7 @@ export const LIMPING_LEADER: FaultKind = {
     const others = world.nodes.filter((other) => other !== node);
     world.later(numberOf(settings, "cutOffAfterMs"), () => {
       if (!world.isChaos) return;
-      world.trace?.note(node.name, `limps and is cut off; ${node.extraSyncMs.toFixed(0)} ms more per write`);
+      world.trace?.note(node.name, `is slow and partitioned; ${node.extraSyncMs.toFixed(0)} ms more per write`);
       for (const { id } of others) {
         world.network.weather(node.id, id).blocked = true;
         world.network.weather(id, node.id).blocked = true;
@@ -33,7 +33,7 @@ export const LIMPING_LEADER: FaultKind = {
     });
     world.later(numberOf(settings, "cutOffAfterMs") + numberOf(settings, "cutOffForMs"), () => {
       if (!world.isChaos) return;
-      world.trace?.note(node.name, "is heard again");
+      world.trace?.note(node.name, "is reachable again");
       for (const { id } of others) {
         world.network.calmDown(node.id, id);
         world.network.calmDown(id, node.id);

@@ -30,7 +30,7 @@ export const LONELY_LEADER: FaultKind = {
     }
     world.later(numberOf(settings, "forMs"), () => {
       if (!world.isChaos) return;
-      world.trace?.note(node.name, "is heard again");
+      world.trace?.note(node.name, "is reachable again");
       for (const { id } of others) {
         world.network.calmDown(node.id, id);
         world.network.calmDown(id, node.id);

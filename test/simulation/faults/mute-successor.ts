@@ -21,12 +21,12 @@ export const MUTE_SUCCESSOR: FaultKind = {
     const others = world.nodes.filter((node) => node !== successor);
     world.later(numberOf(settings, "muteAfterMs"), () => {
       if (!world.isChaos) return;
-      world.trace?.note(successor.name, `is handed leadership by ${leader.name} and falls mute`);
+      world.trace?.note(successor.name, `receives leadership from ${leader.name} and stops sending`);
       for (const { id } of others) world.network.weather(successor.id, id).blocked = true;
     });
     world.later(numberOf(settings, "muteAfterMs") + numberOf(settings, "forMs"), () => {
       if (!world.isChaos) return;
-      world.trace?.note(successor.name, "is heard again");
+      world.trace?.note(successor.name, "is reachable again");
       for (const { id } of others) world.network.calmDown(successor.id, id);
     });
   },

@@ -33,7 +33,7 @@ export const PARTITION: FaultKind = {
     world.later(numberOf(settings, "forMs"), () => {
       if (!world.isChaos) return;
       for (const [from, to] of blocked) world.network.calmDown(from, to);
-      world.trace?.note("world", `free again: ${blocked.map(([from, to]) => `n${from}->n${to}`).join(" ")}`);
+      world.trace?.note("world", `unblocked: ${blocked.map(([from, to]) => `n${from}->n${to}`).join(" ")}`);
     });
   },
 };

@@ -20,7 +20,7 @@ export const ROUGH_LINKS: FaultKind = {
         Object.assign(world.network.weather(from.id, to.id), { loss, duplication, reordering, delayMs, jitterMs });
       }
     }
-    world.trace?.note("world", `rough links: ${JSON.stringify(settings)}`);
+    world.trace?.note("world", `unreliable links: ${JSON.stringify(settings)}`);
     world.later(numberOf(settings, "forMs"), () => {
       if (!world.isChaos) return;
       for (const from of world.nodes) {
@@ -28,7 +28,7 @@ export const ROUGH_LINKS: FaultKind = {
           if (from !== to && !world.network.weather(from.id, to.id).blocked) world.network.calmDown(from.id, to.id);
         }
       }
-      world.trace?.note("world", "links are calm again");
+      world.trace?.note("world", "links are reliable again");
     });
   },
 };

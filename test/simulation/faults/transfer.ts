@@ -17,7 +17,7 @@ export const TRANSFER: FaultKind = {
     if (node === undefined) return;
     world.trace?.note(
       node.name,
-      `is asked to have leadership handed to ${successor === undefined ? "the best" : `n${successor}`}`,
+      `is asked to transfer leadership to ${successor === undefined ? "the best voter" : `n${successor}`}`,
     );
     world.queue.schedule(0, "input", node.time, () => {
       if (at === 0) node.replica?.transferLeadership(successor);

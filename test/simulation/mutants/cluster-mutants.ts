@@ -26,7 +26,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "13a",
-    name: "a configuration counts once it has committed, and not as soon as it is in the log",
+    name: "a configuration takes effect on commit instead of on append",
     patches: [
       {
         file: "src/raft/core/leader.js",
@@ -51,7 +51,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "14",
-    name: "a snapshot over a divergent log leaves what lies behind it",
+    name: "a snapshot keeps the tail of a divergent log",
     patches: [
       {
         file: "src/raft/core/snapshots.js",
@@ -62,7 +62,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "17a",
-    name: "a snapshot is put in force without its session table",
+    name: "a snapshot is installed without its session table",
     patches: [
       {
         file: "src/raft/state-machine/replicated-state.js",
@@ -74,7 +74,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "17b",
-    name: "a snapshot comes without the rows of idempotency keys",
+    name: "a snapshot omits the rows of idempotency keys",
     patches: [
       {
         file: "src/raft/storage/state/store.js",
@@ -85,7 +85,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "17c",
-    name: "a snapshot is put in force without its lastApplied",
+    name: "a snapshot is installed without its lastApplied",
     patches: [
       {
         file: "src/raft/state-machine/replicated-state.js",
@@ -102,7 +102,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "17d",
-    name: "what machines had in memory stays when a snapshot is put in force",
+    name: "state machine caches survive a snapshot install",
     patches: [
       {
         file: "src/raft/state-machine/replicated-state.js",
@@ -124,7 +124,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "removed leader",
-    name: "a leader counts itself though it was removed",
+    name: "a removed leader still counts itself",
     patches: [
       {
         file: "src/raft/core/leader.js",
@@ -163,7 +163,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "closed session",
-    name: "a session stays open when its store is no member any more",
+    name: "a session stays open after its store is removed",
     patches: [
       {
         file: "src/raft/state-machine/replicated-state.js",
@@ -174,7 +174,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "replay",
-    name: "a node that joins replays the log from before its joining",
+    name: "a joining node replays the log from before it was added",
     patches: [
       {
         file: "src/raft/core/leader.js",
@@ -185,7 +185,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "early cut",
-    name: "the log is cut up to what is applied, durable in the state or not",
+    name: "the log is compacted past the durable checkpoint",
     patches: [
       {
         file: "src/raft/replica/storage/log.js",
@@ -196,7 +196,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "early adopt",
-    name: "a built state is put in force before the log says so",
+    name: "a new state is adopted before the log records it",
     patches: [
       {
         file: "src/raft/replica/snapshots/snapshots.js",
@@ -207,7 +207,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "old generation",
-    name: "the log does not say that another state is in force",
+    name: "the log doesn't record the new state generation",
     patches: [
       {
         file: "src/raft/storage/log/store.js",
@@ -218,7 +218,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "half snapshot",
-    name: "a snapshot that was cut off counts as whole",
+    name: "a truncated snapshot is accepted as complete",
     patches: [
       {
         file: "src/raft/replica/snapshots/fetcher.js",
@@ -229,7 +229,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "administration",
-    name: "what operators ask of a leader is never begun",
+    name: "the leader never starts requested membership changes",
     patches: [
       { file: "src/raft/replica/replica.js", find: "membership.changes.request(request, done);", replace: "done;" },
     ],

@@ -44,7 +44,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "4",
-    name: "a reply leaves before the hard state is durable",
+    name: "a reply is sent before the hard state is durable",
     patches: [
       {
         file: "src/raft/core/state.js",
@@ -88,7 +88,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "7b",
-    name: "a stale refusal moves progress back",
+    name: "a stale rejection moves progress back",
     patches: [
       {
         file: "src/raft/core/progress.js",
@@ -150,12 +150,12 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "11a",
-    name: "a read needs no round of contact",
+    name: "a read skips the heartbeat round",
     patches: [{ file: "src/raft/core/leader.js", find: "round: leader.round + 1 }", replace: "round: 0 }" }],
   },
   {
     bug: "11b",
-    name: "a read before the term's first entry has committed",
+    name: "a read is served before the term's first entry has committed",
     patches: [
       {
         file: "src/raft/core/leader.js",
@@ -177,7 +177,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "15b",
-    name: "a node with a higher term is not told of: it never follows again",
+    name: "a node with a higher term doesn't tell the stale leader, so it never follows again",
     patches: [{ file: "src/raft/core/raft.js", find: "this.#replyToStale(message);", replace: "" }],
   },
   {
@@ -189,7 +189,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "16b",
-    name: "no PreVote and no stickiness: whoever hears nothing deposes the leader",
+    name: "no PreVote and no leader stickiness: any isolated node deposes the leader",
     patches: [
       {
         file: "src/raft/core/election.js",
@@ -205,7 +205,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "impatient",
-    name: "another election begins before the votes of the last one can be on disk",
+    name: "a new election starts before the previous one's votes can be durable",
     patches: [
       {
         file: "src/raft/core/election.js",
@@ -226,7 +226,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "majority",
-    name: "half of the voters are a majority",
+    name: "half of the voters count as a majority",
     patches: [
       {
         file: "src/raft/core/quorum.js",
@@ -237,27 +237,27 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "read",
-    name: "a follower does not take the answer to its question where it may read",
+    name: "a follower ignores ReadIndex replies",
     patches: [{ file: "src/raft/core/raft.js", find: "receiveReadReply(state, message);", replace: "" }],
   },
   {
     bug: "successor",
-    name: "whoever is handed leadership does not stand for election",
+    name: "the target of a leadership transfer doesn't campaign",
     patches: [{ file: "src/raft/core/raft.js", find: "receiveTimeoutNow(state, message);", replace: "" }],
   },
   {
     bug: "long log",
-    name: "the log is never cut",
+    name: "the log is never compacted",
     patches: [{ file: "src/raft/core/raft.js", find: "compactLog(this.#state, index);", replace: "" }],
   },
   {
     bug: "contact",
-    name: "a follower does not remember when it heard its leader",
+    name: "a follower doesn't record when it last heard from its leader",
     patches: [{ file: "src/raft/core/follower.js", find: "state.leaderHeardAt = state.now;", replace: "" }],
   },
   {
     bug: "impatient follower",
-    name: "a heartbeat does not put the next election off",
+    name: "a heartbeat doesn't reset the election timer",
     patches: [
       {
         file: "src/raft/core/follower.js",

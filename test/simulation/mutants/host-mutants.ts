@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.js";
 export const HOST_MUTANTS: readonly Mutant[] = [
   {
     bug: "17",
-    name: "a checkpoint without its lastApplied",
+    name: "a checkpoint omits its lastApplied",
     patches: [
       {
         file: "src/raft/state-machine/header.js",
@@ -15,7 +15,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "18",
-    name: "a call whose fate is unknown ends as certainly not executed",
+    name: "a request with an unknown outcome is reported as not executed",
     patches: [
       {
         file: "src/raft/replica/requests/proposals.js",
@@ -26,7 +26,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "19a",
-    name: "who does not lead passes a forward on to whom it takes for the leader",
+    name: "a non-leader relays a forwarded command to its own leader",
     patches: [
       {
         file: "src/raft/replica/requests/dispatcher.js",
@@ -38,7 +38,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "19b",
-    name: "a forwarder repeats without its tag",
+    name: "a forwarded command is retried under a new tag",
     patches: [
       {
         file: "src/raft/replica/requests/proposals.js",
@@ -49,7 +49,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "20",
-    name: "after a stall, timers are believed before input is read",
+    name: "after a stall, timers fire before input is read",
     patches: [
       {
         file: "src/raft/replica/timers.js",
@@ -60,7 +60,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "duplicate",
-    name: "now and then a series does not move on",
+    name: "a series occasionally fails to advance",
     patches: [
       {
         file: "src/sequence/state/series.js",
@@ -76,7 +76,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "gap",
-    name: "now and then a series passes over a number",
+    name: "a series occasionally skips a number",
     patches: [
       {
         file: "src/sequence/state/series.js",
@@ -92,12 +92,12 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "last number",
-    name: "a sequence keeps its last number to itself",
+    name: "a sequence never issues its last number",
     patches: [{ file: "src/sequence/draws/allocate.js", find: "room >= left", replace: "room > left" }],
   },
   {
     bug: "swap",
-    name: "two waiters get each other's answers",
+    name: "two requests get each other's results",
     patches: [
       {
         file: "src/raft/replica/requests/proposals.js",
@@ -108,7 +108,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "stale read",
-    name: "a linearizable read looks before this node has caught up",
+    name: "a linearizable read runs before the node has caught up",
     patches: [
       {
         file: "src/raft/replica/requests/reads.js",
@@ -124,7 +124,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "lost acknowledgement",
-    name: "a write counts when it begins",
+    name: "a write counts as durable as soon as it starts",
     patches: [
       { file: "src/raft/replica/storage/storage.js", find: "core.persisted(ticket, now);", replace: "" },
       {
@@ -165,7 +165,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "undamaged",
-    name: "a record's checksum is not looked at",
+    name: "a record's checksum is not verified",
     patches: [
       {
         file: "src/raft/storage/log/record.js",
@@ -176,7 +176,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "lost log",
-    name: "a log that ends before the state's checkpoint is taken",
+    name: "a log that ends before the state's checkpoint is accepted",
     patches: [
       {
         file: "src/raft/replica/storage/log.js",
@@ -187,7 +187,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "unconfirmed failure",
-    name: "a node whose rules threw goes on answering",
+    name: "a node keeps serving after apply threw",
     patches: [
       {
         file: "src/raft/state-machine/replicated-state.js",
@@ -198,7 +198,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "still serving",
-    name: "a node that the majority contradicts goes on answering",
+    name: "a node keeps serving although its state differs from the majority's",
     patches: [
       {
         file: "src/raft/replica/health/state-check.js",
@@ -209,7 +209,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "two keys",
-    name: "a key is forgotten by whoever restarts",
+    name: "a restart loses idempotency keys",
     patches: [
       {
         file: "src/sequence/machine/tables/tables.js",

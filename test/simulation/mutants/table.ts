@@ -3,7 +3,7 @@ import { hunt } from "./hunt.js";
 
 /** Prints one line per bug: who caught it, after how many seeds. Returns whether all were caught. */
 export async function printMutants(print: (line: string) => void): Promise<boolean> {
-  print(["bug".padEnd(22), "seeds".padStart(5), "  caught by".padEnd(32), "what was planted"].join(""));
+  print(["bug".padEnd(22), "seeds".padStart(5), "  caught by".padEnd(32), "planted bug"].join(""));
   let isComplete = true;
   for (const mutant of MUTANTS) {
     const { caught, seeds } = await hunt(mutant);

@@ -62,7 +62,7 @@ function handDriven() {
   return { timer, loop };
 }
 
-t.test("input is read twice before a timer that is due right after a stall counts (seeds 2001177, 2003288)", (t) => {
+t.test("after a stall, input is read twice before a due election timer fires (seeds 2001177, 2003288)", (t) => {
   const { timer, loop } = handDriven();
   timer.arm(300);
   loop.now = 310;
@@ -117,7 +117,7 @@ t.test("input is read once more after a stall between reading and ticking (seeds
   t.not(core.nextDeadline, deadlineBefore);
 });
 
-t.test("a stall is excused once per term (seed 3107057)", async (t) => {
+t.test("a stall resets the election timer only once per term (seed 3107057)", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [node] = cluster.followers;

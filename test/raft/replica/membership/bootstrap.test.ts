@@ -208,7 +208,7 @@ t.test("no second cluster can commit, however the initial members start, restart
   t.ok(founded > 400, `${founded} of 600 founded`);
 });
 
-t.test("an initial member wiped during bootstrap learns that the cluster knows it by another store", async (t) => {
+t.test("an initial member wiped during bootstrap reports that the cluster has a different store id for it", async (t) => {
   const cluster = new VirtualCluster(3);
   const [slow, other, wiped] = cluster.nodes;
   if (slow === undefined || other === undefined || wiped === undefined) throw new Error("there are three nodes");
@@ -318,7 +318,7 @@ t.test("a member's address in PEERS overrides the one recorded at bootstrap", as
   ]);
 });
 
-t.test("an initial member isn't bound by a cluster name that hasn't committed", async (t) => {
+t.test("an initial member isn't bound to a cluster id that hasn't committed", async (t) => {
   for (const isBackFirst of [false, true]) {
     const cluster = new VirtualCluster(3);
     const [first, second, late] = [cluster.node(2), cluster.node(1), cluster.node(3)];

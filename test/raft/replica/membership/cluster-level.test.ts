@@ -175,7 +175,7 @@ t.test("a joiner on an old version is admitted while the cluster is at its level
   cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
 });
 
-t.test("a member that comes back with an old version does not start, and says what to do", async (t) => {
+t.test("a member that restarts on an old version fails to start, and says what to do", async (t) => {
   const cluster = await mixedCluster(3, 0);
   const [node] = cluster.followers as [VirtualNode];
   cluster.time.until(() => node.replica?.level === NEWEST_LEVEL);

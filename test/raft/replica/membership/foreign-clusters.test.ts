@@ -278,7 +278,7 @@ t.test("a data directory of another cluster that finds no majority names its clu
   cluster.time.until(() => answer.failure === "NOT_EXECUTED", 100);
 });
 
-t.test("a lone voter whose named peers are silent, or of its own cluster, serves", async (t) => {
+t.test("a single voter serves if its configured peers are unreachable or in its own cluster", async (t) => {
   const cluster = await clusterOf(1);
   cluster.options = { named: NAMED };
   const [node] = cluster.nodes;
@@ -312,7 +312,7 @@ t.test("a cluster with a majority keeps serving, whichever node answers at a PEE
   cluster.time.until(() => /belongs to cluster theirs/.test(survivor?.replica?.view().reason ?? ""), 6000);
 });
 
-t.test("a lone voter that others follow stays in service", async (t) => {
+t.test("a single voter with followers keeps serving when it sees another cluster", async (t) => {
   const cluster = await clusterOf(1);
   const learner = cluster.joiner(4);
   await learner.start();

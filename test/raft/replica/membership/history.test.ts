@@ -61,7 +61,7 @@ async function afterLostVolumes(options: { kind?: "learner"; olderLevel?: number
 
 for (const olderLevel of [8, 9]) {
   t.test(
-    `a cluster that started empty stops for an older one of level ${olderLevel}, until it is dismissed`,
+    `a cluster that started empty stops when it meets an older one at level ${olderLevel}, until that is dismissed`,
     async (t) => {
       const { cluster, founders, survivor, older } = await afterLostVolumes({ olderLevel });
       const writeAll = () => founders.map((node) => write(cluster, node));
@@ -94,7 +94,7 @@ t.test("a cluster from before level 9 only warns, also after its upgrade", async
   t.match(founders.map(({ replica }) => replica?.view().warning).join(), `belongs to cluster ${older}`);
 });
 
-t.test("the older cluster keeps serving", async (t) => {
+t.test("the older cluster keeps serving when it meets a new one", async (t) => {
   const cluster = await clusterOf(1, {});
   const lost = cluster.node(1);
   const survivors = [await addNode(cluster, 2, "voter"), await addNode(cluster, 3, "voter")];
@@ -110,7 +110,7 @@ t.test("the older cluster keeps serving", async (t) => {
   );
 });
 
-t.test("after a final removal, only an administrator can add the id again", async (t) => {
+t.test("after a permanent removal, only an administrator can add the id again", async (t) => {
   const cluster = await clusterOf(5, {});
   const { leader: retired } = cluster;
   cluster.changed({ kind: "retire", nodeId: retired.id, by });
@@ -127,7 +127,7 @@ t.test("after a final removal, only an administrator can add the id again", asyn
   t.match(ask(cluster, addition(retired)), { outcome: "done" }, "this removal wasn't final");
 });
 
-t.test("below level 9, a final removal is refused and configurations have no history", async (t) => {
+t.test("below level 9, a permanent removal is rejected and configurations have no history", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.node(2).newestLevel = 8;
   await cluster.start();
@@ -137,7 +137,7 @@ t.test("below level 9, a final removal is refused and configurations have no his
   t.equal(cluster.changed({ kind: "remove", nodeId: 4 }).configuration?.history, undefined);
 });
 
-t.test("no node is promoted at its own request while a voter is silent", async (t) => {
+t.test("a learner's own promotion request waits while a voter is unreachable", async (t) => {
   const cluster = await clusterOf(3, {});
   await (await addNode(cluster, 4, "voter")).crash();
   await addNode(cluster, 5, "learner");

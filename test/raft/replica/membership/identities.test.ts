@@ -118,7 +118,7 @@ t.test("two clusters never mix, not even where a store is a member of both", asy
   t.match(identities.rejection(2), /belongs to cluster c2, but this node belongs to c1/);
 });
 
-t.test("until the cluster name commits, only the store id decides, so that two bootstraps can merge", async (t) => {
+t.test("until the cluster id commits, peers are accepted by store id alone, so that two bootstraps can merge", async (t) => {
   const founding = configuration(THREE.members, "mine, uncommitted");
   const identities = identitiesOf(founding, { isNamed: false });
   t.equal(identities.hello().clusterId, "", "a name that has not committed is told to nobody");
@@ -127,7 +127,7 @@ t.test("until the cluster name commits, only the store id decides, so that two b
   t.same(heardOf(identities, hello(2, { clusterId: "theirs" })), { asks: true, counts: true });
 });
 
-t.test("a node unaware that its cluster name has committed accepts a leader that joined later", async (t) => {
+t.test("a node unaware that its cluster id has committed accepts a leader that joined later", async (t) => {
   const grown = configuration([...THREE.members, member(4)]);
   const leader = hello(4, { configuration: grown });
   t.same(
@@ -143,7 +143,7 @@ t.test("a node unaware that its cluster name has committed accepts a leader that
   t.same(heardOf(late, leader), { asks: false, counts: false }, "they are not of one mind");
 });
 
-t.test("a cluster recovered under a new name ignores the old one from the start", async (t) => {
+t.test("a cluster recovered under a new id ignores the old one from the start", async (t) => {
   const identities = identitiesOf(configuration([member(1)], "new name"));
   t.same(heardOf(identities, hello(2)), { asks: false, counts: false });
 });

@@ -234,7 +234,7 @@ t.test("dialling alternates between the PEERS address and the configured one, PE
   t.equal(node.dialled.find(({ id }) => id === 1)?.address, "node-1:7070", "what works stays");
 });
 
-t.test("a wiped voter stays out, and is replaced under its own id", async (t) => {
+t.test("a wiped voter can't rejoin by itself, but can be replaced under the same id", async (t) => {
   const cluster = await readyCluster(3);
   cluster.options = { logEntriesMax: 50, logTailEntries: 5 };
   const wiped = aFollower(cluster);

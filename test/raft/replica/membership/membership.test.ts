@@ -34,7 +34,7 @@ function isReadable(cluster: VirtualCluster, node: VirtualNode): boolean {
   return isRead;
 }
 
-t.test("an empty node joins under load, serves reads and forwards writes, and does not count", async (t) => {
+t.test("an empty node joins as a learner under load, serves reads and forwards writes", async (t) => {
   for (let seed = 1; seed <= 5; seed++) {
     const cluster = await readyCluster(3, seed);
     const load = new Load(cluster);
@@ -217,7 +217,7 @@ t.test("a removed node can rejoin with its old store or an empty one", async (t)
   }
 });
 
-t.test("a cluster grows from one to five and shrinks to three: no draw fails, none acts twice", async (t) => {
+t.test("a cluster grows from one node to five and shrinks to three with no failed or duplicated draws", async (t) => {
   for (let seed = 1; seed <= 5; seed++) {
     const cluster = await readyCluster(1, seed);
     const load = new Load(cluster);

@@ -25,7 +25,7 @@ async function restartEmpty(node: VirtualNode): Promise<void> {
   await node.start();
 }
 
-t.test("an empty node replaces its old store only once that is silent, and is listed correctly", async (t) => {
+t.test("an empty node replaces its old store only once that store is unreachable", async (t) => {
   const cluster = await clusterOf(3, { autoRejoin: true, awaitsVote: true });
   const lost = cluster.leader;
   cluster.time.advance(2000);
@@ -54,7 +54,7 @@ t.test("a member that is connected is never replaced, not even after the leader 
   t.match(ask(cluster, twin), { outcome: "refused" });
 });
 
-t.test("a silent learner at another address is not replaced", async (t) => {
+t.test("an unreachable learner at another address is not replaced", async (t) => {
   const cluster = await clusterOf(3, {});
   cluster.changed({ kind: "add", nodeId: 4, storeId: "till", address: "till:7070" });
   cluster.time.advance(LONG_MS);
@@ -63,7 +63,7 @@ t.test("a silent learner at another address is not replaced", async (t) => {
   t.match(ask(cluster, { ...request, address: "till:7070" }), { outcome: "done" });
 });
 
-t.test("only silent learners with automatic ids expire", async (t) => {
+t.test("only unreachable learners with automatic ids expire", async (t) => {
   const cluster = await clusterOf(3, { learnerExpiry: { leastId: 5, silenceMs: LONG_MS } });
   for (const id of [4, 5, 6, 7]) {
     const node = cluster.joiner(id);

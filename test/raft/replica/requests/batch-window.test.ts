@@ -1,7 +1,7 @@
 import t from "tap";
 import { BatchWindow } from "../../../../src/raft/replica/requests/dispatcher.js";
 
-t.test("a batch waits for recently answered callers, but only until they return", (t) => {
+t.test("the leader delays a batch for callers that just got a response, until they send again", (t) => {
   const gathering = new BatchWindow();
   t.notOk(gathering.waits(1, 0), "nobody was answered");
   gathering.answered(3, 0);
@@ -15,7 +15,7 @@ t.test("a batch waits for recently answered callers, but only until they return"
   t.end();
 });
 
-t.test("a batch doesn't wait for callers that don't return", (t) => {
+t.test("the leader stops delaying a batch if those callers send nothing more", (t) => {
   const gathering = new BatchWindow();
   gathering.answered(9, 0);
   const turns = Array.from({ length: 10 }, () => gathering.waits(1, 0));

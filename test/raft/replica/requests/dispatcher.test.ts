@@ -175,7 +175,7 @@ function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwa
 
 const REASONS: readonly ForwardRejected["reason"][] = ["notLeader", "clockSkew", "overloaded"];
 for (const reason of REASONS) {
-  t.test(`a rejected node (${reason}) retries after a heartbeat, not on every turn`, async (t) => {
+  t.test(`after a forward is rejected (${reason}), the node retries after a heartbeat, not on every turn`, async (t) => {
     const { dispatch, forwards } = withUncertainCommand();
     let refused = forwards.length;
     for (let now = 1; now <= 1000; now++) {

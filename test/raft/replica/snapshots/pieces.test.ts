@@ -15,7 +15,7 @@ t.test("chunks of any size are reassembled to the original", async (t) => {
   t.same(wrong, []);
 });
 
-t.test("truncated or endless pieces are reported as corruption", async (t) => {
+t.test("truncated or oversized sequences of snapshot pieces are reported as corruption", async (t) => {
   const [first = Buffer.of()] = splitChunk(Buffer.alloc(100_000));
   const broken = new ChunkJoiner();
   broken.take(first);
@@ -24,7 +24,7 @@ t.test("truncated or endless pieces are reported as corruption", async (t) => {
   t.throws(() => Array.from({ length: 300 }, () => endless.take(first)), /too large/);
 });
 
-t.test("two nodes that share a slow rate fetch rows of a megabyte without a retry", async (t) => {
+t.test("two nodes under one slow rate limit fetch 1 MB rows without a retry", async (t) => {
   const cluster = await clusterOf(5, { logEntriesMax: 20, logTailEntries: 0, snapshotBytesPerSecond: 40_000 });
   const stragglers = cluster.followers.slice(0, 2);
   for (const node of stragglers) await node.crash();

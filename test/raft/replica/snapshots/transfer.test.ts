@@ -118,7 +118,7 @@ t.test("a snapshot that is from another cluster, too old or already known is rej
   t.same(unnamed.outcomes, [], "whoever knows no name yet learns it from whom it follows");
 });
 
-t.test("a damaged, reordered or cut snapshot is refused", async (t) => {
+t.test("a damaged, reordered or truncated snapshot is rejected", async (t) => {
   const [header, rows, end] = chunks();
   const damaged = new Uint8Array(rows);
   damaged[damaged.length - 1] = 99;

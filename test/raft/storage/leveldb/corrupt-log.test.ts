@@ -65,7 +65,7 @@ t.test("any damage to a record fails the open, with a message that names the ent
       change: (level) => flipBit(level, recordKey(4), 11),
     },
     {
-      what: "a record cut short",
+      what: "a truncated record",
       says: /entry 2 is truncated/,
       change: async (level) => level.put(recordKey(2), (await stored(level, recordKey(2))).subarray(0, 10)),
     },
@@ -81,17 +81,17 @@ t.test("any damage to a record fails the open, with a message that names the ent
       change: (level) => level.put(recordKey(9), encodeRecord(command(9, 1), 0)),
     },
     {
-      what: "a lost end, though its head is there",
+      what: "a lost tail with an intact head record",
       says: /ends at entry 4, but its last write ended at entry 5/,
       change: (level) => level.del(recordKey(5)),
     },
     {
-      what: "an intact record that does not continue the one before it",
+      what: "an intact record that doesn't link to the previous one",
       says: /entry 3 does not link to entry 2 \(broken checksum chain\)/,
       change: (level) => level.put(recordKey(3), encodeRecord(command(3, 1), 12345)),
     },
     {
-      what: "an intact last record that is another than was written",
+      what: "an intact last record that differs from the one written",
       says: /last log entry, 5, does not match the last write/,
       change: async (level) => {
         const link = (await stored(level, recordKey(5))).readUInt32BE(4);
@@ -161,7 +161,7 @@ t.test("a directory that another process has open, or that a newer version wrote
   t.equal((await refusal(blocked)).code, "OPEN_FAILED");
 });
 
-t.test("a directory without LevelDB's file index isn't mistaken for a new one", async (t) => {
+t.test("a directory without LevelDB's CURRENT file isn't mistaken for a new one", async (t) => {
   const directory = await closedLog(t);
   await rm(join(directory, "CURRENT"));
   const before = await readdir(directory);
@@ -296,7 +296,7 @@ t.test("records of the previous version are read, and a later version's aren't m
   }
 });
 
-t.test("a vote whose write was lost from the middle survives in the head of every later write", async (t) => {
+t.test("a vote whose write was lost from the write-ahead log survives in the head record of later writes", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
   const store = await open(directory);
   for (let term = 1; term <= 1000; term++) {

@@ -57,7 +57,7 @@ async function oneTable(directory: string): Promise<Buffer> {
   return readFile(join(directory, name));
 }
 
-t.test("every kind of element of a compressed block is read", (t) => {
+t.test("the Snappy decoder handles every element type", (t) => {
   const literal = (text: Buffer) => Buffer.concat([Buffer.from([(text.length - 1) << 2]), text]);
   const block = (length: number[], ...elements: Uint8Array[]) => Buffer.concat([Buffer.from(length), ...elements]);
   const text = (bytes: Buffer) => decompressSnappy(bytes).toString();
@@ -199,7 +199,7 @@ t.test("background verification tolerates tables being added and removed, and st
   await level.close();
 });
 
-t.test("records of any size are read back, and a log that ends within its last record is torn there", async () => {
+t.test("write-ahead log records of any size are read back, and a truncated last record counts as torn", async () => {
   const sizes = fc.array(
     fc.oneof(fc.nat({ max: 200 }), fc.integer({ min: 32_700, max: 32_780 }), fc.nat({ max: 100_000 })),
     { maxLength: 8 },

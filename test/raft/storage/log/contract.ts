@@ -36,7 +36,7 @@ function recovering(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await again.close();
   });
 
-  t.test("what was written is there after a reopen: kinds, payload bytes, terms, sizes, configurations", async (t) => {
+  t.test("entry kinds, payloads, terms, sizes and configurations survive a reopen", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     const payload = Uint8Array.from({ length: 300 }, (_, i) => i % 256);
@@ -264,7 +264,7 @@ function reading(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await store.close();
   });
 
-  t.test("another node's log is refused, and the right node still opens it", async (t) => {
+  t.test("opening another node's log is rejected, and its owner can still open it", async (t) => {
     const place = await makePlace(t);
     await (await place.open(1)).close();
     await t.rejects(place.open(2), {

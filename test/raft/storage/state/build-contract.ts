@@ -313,7 +313,7 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     t.same(await place.generations(), [1]);
   });
 
-  t.test("a large state is built in bounded batches and is whole", async (t) => {
+  t.test("a large state is built completely, in bounded batches", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     const builder = await build(store, 1);

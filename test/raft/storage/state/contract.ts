@@ -59,7 +59,7 @@ function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     await store.close();
   });
 
-  t.test("keys are printable ASCII and do not begin with the store's own marks", async (t) => {
+  t.test("state keys must be printable ASCII and must not use the reserved prefixes", async (t) => {
     const store = await (await makePlace(t)).open();
     for (const key of ["", "ü", "a\n", "a\u0000", " a", "!identity", "a\u{1F600}"]) {
       t.throws(() => put(store, key, "x"), InvariantViolation, JSON.stringify(key));
@@ -167,7 +167,7 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     await store.close();
   });
 
-  t.test("a large checkpoint, taken in slices, is still the state at its beginning", async (t) => {
+  t.test("a large checkpoint written in slices contains the state as of its start", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     const keys = Array.from({ length: 2000 }, (_, i) => `k/${String(i).padStart(4, "0")}`);
@@ -206,7 +206,7 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
 }
 
 function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
-  t.test("a page merges disk, frozen and active changes; bounds, limit and direction hold", async (t) => {
+  t.test("a scan merges disk, frozen and active changes, and respects bounds, limit and direction", async (t) => {
     const store = await (await makePlace(t)).open();
     for (const key of ["a", "b", "c", "d", "e", "f"]) put(store, key, "disk");
     await checkpoint(store);
@@ -277,7 +277,7 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
 }
 
 function opening(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
-  t.test("the state of another node, or beside another log, is refused", async (t) => {
+  t.test("a state that belongs to another node or another log is rejected", async (t) => {
     const place = await makePlace(t);
     await (await place.open({ nodeId: 1, storeId: STORE_ID })).close();
     await t.rejects(place.open({ nodeId: 2, storeId: STORE_ID }), {

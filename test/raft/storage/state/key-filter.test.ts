@@ -96,7 +96,7 @@ class Model {
   }
 }
 
-t.test("no document is ever missed, through loads, checkpoints, crashes and installed snapshots", async () => {
+t.test("the key filter has no false negatives across loads, checkpoints, crashes and snapshot installs", async () => {
   const property = fc.property(fc.array(step, { minLength: 40, maxLength: 120 }), (steps) => {
     const model = new Model();
     for (const step of steps) model.take(step);

@@ -22,7 +22,7 @@ function hexOf(row: Buffer | "deleted" | undefined): string | undefined {
   return row === undefined || row === "deleted" ? row : rowValue(row).toString("hex");
 }
 
-test("an overlay has the newest change of each key, as a map has", async (t) => {
+test("an overlay returns the newest change of each key, like a map", async (t) => {
   const changes = fc.array(change, { maxLength: 1500, size: "max" });
   const hashes = fc.constantFrom(hashKey, poorHash);
   const property = fc.property(changes, hashes, key, key, (list, hashOf, gte, lt) => {
@@ -60,7 +60,7 @@ test("an overlay has the newest change of each key, as a map has", async (t) => 
   t.pass("in 40 histories");
 });
 
-test("keys that have one checksum have hashes of their own", async (t) => {
+test("keys with the same CRC-32 get different hashes", async (t) => {
   for (const [one, other] of [
     ["plumless", "buckeroo"],
     ["codding", "gnu"],

@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import { test } from "tap";
 import { allocateRow, hasValidChecksum, seal } from "../../../../src/raft/storage/row-checksum.js";
 
-test("the seal of a row is the CRC-32 of its key and value, however long they are", async (t) => {
+test("a row's checksum is the CRC-32 of its key and value, at any length", async (t) => {
   for (const keyLength of [1, 40, 99, 100, 101, 300]) {
     for (const length of [0, 1, 60, 99, 100, 5000]) {
       const key = "m1/k~".repeat(60).slice(0, keyLength);

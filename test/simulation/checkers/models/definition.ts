@@ -37,16 +37,16 @@ export class DefinitionModel {
     if (result.kind === "refused") {
       if (result.code !== "NOT_FOUND") return undefined;
       const isMissing = known === undefined && (command.kind === "reset" || !this.#autoCreate);
-      return isMissing ? undefined : "was told that there is no such sequence";
+      return isMissing ? undefined : "was rejected because the sequence doesn't exist";
     }
     if (result.kind === "drawn" && result.replayed) return undefined;
     if (result.kind !== "drawn" && result.kind !== "reset" && result.kind !== "configured") {
-      return `was answered like another command: ${result.kind}`;
+      return `got a result of the wrong kind: ${result.kind}`;
     }
     const isNew = result.kind !== "reset" && result.created;
     if (isNew !== (known === undefined))
-      return isNew ? "made the sequence once more" : "found a sequence that was never made";
-    if (isNew && result.kind === "drawn" && !this.#autoCreate) return "made a sequence by drawing";
+      return isNew ? "created the sequence a second time" : "found a sequence that was never created";
+    if (isNew && result.kind === "drawn" && !this.#autoCreate) return "created a sequence by drawing";
     const version = result.kind === "reset" ? result.version : result.definition.version;
     const isChanged = result.kind === "configured" && result.changed === true;
     const expected = isChanged ? (known ?? 0) + 1 : (known ?? 1);

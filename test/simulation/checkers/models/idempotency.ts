@@ -79,12 +79,12 @@ export class MemoModel {
       return fault;
     }
     if (result.kind === "refused" && result.code === "IDEMPOTENCY_MISMATCH")
-      return "was taken for another's repetition";
+      return "was mistaken for a retry of another request";
     const isFull = key !== "" && this.#liveCount >= this.#settings.idempotencyKeysMax;
-    if (result.kind === "refused" && result.field === "idempotencyKey" && !isFull) return "found no room for its key";
+    if (result.kind === "refused" && result.field === "idempotencyKey" && !isFull) return "was rejected because the key table was full";
     if (result.kind !== "drawn") return undefined;
-    if (result.replayed) return "was answered from memory, but there was nothing to remember";
-    if (isFull) return "drew under a key that there is no room for";
+    if (result.replayed) return "was replayed, but there was no earlier draw";
+    if (isFull) return "drew with a new key although the key table was full";
     this.#remember(key, draw, result);
     if (document !== "") {
       this.#documents.set(document, {
@@ -129,11 +129,11 @@ export class MemoModel {
         }
         const memo = decodeIdempotencyRecord(rowValue(row));
         if (memo.expiresAt === expiresAt && `${memo.place.index}-${memo.place.ordinal}` === drawn.messageId) continue;
-        this.#report("same state everywhere", `n${id} remembers another draw under the key ${key}`);
+        this.#report("same state everywhere", `n${id} has a different draw stored under the key ${key}`);
       }
       const [unknown] = found.keys();
       if (unknown !== undefined)
-        this.#report("same state everywhere", `n${id} remembers ${unknown}, which nobody drew`);
+        this.#report("same state everywhere", `n${id} has the key ${unknown}, which no draw used`);
     }
   }
 }
@@ -150,12 +150,12 @@ function rowsOfKey({ idempotencyKey: key, prefix, batch, provenance: { principal
 function faultOfRepeat({ asked, drawn }: Memo, askedNow: string, result: CommandResult): string | undefined {
   if (asked !== askedNow) {
     const isRefused = result.kind === "refused" && result.code === "IDEMPOTENCY_MISMATCH";
-    return isRefused ? undefined : `asked for ${askedNow} where ${asked} had been asked for, and was not refused`;
+    return isRefused ? undefined : `asked for ${askedNow} with a key that was used for ${asked}, and was not rejected`;
   }
-  if (result.kind !== "drawn") return "was refused, though it only repeats";
+  if (result.kind !== "drawn") return "was rejected although it is a retry";
   if (!result.replayed) return "drew again";
   if (textOf(result) === textOf(drawn)) return undefined;
-  return `was replayed as ${textOf(result)}, drawn as ${textOf(drawn)}`;
+  return `was replayed as ${textOf(result)}, but originally drew ${textOf(drawn)}`;
 }
 
 function askedUnderKey({ prefix, count, batch, contiguous, documentDate, documentRef }: Draw): string {

@@ -36,7 +36,7 @@ export class SeriesModel {
 
   applied({ command, result, index, attempt }: Effect): void {
     if (result.kind === "drawn") {
-      if (command.kind !== "draw") this.#report("slots in order", `${attempt} drew without asking for a draw`);
+      if (command.kind !== "draw") this.#report("slots in order", `${attempt} drew numbers, but is not a draw`);
       if (!result.replayed) this.#drawn(result, index, attempt);
     } else if (result.kind === "reset") this.#reset(result, index);
     else if (result.kind === "configured") this.#definitions.set(result.definition.prefix, result.definition);
@@ -81,14 +81,14 @@ export class SeriesModel {
     const { prefix, count } = command;
     const definition = this.#definitions.get(prefix);
     if (definition === undefined) {
-      this.#report("overflow is refused", `${attempt} found ${prefix} at its end before it had a definition`);
+      this.#report("overflow is refused", `${attempt} found ${prefix} exhausted before it had a definition`);
       return;
     }
     const { start, step, maximum } = definition;
     const current = this.#standings.get(nameOf(prefix, ""))?.current;
     const first = current === undefined ? start : current + step;
     if (first + (count - 1) * step > maximum) return;
-    const text = `${attempt} was refused ${count} of ${prefix}, which has them from ${first} up to ${maximum}`;
+    const text = `${attempt} was denied ${count} numbers of ${prefix}, although ${first} to ${maximum} are available`;
     this.#report("overflow is refused", text);
   }
 

@@ -77,8 +77,8 @@ export class SessionModel {
     if (hasActed === acts) return;
     const tag = `request ${request} of session ${command.session}`;
     const text = acts
-      ? `${tag} did not act in ${index}-${ordinal}`
-      : `${tag} acted in ${index}-${ordinal}, though it was over`;
+      ? `${tag} was not applied at ${index}-${ordinal}`
+      : `${tag} was applied at ${index}-${ordinal}, although it was finished or its session was closed`;
     this.#report("sessions", text);
   }
 

@@ -12,7 +12,7 @@ export function describeTransition(transition: Transition): string {
         ? `knows no leader in t${transition.term}`
         : `n${transition.leader} leads t${transition.term}`;
     case "termOpened":
-      return `t${transition.term} has opened, entry ${transition.index} of it has committed`;
+      return `committed entry ${transition.index}, the first of t${transition.term}`;
     case "configurationChanged":
       return `membership of entry ${transition.index}: ${describeMembers(transition.configuration)}`;
     case "truncated":
