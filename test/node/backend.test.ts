@@ -94,20 +94,23 @@ t.test("number lookups have no concurrency limit, but searches across all sequen
   t.ok(searched.some(({ status }) => status === "rejected"));
 });
 
-t.test("a new cluster that hasn't raised its level yet reports that it is starting, not that it needs an upgrade", async (t) => {
-  const refusals: Promise<unknown>[] = [];
-  const command = { machine: 1, payload: new Uint8Array() };
-  for (const size of [1, 3, 5]) {
-    const cluster = await new VirtualCluster(size).start();
-    cluster.time.until(() => {
-      const below = cluster.nodes.flatMap(({ replica }) => replica ?? []).filter(({ level }) => level < NEWEST_LEVEL);
-      const calls = below.map((replica) => propose(replica, command, { level: NEWEST_LEVEL, deadlineMs: 1000 }));
-      refusals.push(...calls.map((call) => call.catch(({ code, message }) => `${code}: ${message}`)));
-      return below.length === 0;
-    });
-  }
-  t.same([...new Set(await Promise.all(refusals))], ["NOT_EXECUTED: The node is still starting."]);
-});
+t.test(
+  "a new cluster that hasn't raised its level yet reports that it is starting, not that it needs an upgrade",
+  async (t) => {
+    const refusals: Promise<unknown>[] = [];
+    const command = { machine: 1, payload: new Uint8Array() };
+    for (const size of [1, 3, 5]) {
+      const cluster = await new VirtualCluster(size).start();
+      cluster.time.until(() => {
+        const below = cluster.nodes.flatMap(({ replica }) => replica ?? []).filter(({ level }) => level < NEWEST_LEVEL);
+        const calls = below.map((replica) => propose(replica, command, { level: NEWEST_LEVEL, deadlineMs: 1000 }));
+        refusals.push(...calls.map((call) => call.catch(({ code, message }) => `${code}: ${message}`)));
+        return below.length === 0;
+      });
+    }
+    t.same([...new Set(await Promise.all(refusals))], ["NOT_EXECUTED: The node is still starting."]);
+  },
+);
 
 t.test("a node whose disk is almost full is not ready", async (t) => {
   const cluster = await new VirtualCluster(3).start();

@@ -48,7 +48,7 @@ async function surfacesOf(test: Test): Promise<{ readonly sell: Sell; readonly v
     return new Promise((resolve, reject) => {
       client.changeStock(wanted, (error: Error | null, answer?: ChangeStockResponse) => {
         if (answer !== undefined) resolve(Number(answer.version));
-        else if (error?.message.includes("use a new key") === true) resolve(undefined);
+        else if (error?.message.includes("take a new key") === true) resolve(undefined);
         else reject(error ?? new Error("no answer"));
       });
     });
@@ -56,26 +56,29 @@ async function surfacesOf(test: Test): Promise<{ readonly sell: Sell; readonly v
   return { sell, version: () => replica.inventory.tables.product("A")?.version ?? 0 };
 }
 
-t.test("two changes with the same idempotency key are deduplicated or rejected, whichever ports they use", async (t) => {
-  const { sell, version } = await surfacesOf(t);
-  const asked = fc
-    .record({
-      surface: fc.constantFrom<Asked["surface"]>("stock", "list", "grpc", "store"),
-      delta: fc.constantFrom(0, 1),
-      numberSequence: fc.constantFrom("", "DN"),
-    })
-    .map((one) => (one.surface === "list" ? { ...one, numberSequence: "" } : one));
-  let pairs = 0;
-  await fc.assert(
-    fc.asyncProperty(asked, asked, fc.boolean(), async (one, two, seesNewVersion) => {
-      const key = `till/${++pairs}`;
-      const seen = version();
-      const first = await sell(one, key, seen);
-      const second = await sell(two, key, seesNewVersion ? seen + 1 : seen);
-      const isSame = one.delta === two.delta && one.numberSequence === two.numberSequence;
-      return first === seen + 1 && version() === first && second === (isSame ? first : undefined);
-    }),
-    { numRuns: 100, seed: 27, endOnFailure: true },
-  );
-  t.equal(pairs, 100);
-});
+t.test(
+  "two changes with the same idempotency key are deduplicated or rejected, whichever ports they use",
+  async (t) => {
+    const { sell, version } = await surfacesOf(t);
+    const asked = fc
+      .record({
+        surface: fc.constantFrom<Asked["surface"]>("stock", "list", "grpc", "store"),
+        delta: fc.constantFrom(0, 1),
+        numberSequence: fc.constantFrom("", "DN"),
+      })
+      .map((one) => (one.surface === "list" ? { ...one, numberSequence: "" } : one));
+    let pairs = 0;
+    await fc.assert(
+      fc.asyncProperty(asked, asked, fc.boolean(), async (one, two, seesNewVersion) => {
+        const key = `till/${++pairs}`;
+        const seen = version();
+        const first = await sell(one, key, seen);
+        const second = await sell(two, key, seesNewVersion ? seen + 1 : seen);
+        const isSame = one.delta === two.delta && one.numberSequence === two.numberSequence;
+        return first === seen + 1 && version() === first && second === (isSame ? first : undefined);
+      }),
+      { numRuns: 100, seed: 27, endOnFailure: true },
+    );
+    t.equal(pairs, 100);
+  },
+);

@@ -60,17 +60,20 @@ t.test("each rule catches the smallest history that violates it", async (t) => {
   t.equal(ruleOf([draw("a", 1, early), draw("a", 1, late)]), "linearizable", "a replay is no second draw");
 });
 
-t.test("a gap in a history is only explained by a draw of the same size with an unknown outcome that started in time", async (t) => {
-  const around = [draw("a", 1, { invoked: 0, returned: 1 }), draw("b", 3, { invoked: 2, returned: 5 })];
-  t.equal(ruleOf([...around, unknown("u", 1, 4)]), "linearizable");
-  t.equal(ruleOf([...around, unknown("u", 2, 4)]), "no unexplained gap", "too large");
-  t.equal(ruleOf([...around, unknown("u", 1, 6)]), "no unexplained gap", "invoked too late");
-  const refused: DrawAttempt = { ...unknown("u", 1, 4), outcome: { kind: "notExecuted" } };
-  t.equal(ruleOf([...around, refused]), "no unexplained gap", "a definite refusal fills nothing");
-  const wide = [draw("a", 1, { invoked: 0, returned: 1 }), draw("b", 6, { invoked: 2, returned: 5 })];
-  t.equal(ruleOf([...wide, unknown("u", 3, 0), unknown("v", 1, 0)]), "linearizable", "two together");
-  t.equal(ruleOf([...wide, unknown("u", 3, 0), unknown("v", 2, 0)]), "no unexplained gap");
-});
+t.test(
+  "a gap in a history is only explained by a draw of the same size with an unknown outcome that started in time",
+  async (t) => {
+    const around = [draw("a", 1, { invoked: 0, returned: 1 }), draw("b", 3, { invoked: 2, returned: 5 })];
+    t.equal(ruleOf([...around, unknown("u", 1, 4)]), "linearizable");
+    t.equal(ruleOf([...around, unknown("u", 2, 4)]), "no unexplained gap", "too large");
+    t.equal(ruleOf([...around, unknown("u", 1, 6)]), "no unexplained gap", "invoked too late");
+    const refused: DrawAttempt = { ...unknown("u", 1, 4), outcome: { kind: "notExecuted" } };
+    t.equal(ruleOf([...around, refused]), "no unexplained gap", "a definite refusal fills nothing");
+    const wide = [draw("a", 1, { invoked: 0, returned: 1 }), draw("b", 6, { invoked: 2, returned: 5 })];
+    t.equal(ruleOf([...wide, unknown("u", 3, 0), unknown("v", 1, 0)]), "linearizable", "two together");
+    t.equal(ruleOf([...wide, unknown("u", 3, 0), unknown("v", 2, 0)]), "no unexplained gap");
+  },
+);
 
 t.test("after a step change, a gap may be explained under any step that could have been in effect", async (t) => {
   const stepped = (id: string, first: number, last: number, step: number, invoked: number): DrawAttempt => ({

@@ -251,7 +251,7 @@ function isBroken(error: unknown): error is ArchiveBroken | DigestMismatch {
 
 function explainArchiveError(error: unknown): unknown {
   if (isBroken(error)) {
-    const advice = `To restore up to that point, add --until ${iso(error.soundUntil)}`;
+    const advice = `To restore up to that point, add --until ${iso(error.intactUntil)}`;
     return new CommandFailure(exitCode.unexpected, `nothing was restored: ${error.message}. ${advice}`);
   }
   return error instanceof ArchiveDamaged ? new CommandFailure(exitCode.unexpected, error.message) : error;

@@ -191,7 +191,7 @@ function warnAboutSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logge
   for (const { given, meant } of misspeltVariables(env)) {
     logger.warn({ variable: given }, `${given} is set, but is not a known setting: did you mean ${meant}?`);
   }
-  for (const warning of founderDoubts(config, env)) logger.warn(warning);
+  for (const warning of founderWarnings(config, env)) logger.warn(warning);
   if (env["DATA_DIR"] && config.dataDir !== env["DATA_DIR"]) logger.warn(otherSpelling(config, env["DATA_DIR"]));
 }
 

@@ -35,7 +35,7 @@ t.test("folio certs creates the CA once, and node and host certificates on each 
 t.test("folio certs reports which value is invalid", async (t) => {
   const folder = join(t.testdir(), "certs");
   for (const [options, stderr] of [
-    ["--peers 1=10.0.0.1", /--peers holds .*id=host:port/],
+    ["--peers 1=10.0.0.1", /--peers contains .*id=host:port/],
     ["--hosts http://folio.example", /--hosts contains .*without a port/],
     ["--days 0", /integer from 1 to 3650/],
   ] as const) {

@@ -77,10 +77,10 @@ t.test(
     const restore = `restore '${file}' --node-id 1 --address 127.0.0.1:7070 --data-dir`;
     const nowhere = await run(t, source, `${folio} ${restore} ${noPlace}`);
     t.equal(nowhere.code, 2, nowhere.output);
-    t.match(nowhere.output, `folio: the folder ${noPlace} cannot be made`);
+    t.match(nowhere.output, `folio: the folder ${noPlace} cannot be created`);
     const gone = await run(t, source, `mkdir gone; cd gone; rmdir ../gone; ${folio} ${restore} node-2`);
     t.equal(gone.code, 2, gone.output);
-    t.match(gone.output, "the folder node-2 cannot be made: the working directory is not there any more");
+    t.match(gone.output, "the folder node-2 cannot be created: the working directory no longer exists");
   },
 );
 

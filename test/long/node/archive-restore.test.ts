@@ -115,24 +115,27 @@ t.test("a damaged or missing segment is named, and --until restores what comes b
   t.ok((await drawAndStop(world, "new", 1)) > 100);
 });
 
-t.test("a new leader replaces a damaged last segment with a full backup, and a restore reports a damaged backup", async (t) => {
-  const world = await archiveWorld(t);
-  const last = (await threeRuns(world)).at(-1) ?? "";
-  const sound = await readFile(last);
-  await flipByte(last);
-  const node = await world.start("old");
-  await node.draw("INV");
-  await node.stop();
-  t.match(node.log.join(), `${last} is damaged`);
-  t.match(await world.restore(world.archive, "new", "--safety-distance", "0"), { code: 0, stderr: "" });
-  t.equal(await drawAndStop(world, "new", 1, { BACKUP_TO: "" }), 17);
+t.test(
+  "a new leader replaces a damaged last segment with a full backup, and a restore reports a damaged backup",
+  async (t) => {
+    const world = await archiveWorld(t);
+    const last = (await threeRuns(world)).at(-1) ?? "";
+    const sound = await readFile(last);
+    await flipByte(last);
+    const node = await world.start("old");
+    await node.draw("INV");
+    await node.stop();
+    t.match(node.log.join(), `${last} is damaged`);
+    t.match(await world.restore(world.archive, "new", "--safety-distance", "0"), { code: 0, stderr: "" });
+    t.equal(await drawAndStop(world, "new", 1, { BACKUP_TO: "" }), 17);
 
-  await writeFile(last, sound);
-  const fulls = (await world.objects()).filter((name) => name.endsWith(".backup"));
-  t.equal(fulls.length, 2);
-  await flipByte(join(world.archive, fulls[1] ?? ""));
-  t.match((await folio(["restore", world.archive, "--dry-run"])).stderr, `${fulls[1]} is damaged`);
-});
+    await writeFile(last, sound);
+    const fulls = (await world.objects()).filter((name) => name.endsWith(".backup"));
+    t.equal(fulls.length, 2);
+    await flipByte(join(world.archive, fulls[1] ?? ""));
+    t.match((await folio(["restore", world.archive, "--dry-run"])).stderr, `${fulls[1]} is damaged`);
+  },
+);
 
 t.test("a digest mismatch with the archive stops a restore, but not the running cluster", async (t) => {
   const world = await archiveWorld(t);

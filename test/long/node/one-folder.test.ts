@@ -105,20 +105,23 @@ t.test("of two concurrent restores into one folder, one succeeds and its data is
   t.ok(wins > ROUNDS / 2, `${wins} of ${ROUNDS}`);
 });
 
-t.test("a node started during a restore into its folder either keeps the stores it opened or doesn't start", async (t) => {
-  const folder = await temporaryFolder(t);
-  const filler = new OtherProcess(t);
-  const node = new OtherProcess(t);
-  for (let round = 0; round < ROUNDS; round++) {
-    const dataDir = join(folder, `node-${round}`);
-    const [filled, opened] = await Promise.all([
-      filler.finish({ kind: "fill", dataDir }),
-      node.tell({ kind: "open", dataDir }),
-    ]);
-    if (opened.kind !== "holds") continue;
-    t.same((await readdir(dataDir)).sort(), ["log", "state"], JSON.stringify(filled));
-    t.ok((await readdir(join(dataDir, "log"))).includes("CURRENT"), "it does not serve from files that are gone");
-    if (filled.kind === "done") t.equal(opened.storeId, filled.storeId);
-    await node.tell("go on");
-  }
-});
+t.test(
+  "a node started during a restore into its folder either keeps the stores it opened or doesn't start",
+  async (t) => {
+    const folder = await temporaryFolder(t);
+    const filler = new OtherProcess(t);
+    const node = new OtherProcess(t);
+    for (let round = 0; round < ROUNDS; round++) {
+      const dataDir = join(folder, `node-${round}`);
+      const [filled, opened] = await Promise.all([
+        filler.finish({ kind: "fill", dataDir }),
+        node.tell({ kind: "open", dataDir }),
+      ]);
+      if (opened.kind !== "holds") continue;
+      t.same((await readdir(dataDir)).sort(), ["log", "state"], JSON.stringify(filled));
+      t.ok((await readdir(join(dataDir, "log"))).includes("CURRENT"), "it does not serve from files that are gone");
+      if (filled.kind === "done") t.equal(opened.storeId, filled.storeId);
+      await node.tell("go on");
+    }
+  },
+);

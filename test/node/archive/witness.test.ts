@@ -21,7 +21,7 @@ t.test("an empty node with an existing archive waits until an operator starts af
   t.match(await folio(["start-afresh", world.archive]), { code: 2, stderr: /nothing was changed: confirm with --yes/ });
   t.match(await folio(["start-afresh", "--yes"], { BACKUP_TO: world.archive }), {
     code: 0,
-    stdout: /^Gave up cluster/,
+    stdout: /^Abandoned cluster/,
   });
   await until(() => empty.backend.cluster().ready);
   t.equal(await empty.draw("INV"), 1);

@@ -324,8 +324,8 @@ t.test("PEERS is id=host:port, comma-separated, with each member once", (t) => {
   for (const value of wrong) t.equal(fault({ PEERS: value }).variable, "PEERS", `${value} is refused`);
   t.match(fault({ PEERS: "1=a:1,2" }).message, /^PEERS contains "2"; expected id=host:port/);
   t.match(fault({ PEERS: "1=::1:7070" }).message, "an IPv6 address needs brackets: [::1]:7070.");
-  t.match(fault({ PEERS: "1=a:1,1=b:1" }).message, /names the id 1 twice/);
-  t.match(fault({ PEERS: "1=a:1,2=a:1" }).message, /names the address a:1 twice/);
+  t.match(fault({ PEERS: "1=a:1,1=b:1" }).message, /lists the id 1 twice/);
+  t.match(fault({ PEERS: "1=a:1,2=a:1" }).message, /lists the address a:1 twice/);
   t.end();
 });
 

@@ -183,72 +183,75 @@ t.test("a restored cluster continues from its backup, with one member and no old
   await close(next);
 });
 
-t.test("a restore skips the safety distance in every known period and scope, and in periods that started since", async (t) => {
-  const long = "x".repeat(150);
-  const site = (name: string) => ({ scope: { ...NOWHERE, site: name } });
-  const old = oldCluster([
-    draw("SG"),
-    configure("STEP", { step: 5, start: 10 }),
-    draw("STEP"),
-    configure("DAY", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" }),
-    draw("DAY", { documentDate: "2026-11-01" }),
-    batch("DAY", 9),
-    configure("SITE", { template: "{SITE}/{YYYY}-{SEQ}", resetRule: "yearly", scope: "site" }),
-    draw("SITE", site("ü 1")),
-    draw("SITE", site(long)),
-    configure("OFF", { isActive: false }),
-    configure("NEAR", { maximum: 12 }),
-    batch("NEAR", 5),
-    configure("FULL", { maximum: 3 }),
-    batch("FULL", 3),
-    configure("WAS", { template: "{YYYY}/{SEQ}", resetRule: "yearly" }),
-    draw("WAS"),
-    configure("WAS", { resetRule: "never" }),
-    draw("AHEAD"),
-    reset("AHEAD", 50),
-  ]);
-  const directory = new Directory();
-  const stores = directory.open();
-  const bytes = await backupOf(old);
-  const report = await restore(stores, partsOf(bytes), {
-    ...CLUSTER,
-    safetyDistance: 10,
-    now: NOVEMBER + 2 * DAY_MS,
-  });
-  t.same(report.series.map(brief).sort(), [
-    "AHEAD  : 51-60 10",
-    "DAY 2026-11-01 : 2-11 10",
-    "DAY 2026-11-20 : 10-19 10",
-    "DAY 2026-11-21  (new): 1-10 10",
-    "DAY 2026-11-22  (new): 1-10 10",
-    "FULL  : exhausted",
-    "NEAR  : 6-12 7 last",
-    "OFF   (new): 1-10 10",
-    "SG  : 2-11 10",
-    `SITE 2026 site=${long}: 2-11 10`,
-    "SITE 2026 site=ü 1: 2-11 10",
-    "STEP  : 15-60 10",
-    "WAS   (new): 2-11 10",
-    "WAS 2026 : unreachable",
-  ]);
-  await close(stores);
-  const next = directory.open();
-  const [sg, step, day, near, sites, was] = await goOn(next, [
-    draw("SG"),
-    draw("STEP"),
-    draw("DAY", { documentDate: "2026-11-22" }),
-    draw("NEAR"),
-    draw("SITE", site(long)),
-    draw("WAS"),
-  ]);
-  t.match(sg, { ranges: [{ first: 12 }] });
-  t.match(step, { ranges: [{ first: 65 }] });
-  t.match(day, { ranges: [{ first: 11 }], period: "2026-11-22" });
-  t.match(near, { kind: "refused", code: "EXHAUSTED" });
-  t.match(sites, { ranges: [{ first: 12 }] });
-  t.match(was, { ranges: [{ first: 12 }] });
-  await close(next);
-});
+t.test(
+  "a restore skips the safety distance in every known period and scope, and in periods that started since",
+  async (t) => {
+    const long = "x".repeat(150);
+    const site = (name: string) => ({ scope: { ...NOWHERE, site: name } });
+    const old = oldCluster([
+      draw("SG"),
+      configure("STEP", { step: 5, start: 10 }),
+      draw("STEP"),
+      configure("DAY", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" }),
+      draw("DAY", { documentDate: "2026-11-01" }),
+      batch("DAY", 9),
+      configure("SITE", { template: "{SITE}/{YYYY}-{SEQ}", resetRule: "yearly", scope: "site" }),
+      draw("SITE", site("ü 1")),
+      draw("SITE", site(long)),
+      configure("OFF", { isActive: false }),
+      configure("NEAR", { maximum: 12 }),
+      batch("NEAR", 5),
+      configure("FULL", { maximum: 3 }),
+      batch("FULL", 3),
+      configure("WAS", { template: "{YYYY}/{SEQ}", resetRule: "yearly" }),
+      draw("WAS"),
+      configure("WAS", { resetRule: "never" }),
+      draw("AHEAD"),
+      reset("AHEAD", 50),
+    ]);
+    const directory = new Directory();
+    const stores = directory.open();
+    const bytes = await backupOf(old);
+    const report = await restore(stores, partsOf(bytes), {
+      ...CLUSTER,
+      safetyDistance: 10,
+      now: NOVEMBER + 2 * DAY_MS,
+    });
+    t.same(report.series.map(brief).sort(), [
+      "AHEAD  : 51-60 10",
+      "DAY 2026-11-01 : 2-11 10",
+      "DAY 2026-11-20 : 10-19 10",
+      "DAY 2026-11-21  (new): 1-10 10",
+      "DAY 2026-11-22  (new): 1-10 10",
+      "FULL  : exhausted",
+      "NEAR  : 6-12 7 last",
+      "OFF   (new): 1-10 10",
+      "SG  : 2-11 10",
+      `SITE 2026 site=${long}: 2-11 10`,
+      "SITE 2026 site=ü 1: 2-11 10",
+      "STEP  : 15-60 10",
+      "WAS   (new): 2-11 10",
+      "WAS 2026 : unreachable",
+    ]);
+    await close(stores);
+    const next = directory.open();
+    const [sg, step, day, near, sites, was] = await goOn(next, [
+      draw("SG"),
+      draw("STEP"),
+      draw("DAY", { documentDate: "2026-11-22" }),
+      draw("NEAR"),
+      draw("SITE", site(long)),
+      draw("WAS"),
+    ]);
+    t.match(sg, { ranges: [{ first: 12 }] });
+    t.match(step, { ranges: [{ first: 65 }] });
+    t.match(day, { ranges: [{ first: 11 }], period: "2026-11-22" });
+    t.match(near, { kind: "refused", code: "EXHAUSTED" });
+    t.match(sites, { ranges: [{ first: 12 }] });
+    t.match(was, { ranges: [{ first: 12 }] });
+    await close(next);
+  },
+);
 
 t.test("the audit trail records the skipped range and the reason", async (t) => {
   const old = oldCluster([batch("SG", 5)]);

@@ -30,7 +30,10 @@ t.test("every transition is counted and logged in a sentence, with its data", as
   const registry = new Registry();
   const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
   const told: readonly (readonly [Transition, string])[] = [
-    [{ kind: "roleChanged", role: "leader", term: 2, why: "a quorum voted" }, "became leader in term 2: a quorum voted"],
+    [
+      { kind: "roleChanged", role: "leader", term: 2, why: "a quorum voted" },
+      "became leader in term 2: a quorum voted",
+    ],
     [{ kind: "leaderChanged", leader: 1, term: 2 }, "node 1 is the leader in term 2"],
     [{ kind: "leaderChanged", leader: undefined, term: 3 }, "no leader known in term 3"],
     [{ kind: "termOpened", term: 2, index: 9 }, "committed the first entry of term 2, at index 9"],

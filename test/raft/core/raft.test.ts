@@ -235,33 +235,30 @@ t.test("a commit-only announcement gets no reply unless it is rejected", (t) => 
   t.end();
 });
 
-t.test(
-  "when the connection to the leader breaks, a follower starts a PreVote within two heartbeats",
-  (t) => {
-    const cluster = led();
-    const { core } = cluster.node(2);
-    core.peerUnreachable(3, cluster.now);
-    t.ok(core.nextDeadline - cluster.now >= 60, "another peer's connection means nothing");
-    core.peerUnreachable(1, cluster.now);
-    const patience = core.nextDeadline - cluster.now;
-    t.ok(patience >= 20 && patience < 40, `${patience} ms at a heartbeat of 20 ms`);
-    core.receive(
-      {
-        type: "voteRequest",
-        from: 3,
-        to: 2,
-        term: 2,
-        preVote: true,
-        lastLogIndex: 1,
-        lastLogTerm: 1,
-        leadershipTransfer: false,
-      },
-      cluster.now,
-    );
-    t.match(core.takeEffects(cluster.now).send, [{ type: "voteReply", preVote: true, granted: true }]);
-    t.end();
-  },
-);
+t.test("when the connection to the leader breaks, a follower starts a PreVote within two heartbeats", (t) => {
+  const cluster = led();
+  const { core } = cluster.node(2);
+  core.peerUnreachable(3, cluster.now);
+  t.ok(core.nextDeadline - cluster.now >= 60, "another peer's connection means nothing");
+  core.peerUnreachable(1, cluster.now);
+  const patience = core.nextDeadline - cluster.now;
+  t.ok(patience >= 20 && patience < 40, `${patience} ms at a heartbeat of 20 ms`);
+  core.receive(
+    {
+      type: "voteRequest",
+      from: 3,
+      to: 2,
+      term: 2,
+      preVote: true,
+      lastLogIndex: 1,
+      lastLogTerm: 1,
+      leadershipTransfer: false,
+    },
+    cluster.now,
+  );
+  t.match(core.takeEffects(cluster.now).send, [{ type: "voteReply", preVote: true, granted: true }]);
+  t.end();
+});
 
 t.test("a leader that reconnects counts as alive again with its next request", (t) => {
   const cluster = led();

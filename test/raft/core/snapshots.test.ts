@@ -325,27 +325,30 @@ t.test("the log is compacted once, up to what is applied and durable", (t) => {
   t.end();
 });
 
-t.test("compactions pending for one write are merged, keeping the later index and generation and any tail removal", (t) => {
-  const cut = coreWith([1, 1, 3, 3], { commitIndex: 4 });
-  cut.compact(1, 1);
-  cut.compact(3, 1);
-  t.match(written(cut), { base: { position: { index: 3 }, keepsTail: true } });
-  const kept = coreWith([1, 1, 3, 3], { commitIndex: 1, hardState: { term: 3, votedFor: undefined } });
-  kept.installSnapshot(snapshotAt(2, 1, { stateGeneration: 4 }), 1);
-  kept.receive(told(4, 3), 1);
-  kept.compact(3, 1);
-  t.match(written(kept), { base: { position: { index: 3 }, keepsTail: true, stateGeneration: 4 } });
-  const replaced = coreWith([1], { hardState: { term: 3, votedFor: undefined } });
-  replaced.installSnapshot(snapshotAt(5, 3), 1);
-  replaced.compact(5, 1);
-  replaced.receive(appended({ index: 5, term: 3 }, [command(6, 3), command(7, 3)]), 1);
-  replaced.installSnapshot(snapshotAt(6, 3, { stateGeneration: 2 }), 1);
-  t.match(written(replaced), {
-    base: { position: { index: 6 }, keepsTail: false, stateGeneration: 2 },
-    entries: [command(7, 3)],
-  });
-  t.end();
-});
+t.test(
+  "compactions pending for one write are merged, keeping the later index and generation and any tail removal",
+  (t) => {
+    const cut = coreWith([1, 1, 3, 3], { commitIndex: 4 });
+    cut.compact(1, 1);
+    cut.compact(3, 1);
+    t.match(written(cut), { base: { position: { index: 3 }, keepsTail: true } });
+    const kept = coreWith([1, 1, 3, 3], { commitIndex: 1, hardState: { term: 3, votedFor: undefined } });
+    kept.installSnapshot(snapshotAt(2, 1, { stateGeneration: 4 }), 1);
+    kept.receive(told(4, 3), 1);
+    kept.compact(3, 1);
+    t.match(written(kept), { base: { position: { index: 3 }, keepsTail: true, stateGeneration: 4 } });
+    const replaced = coreWith([1], { hardState: { term: 3, votedFor: undefined } });
+    replaced.installSnapshot(snapshotAt(5, 3), 1);
+    replaced.compact(5, 1);
+    replaced.receive(appended({ index: 5, term: 3 }, [command(6, 3), command(7, 3)]), 1);
+    replaced.installSnapshot(snapshotAt(6, 3, { stateGeneration: 2 }), 1);
+    t.match(written(replaced), {
+      base: { position: { index: 6 }, keepsTail: false, stateGeneration: 2 },
+      entries: [command(7, 3)],
+    });
+    t.end();
+  },
+);
 
 t.test("after a restart the log starts at the compaction point", (t) => {
   const core = coreWith([3], { base: { index: 7, term: 2 }, commitIndex: 8 });

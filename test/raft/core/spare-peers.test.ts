@@ -15,21 +15,24 @@ for (const [voters, runToEnd] of [
   [3, [3, 3, 1]],
   [5, [3, 3, 3, 1, 1]],
 ] as const) {
-  t.test(`with ${voters} voters, a majority gets each entry at once and the rest get a batch 10 ms later`, async (t) => {
-    const { cluster, leader, lastIndexes } = started(voters);
-    const startedAt = cluster.now;
-    for (const payload of ["a", "b"]) {
-      cluster.propose(leader, payload, AT_LEADER);
-      cluster.settle();
-    }
-    t.same([leader.core.commitIndex, lastIndexes()], [3, runToEnd]);
-    cluster.timeOut(leader);
-    t.equal(cluster.now - startedAt, 10);
-    t.match(
-      cluster.mail.filter(({ to }) => to === voters),
-      [{ entries: { length: 2 } }],
-    );
-  });
+  t.test(
+    `with ${voters} voters, a majority gets each entry at once and the rest get a batch 10 ms later`,
+    async (t) => {
+      const { cluster, leader, lastIndexes } = started(voters);
+      const startedAt = cluster.now;
+      for (const payload of ["a", "b"]) {
+        cluster.propose(leader, payload, AT_LEADER);
+        cluster.settle();
+      }
+      t.same([leader.core.commitIndex, lastIndexes()], [3, runToEnd]);
+      cluster.timeOut(leader);
+      t.equal(cluster.now - startedAt, 10);
+      t.match(
+        cluster.mail.filter(({ to }) => to === voters),
+        [{ entries: { length: 2 } }],
+      );
+    },
+  );
 }
 
 t.test("a stalled follower delays one entry by 10 ms, and the spare one takes its place", async (t) => {
@@ -55,17 +58,20 @@ t.test("nothing is held back from a follower whose caller waits for the entry or
   t.same([read.outcome, lastIndexes()], [2, [2, 2, 2]]);
 });
 
-t.test("if the spare follower notices the leader's failure first, the up-to-date follower campaigns at once", async (t) => {
-  const { cluster, leader } = started(3);
-  cluster.propose(leader, "a", AT_LEADER);
-  cluster.settle();
-  cluster.crash(leader, "durable");
-  cluster.node(3).core.peerUnreachable(1, cluster.now);
-  cluster.timeOut(cluster.node(3));
-  const firstTimeout = cluster.now;
-  cluster.node(2).core.peerUnreachable(1, cluster.now);
-  cluster.settle([2, 3]);
-  cluster.timeOut(cluster.node(2));
-  cluster.settle([2, 3]);
-  t.same([cluster.leader?.id, cluster.now], [2, firstTimeout]);
-});
+t.test(
+  "if the spare follower notices the leader's failure first, the up-to-date follower campaigns at once",
+  async (t) => {
+    const { cluster, leader } = started(3);
+    cluster.propose(leader, "a", AT_LEADER);
+    cluster.settle();
+    cluster.crash(leader, "durable");
+    cluster.node(3).core.peerUnreachable(1, cluster.now);
+    cluster.timeOut(cluster.node(3));
+    const firstTimeout = cluster.now;
+    cluster.node(2).core.peerUnreachable(1, cluster.now);
+    cluster.settle([2, 3]);
+    cluster.timeOut(cluster.node(2));
+    cluster.settle([2, 3]);
+    t.same([cluster.leader?.id, cluster.now], [2, firstTimeout]);
+  },
+);

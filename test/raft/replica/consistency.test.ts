@@ -118,23 +118,26 @@ t.test("an unconfirmed failure survives a restart, and a voter that applies it l
   t.match(call(cluster, node, "next"), { result: 1 });
 });
 
-t.test("peers on an older version confirm or contradict a failed command at the next multiple of 64 entries", async (t) => {
-  for (const isEverywhere of [true, false]) {
-    const cluster = await clusterOf(3, {});
-    const node = aFollower(cluster);
-    makeOld(
-      cluster,
-      cluster.nodes.filter((other) => other !== node),
-    );
-    breakRules(isEverywhere ? cluster.nodes : [node]);
-    const doomed = node.propose("doomed");
-    cluster.time.advance(2000);
-    t.equal(doomed.failure, undefined);
-    new Load(cluster).run([cluster.leader], 70);
-    cluster.time.until(() => doomed.failure !== undefined, 1000);
-    t.match([doomed.failure, reasonOf(node)], isEverywhere ? ["INTERNAL_ERROR", /^$/] : ["OUTCOME_UNKNOWN", OUT]);
-  }
-});
+t.test(
+  "peers on an older version confirm or contradict a failed command at the next multiple of 64 entries",
+  async (t) => {
+    for (const isEverywhere of [true, false]) {
+      const cluster = await clusterOf(3, {});
+      const node = aFollower(cluster);
+      makeOld(
+        cluster,
+        cluster.nodes.filter((other) => other !== node),
+      );
+      breakRules(isEverywhere ? cluster.nodes : [node]);
+      const doomed = node.propose("doomed");
+      cluster.time.advance(2000);
+      t.equal(doomed.failure, undefined);
+      new Load(cluster).run([cluster.leader], 70);
+      cluster.time.until(() => doomed.failure !== undefined, 1000);
+      t.match([doomed.failure, reasonOf(node)], isEverywhere ? ["INTERNAL_ERROR", /^$/] : ["OUTCOME_UNKNOWN", OUT]);
+    }
+  },
+);
 
 t.test("in an idle cluster, divergence is detected within a second and logged with its entry", async (t) => {
   const cluster = await clusterOf(3, {});
@@ -210,16 +213,19 @@ t.test("a diverged node passes its log on if no other node can win an election w
   t.match(call(cluster, behind, "next"), { result: 3 });
 });
 
-t.test("two nodes with different states both reject requests, even after a restart, until the third breaks the tie", async (t) => {
-  const { cluster, leader, wrong, third } = await tie();
-  await wrong.crash();
-  await wrong.start();
-  t.equal(wrong.replica?.isDistrusted, true, "before it has heard from a peer");
-  for (const node of [leader, wrong]) t.match(call(cluster, node, "tied"), { failure: "NOT_EXECUTED", reason: TIE });
-  await third.start();
-  cluster.time.until(() => leader.isReady && third.isReady && OUT.test(reasonOf(wrong)));
-  t.match(call(cluster, leader, "next"), { result: 102 });
-});
+t.test(
+  "two nodes with different states both reject requests, even after a restart, until the third breaks the tie",
+  async (t) => {
+    const { cluster, leader, wrong, third } = await tie();
+    await wrong.crash();
+    await wrong.start();
+    t.equal(wrong.replica?.isDistrusted, true, "before it has heard from a peer");
+    for (const node of [leader, wrong]) t.match(call(cluster, node, "tied"), { failure: "NOT_EXECUTED", reason: TIE });
+    await third.start();
+    cluster.time.until(() => leader.isReady && third.isReady && OUT.test(reasonOf(wrong)));
+    t.match(call(cluster, leader, "next"), { result: 102 });
+  },
+);
 
 t.test("an operator can break a tie when the third node can't because it needs a snapshot", async (t) => {
   const { cluster, leader, wrong, third } = await tie(SMALL);
@@ -291,20 +297,23 @@ t.test("`members trust` is rejected on a node that can't reach a majority", asyn
   t.match(call(cluster, leader, "next"), { result: 2 });
 });
 
-t.test("a majority on an older version overrules even a trusted node, because that majority keeps serving", async (t) => {
-  const cluster = await clusterOf(3, {});
-  const { leader } = cluster;
-  const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
-  makeOld(cluster, [leader, third]);
-  await third.crash();
-  miscount(cluster, wrong);
-  new Load(cluster).run([leader], 64);
-  cluster.time.until(() => TIE.test(reasonOf(wrong)));
-  t.match(trust(cluster, wrong), { outcome: "done" });
-  await third.start();
-  cluster.time.advance(3000);
-  t.match(call(cluster, wrong, "next"), { result: undefined, reason: OUT });
-});
+t.test(
+  "a majority on an older version overrules even a trusted node, because that majority keeps serving",
+  async (t) => {
+    const cluster = await clusterOf(3, {});
+    const { leader } = cluster;
+    const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
+    makeOld(cluster, [leader, third]);
+    await third.crash();
+    miscount(cluster, wrong);
+    new Load(cluster).run([leader], 64);
+    cluster.time.until(() => TIE.test(reasonOf(wrong)));
+    t.match(trust(cluster, wrong), { outcome: "done" });
+    await third.start();
+    cluster.time.advance(3000);
+    t.match(call(cluster, wrong, "next"), { result: undefined, reason: OUT });
+  },
+);
 
 t.test("`recover` warns if the survivor's state has diverged or is in doubt", async (t) => {
   const lossOf = async (node: VirtualNode) => {

@@ -40,27 +40,30 @@ t.test("a node is stopped when the leader finds its log shorter than what it ack
   drawsOf(cluster, leader, 5);
 });
 
-t.test("a node that fell behind or had an unacknowledged tail truncated isn't reported as having lost data", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
-  const { leader } = cluster;
-  const [behind, other] = cluster.followers;
-  await behind?.crash();
-  drawsOf(cluster, leader, 20);
-  // The old leader writes entries that no follower gets, and must truncate them.
-  for (const node of [behind, other]) if (node !== undefined) cluster.network.cut(leader.id, node.id);
-  leader.propose("never committed");
-  await behind?.start();
-  cluster.time.until(() => cluster.nodes.some((node) => node !== leader && node.replica?.isLeader === true));
-  for (const node of [behind, other]) if (node !== undefined) cluster.network.heal(leader.id, node.id);
-  cluster.untilReady();
-  cluster.time.advance(3000);
-  t.same(
-    cluster.nodes.map((node) => node.failure),
-    [undefined, undefined, undefined],
-  );
-  t.equal(cluster.settledLines().length, 21);
-});
+t.test(
+  "a node that fell behind or had an unacknowledged tail truncated isn't reported as having lost data",
+  async (t) => {
+    const cluster = await new VirtualCluster(3).start();
+    cluster.untilReady();
+    const { leader } = cluster;
+    const [behind, other] = cluster.followers;
+    await behind?.crash();
+    drawsOf(cluster, leader, 20);
+    // The old leader writes entries that no follower gets, and must truncate them.
+    for (const node of [behind, other]) if (node !== undefined) cluster.network.cut(leader.id, node.id);
+    leader.propose("never committed");
+    await behind?.start();
+    cluster.time.until(() => cluster.nodes.some((node) => node !== leader && node.replica?.isLeader === true));
+    for (const node of [behind, other]) if (node !== undefined) cluster.network.heal(leader.id, node.id);
+    cluster.untilReady();
+    cluster.time.advance(3000);
+    t.same(
+      cluster.nodes.map((node) => node.failure),
+      [undefined, undefined, undefined],
+    );
+    t.equal(cluster.settledLines().length, 21);
+  },
+);
 
 t.test("a node whose state is older than the start of its log stops and reports the lost state", async (t) => {
   const cluster = await clusterOf(1, SMALL);

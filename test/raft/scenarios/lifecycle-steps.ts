@@ -58,7 +58,8 @@ export const LIFE_SENTENCES: readonly (readonly [RegExp, Step])[] = [
   ],
   [
     /^(\d) begins to fetch$/,
-    (stage, [, id]) => equal(stage.cluster.beginFetch(stage.node(id)), true, "the sender must have the requested entry"),
+    (stage, [, id]) =>
+      equal(stage.cluster.beginFetch(stage.node(id)), true, "the sender must have the requested entry"),
   ],
   [/^(\d) installs$/, (stage, [, id]) => equal(stage.cluster.endFetch(stage.node(id)), true, "installed")],
   [/^(\d) installs in vain$/, (stage, [, id]) => equal(stage.cluster.endFetch(stage.node(id)), false, "installed")],
@@ -70,7 +71,10 @@ export const LIFE_SENTENCES: readonly (readonly [RegExp, Step])[] = [
       equal(`${fetch?.from} to ${fetch?.least}`, `${from} to ${least}`, "the requested snapshot");
     },
   ],
-  [/^expect (\d) wants no snapshot$/, (stage, [, id]) => equal(stage.node(id).fetch, undefined, "the requested snapshot")],
+  [
+    /^expect (\d) wants no snapshot$/,
+    (stage, [, id]) => equal(stage.node(id).fetch, undefined, "the requested snapshot"),
+  ],
   [
     /^expect members of (\d) are ([\dvl ]+)$/,
     (stage, [, id, members]) => {

@@ -30,12 +30,15 @@ t.test("an executed command is recalled with its original result", async (t) => 
   t.same(world.replicated.recall(2, 1), { kind: "acted", result: 1 });
 });
 
-t.test("recall distinguishes commands that are below the low-water mark, pending, or from a closed session", async (t) => {
-  const { replicated } = told();
-  t.same(replicated.recall(1, 2), { kind: "finished" });
-  t.same(replicated.recall(1, 9), { kind: "open" });
-  t.same(replicated.recall(99, 1), { kind: "closed" });
-});
+t.test(
+  "recall distinguishes commands that are below the low-water mark, pending, or from a closed session",
+  async (t) => {
+    const { replicated } = told();
+    t.same(replicated.recall(1, 2), { kind: "finished" });
+    t.same(replicated.recall(1, 9), { kind: "open" });
+    t.same(replicated.recall(99, 1), { kind: "closed" });
+  },
+);
 
 t.test("recall gives the same results after a restart or a reload", async (t) => {
   const world = told();

@@ -35,34 +35,37 @@ t.test("the node finds its own commands in the entry, and only those", async (t)
   t.same(world.tally.lines, ["theirs", "ours", "too"]);
 });
 
-t.test("duplicate commands, commands below the low-water mark and commands without a session have no effect", async (t) => {
-  const world = new World();
-  world.apply(entry(1, 100, registrationOf(1, "this life")));
-  world.apply(
-    entry(
-      2,
-      100,
-      group(1, 1, [
-        [1, "one"],
-        [2, "two"],
-      ]),
-      group(1, 2, [
-        [2, "two again"],
-        [3, "three"],
-      ]),
-      group(1, 1, [
-        [1, "one, late"],
-        [4, "four"],
-      ]),
-      group(99, 1, [[1, "nobody's"]]),
-    ),
-  );
-  t.same(world.tally.lines, ["one", "two", "three", "four"]);
-  t.same(
-    world.settled.map(([request]) => request),
-    [1, 2, 3, 4],
-  );
-});
+t.test(
+  "duplicate commands, commands below the low-water mark and commands without a session have no effect",
+  async (t) => {
+    const world = new World();
+    world.apply(entry(1, 100, registrationOf(1, "this life")));
+    world.apply(
+      entry(
+        2,
+        100,
+        group(1, 1, [
+          [1, "one"],
+          [2, "two"],
+        ]),
+        group(1, 2, [
+          [2, "two again"],
+          [3, "three"],
+        ]),
+        group(1, 1, [
+          [1, "one, late"],
+          [4, "four"],
+        ]),
+        group(99, 1, [[1, "nobody's"]]),
+      ),
+    );
+    t.same(world.tally.lines, ["one", "two", "three", "four"]);
+    t.same(
+      world.settled.map(([request]) => request),
+      [1, 2, 3, 4],
+    );
+  },
+);
 
 t.test("a session closed by another registration accepts no more commands, even in the next entry", async (t) => {
   const world = new World();

@@ -21,18 +21,21 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     [1, 2],
     [2, 1],
   ] as const) {
-    check(`all chunks from node ${sender} reach node ${receiver} in order, followed by the end of the stream`, async (t, start) => {
-      const [from, to] = [await start(sender), await start(receiver)];
-      await connect(from, to);
-      const [source, basket] = [new CountingSource({ chunks: 40, chunkBytes: 3 * KIB }), new Basket()];
-      offers(from.witness, source);
-      to.transport.fetchSnapshot(sender, 17, basket);
-      t.equal(await basket.untilEnded(), "whole");
-      t.strictSame([basket.count, basket.bytes], [40, 40 * 3 * KIB]);
-      t.ok(from.witness.log.includes(`snapshot ${receiver} 17`), "the sender heard who asked, and for how much");
-      await source.untilClosed;
-      t.strictSame([source.asked, source.closed, basket.endings], [41, 1, ["whole"]]);
-    });
+    check(
+      `all chunks from node ${sender} reach node ${receiver} in order, followed by the end of the stream`,
+      async (t, start) => {
+        const [from, to] = [await start(sender), await start(receiver)];
+        await connect(from, to);
+        const [source, basket] = [new CountingSource({ chunks: 40, chunkBytes: 3 * KIB }), new Basket()];
+        offers(from.witness, source);
+        to.transport.fetchSnapshot(sender, 17, basket);
+        t.equal(await basket.untilEnded(), "whole");
+        t.strictSame([basket.count, basket.bytes], [40, 40 * 3 * KIB]);
+        t.ok(from.witness.log.includes(`snapshot ${receiver} 17`), "the sender heard who asked, and for how much");
+        await source.untilClosed;
+        t.strictSame([source.asked, source.closed, basket.endings], [41, 1, ["whole"]]);
+      },
+    );
   }
 
   check("an empty snapshot ends at once", async (t, start) => {

@@ -28,12 +28,15 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     [1, 2],
     [2, 1],
   ] as const) {
-    check(`both nodes get a connected event when node ${first} starts before node ${second}`, async (t, _world, start) => {
-      const one = await start(first);
-      one.transport.setPeers([]);
-      await connect(one, await start(second));
-      t.strictSame(one.witness.log, [`connected ${second}`]);
-    });
+    check(
+      `both nodes get a connected event when node ${first} starts before node ${second}`,
+      async (t, _world, start) => {
+        const one = await start(first);
+        one.transport.setPeers([]);
+        await connect(one, await start(second));
+        t.strictSame(one.witness.log, [`connected ${second}`]);
+      },
+    );
   }
 
   check("messages arrive intact and in order, in both directions at once", async (t, _world, start) => {
@@ -138,30 +141,27 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
   });
 
   for (const restarted of [1, 2]) {
-    check(
-      `after node ${restarted} restarts, it reconnects and only new messages arrive`,
-      async (t, world, start) => {
-        const [one, two] = [await start(1), await start(2)];
-        const [lasting, leaving] = restarted === 1 ? [two, one] : [one, two];
-        await connect(one, two);
-        lasting.transport.send(restarted, [forward(1)]);
-        await leaving.transport.stop();
-        await lasting.witness.untilSaw(`disconnected ${restarted}`);
-        lasting.transport.send(restarted, [forward(2)]);
-        const returned = await world.start(restarted, new Witness());
-        returned.transport.setPeers([lasting]);
-        await lasting.witness.untilSaw(`connected ${restarted}`, 2);
-        await returned.witness.untilSaw(`connected ${lasting.id}`);
-        lasting.transport.send(restarted, [forward(3)]);
-        returned.transport.send(lasting.id, [forward(4)]);
-        await Promise.all([
-          returned.witness.untilSaw(`frame ${lasting.id}`),
-          lasting.witness.untilSaw(`frame ${restarted}`),
-        ]);
-        t.strictSame(returned.witness.forwardIds(lasting.id), [3]);
-        t.strictSame(lasting.witness.forwardIds(restarted), [4]);
-      },
-    );
+    check(`after node ${restarted} restarts, it reconnects and only new messages arrive`, async (t, world, start) => {
+      const [one, two] = [await start(1), await start(2)];
+      const [lasting, leaving] = restarted === 1 ? [two, one] : [one, two];
+      await connect(one, two);
+      lasting.transport.send(restarted, [forward(1)]);
+      await leaving.transport.stop();
+      await lasting.witness.untilSaw(`disconnected ${restarted}`);
+      lasting.transport.send(restarted, [forward(2)]);
+      const returned = await world.start(restarted, new Witness());
+      returned.transport.setPeers([lasting]);
+      await lasting.witness.untilSaw(`connected ${restarted}`, 2);
+      await returned.witness.untilSaw(`connected ${lasting.id}`);
+      lasting.transport.send(restarted, [forward(3)]);
+      returned.transport.send(lasting.id, [forward(4)]);
+      await Promise.all([
+        returned.witness.untilSaw(`frame ${lasting.id}`),
+        lasting.witness.untilSaw(`frame ${restarted}`),
+      ]);
+      t.strictSame(returned.witness.forwardIds(lasting.id), [3]);
+      t.strictSame(lasting.witness.forwardIds(restarted), [4]);
+    });
   }
 
   check(
@@ -191,21 +191,24 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     t.strictSame(two.witness.log, ["connected 1"]);
   });
 
-  check("a connection from an unknown node is accepted, and is kept when that node becomes a peer", async (t, _world, start) => {
-    const [member, joiner] = [await start(1), await start(7)];
-    member.transport.setPeers([]);
-    joiner.transport.setPeers([member]);
-    await Promise.all([member.witness.untilSaw("connected 7"), joiner.witness.untilSaw("connected 1")]);
-    joiner.transport.send(1, [forward(1)]);
-    await member.witness.untilSaw("frame 7");
-    member.transport.send(7, [forward(2)]);
-    await joiner.witness.untilSaw("frame 1");
-    member.transport.setPeers([joiner]);
-    member.transport.send(7, [forward(3)]);
-    await joiner.witness.untilSaw("frame 1", 2);
-    t.strictSame(member.witness.log, ["connected 7", "frame 7"]);
-    t.strictSame(joiner.witness.forwardIds(1), [2, 3]);
-  });
+  check(
+    "a connection from an unknown node is accepted, and is kept when that node becomes a peer",
+    async (t, _world, start) => {
+      const [member, joiner] = [await start(1), await start(7)];
+      member.transport.setPeers([]);
+      joiner.transport.setPeers([member]);
+      await Promise.all([member.witness.untilSaw("connected 7"), joiner.witness.untilSaw("connected 1")]);
+      joiner.transport.send(1, [forward(1)]);
+      await member.witness.untilSaw("frame 7");
+      member.transport.send(7, [forward(2)]);
+      await joiner.witness.untilSaw("frame 1");
+      member.transport.setPeers([joiner]);
+      member.transport.send(7, [forward(3)]);
+      await joiner.witness.untilSaw("frame 1", 2);
+      t.strictSame(member.witness.log, ["connected 7", "frame 7"]);
+      t.strictSame(joiner.witness.forwardIds(1), [2, 3]);
+    },
+  );
 
   check(
     "a stopped transport fires no events, its peers see the disconnect, and a second stop does nothing",

@@ -126,7 +126,10 @@ export class Consensus {
       this.#report("one voter at a time", text);
     }
     if (commitIndex < role.openingIndex) {
-      this.#report("one voter at a time", `leader n${id} changed the membership before committing an entry in term ${term}`);
+      this.#report(
+        "one voter at a time",
+        `leader n${id} changed the membership before committing an entry in term ${term}`,
+      );
     }
     const changes = voterChanges(seen.configuration, configuration);
     if (changes > 1) this.#report("one voter at a time", `leader n${id} changes ${changes} voters at ${index}`);
@@ -181,13 +184,16 @@ export class Consensus {
     // Below its base it has committed, and a snapshot may be about to take its place.
     const term = log.term(index) ?? this.#committed.termAt(index);
     if (term !== undefined && durable.holds({ index, term })) return;
-    const text = `n${id} considers entry ${index} of term ${term} durable, but its disk has ` + `term ${durable.termAt(index)} and ends at ${durable.lastIndex}`;
+    const text =
+      `n${id} considers entry ${index} of term ${term} durable, but its disk has ` +
+      `term ${durable.termAt(index)} and ends at ${durable.lastIndex}`;
     this.#report("durableIndex is true", text);
   }
 
   #checkApplied(node: WatchedNode, core: RaftCore, before: LogIndex): void {
     const { appliedIndex, durable } = node;
-    if (appliedIndex < before) this.#report("monotonic apply", `n${node.id}'s lastApplied decreased to ${appliedIndex}`);
+    if (appliedIndex < before)
+      this.#report("monotonic apply", `n${node.id}'s lastApplied decreased to ${appliedIndex}`);
     if (appliedIndex > core.commitIndex || appliedIndex > durable.lastIndex) {
       const text = `n${node.id} applied entry ${appliedIndex}, but its commit index is ${core.commitIndex} and its durable index ${durable.lastIndex}`;
       this.#report("apply within the durable log", text);

@@ -91,7 +91,10 @@ export class Divergence implements FaultyNodeWatch {
 
   answered(node: WorldNode, index: number): void {
     if (index >= (this.#threwAt ?? Number.POSITIVE_INFINITY)) {
-      this.#world.report(CHECKER, `${node.name} responded as of entry ${index}, although apply threw at entry ${this.#threwAt}`);
+      this.#world.report(
+        CHECKER,
+        `${node.name} responded as of entry ${index}, although apply threw at entry ${this.#threwAt}`,
+      );
     } else if (this.#silentLife === node.time.life) {
       this.#world.report(CHECKER, `${node.name} still responds a second after it diverged at entry ${this.#differsAt}`);
     }

@@ -65,7 +65,8 @@ export class Effects {
   recalled(node: number, context: CommandPlace, result: CommandResult): void {
     const effect = this.at(context.index, context.ordinal);
     const place = `${context.index}-${context.ordinal}`;
-    if (effect === undefined) this.#report("answers", `n${node} looked up a result at ${place}, where no command was applied`);
+    if (effect === undefined)
+      this.#report("answers", `n${node} looked up a result at ${place}, where no command was applied`);
     else if (isDeepStrictEqual(effect.result, result)) this.#owners.set(result, effect);
     else this.#report("answers", `n${node} looked up a result at ${place} that differs from the original`);
   }

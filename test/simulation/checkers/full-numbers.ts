@@ -20,7 +20,8 @@ export class FullNumbers {
       for (let counter = first; counter <= last; counter += definition.step) {
         const text = render(counter);
         const earlier = this.#written.get(text);
-        if (earlier !== undefined) this.#report("no number twice", `${attempt} issued ${text}, which ${earlier} had already issued`);
+        if (earlier !== undefined)
+          this.#report("no number twice", `${attempt} issued ${text}, which ${earlier} had already issued`);
         this.#written.set(text, attempt);
       }
     }

@@ -47,7 +47,9 @@ export class Promises {
   #checkMatch({ id, core, durable }: WatchedNode, index: LogIndex): void {
     const term = core?.termAt(index);
     if (term === undefined ? index <= durable.lastIndex : durable.holds({ index, term })) return;
-    const text = `n${id} acknowledged entry ${index} of term ${term}, but its disk has term ` + `${durable.termAt(index)} and ends at ${durable.lastIndex}`;
+    const text =
+      `n${id} acknowledged entry ${index} of term ${term}, but its disk has term ` +
+      `${durable.termAt(index)} and ends at ${durable.lastIndex}`;
     this.#report("durable before promised", text);
   }
 

@@ -28,7 +28,10 @@ export class ReplicationProgress {
       if (matchIndex === before && this.#storeIds.has(progress)) continue;
       this.#matches.set(progress, matchIndex);
       if (matchIndex < before) {
-        this.#report("monotonic matchIndex", `leader n${id} lowered n${peer}'s matchIndex from ${before} to ${matchIndex}`);
+        this.#report(
+          "monotonic matchIndex",
+          `leader n${id} lowered n${peer}'s matchIndex from ${before} to ${matchIndex}`,
+        );
       }
       this.#checkTruth(id, core, { peer, progress, matchIndex });
     }
@@ -51,7 +54,9 @@ export class ReplicationProgress {
     const held =
       term === undefined ? (durable?.lastIndex ?? 0) >= matchIndex : holds(durable, { index: matchIndex, term });
     if (held) return;
-    const text = `leader n${id} believes that n${peer} has entry ${matchIndex} of term ` + `${term}, but that disk has term ${durable?.termAt(matchIndex)}`;
+    const text =
+      `leader n${id} believes that n${peer} has entry ${matchIndex} of term ` +
+      `${term}, but that disk has term ${durable?.termAt(matchIndex)}`;
     this.#report("matchIndex is true", text);
   }
 }

@@ -26,7 +26,10 @@ export class StateRows {
     const known = this.#headers.get(appliedIndex);
     if (known === undefined) this.#headers.set(appliedIndex, value);
     else if (Buffer.compare(known, value) !== 0) {
-      this.#report("same state everywhere", `n${id}'s state header differs from the other nodes' at entry ${appliedIndex}`);
+      this.#report(
+        "same state everywhere",
+        `n${id}'s state header differs from the other nodes' at entry ${appliedIndex}`,
+      );
     }
   }
 

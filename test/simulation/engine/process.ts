@@ -206,7 +206,10 @@ function watchMessage(world: World, node: ProcessOwner, message: PeerMessage): v
     world.report("same state everywhere", `${node.name} stopped serving as divergent, although its state is correct`);
   }
   if (node.isResuming && message.type === "voteRequest" && message.preVote) {
-    world.report("input before timers", `${node.name} started an election before reading its leader's buffered heartbeats`);
+    world.report(
+      "input before timers",
+      `${node.name} started an election before reading its leader's buffered heartbeats`,
+    );
   }
 }
 
@@ -231,7 +234,8 @@ function observerOf(world: World, node: ProcessOwner): ReplicaObserver {
       if (node.integrity !== "faulty") world.entryApplied(index);
     },
     checkpointWritten: () => trace?.note(name, `disk: checkpoint at ${node.checkpointIndex}`),
-    logCut: ({ baseIndex, entries }) => trace?.note(name, `disk: log compacted to ${baseIndex}, ${entries} entries removed`),
+    logCut: ({ baseIndex, entries }) =>
+      trace?.note(name, `disk: log compacted to ${baseIndex}, ${entries} entries removed`),
     snapshotTransferred: ({ direction, peer, index, bytes, failure }) => {
       trace?.note(name, `snapshot at ${index} ${direction}, n${peer}, ${bytes} bytes: ${failure ?? "done"}`);
     },

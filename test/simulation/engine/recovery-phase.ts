@@ -344,7 +344,10 @@ async function compareStates(simulation: Simulation, nodes: readonly SimulatedNo
   if (simulation.violation !== undefined) return;
   if (running.size > 0 || nodes.some(({ checkpointIndex }) => checkpointIndex !== index)) {
     const names = [...running].map(({ name }) => name).join(" ");
-    simulation.report("same state everywhere", `not every node has a final checkpoint to compare; still running: ${names}`);
+    simulation.report(
+      "same state everywhere",
+      `not every node has a final checkpoint to compare; still running: ${names}`,
+    );
     return;
   }
   const sound = nodes

@@ -133,7 +133,8 @@ export class SimulatedNode implements ProcessOwner {
     if (!(error instanceof StorageFailure) || error.code === "WRITE_FAILED") return;
     this.status = "out";
     this.refusal = text;
-    if (this.integrity === "sound") this.#world.report("damage refused", `${this.name} failed to open an intact disk: ${text}`);
+    if (this.integrity === "sound")
+      this.#world.report("damage refused", `${this.name} failed to open an intact disk: ${text}`);
   }
 
   retire(): void {

@@ -115,7 +115,9 @@ export class StatusReads {
   #checkAgainstEffects(step: OperationStep, appliedIndex: number, seen: Seen): void {
     const expected = this.#world.effects.series.at(step.prefix, seen.period, appliedIndex) ?? NOTHING;
     if (expected.epoch === seen.epoch && expected.current === seen.current) return;
-    const text = `o${step.id} shows ${step.prefix} ${seen.period} at ${seen.epoch}:${seen.current} as of ` + `entry ${appliedIndex}; expected ${expected.epoch}:${expected.current}`;
+    const text =
+      `o${step.id} shows ${step.prefix} ${seen.period} at ${seen.epoch}:${seen.current} as of ` +
+      `entry ${appliedIndex}; expected ${expected.epoch}:${expected.current}`;
     this.#world.report("state as of its index", text);
   }
 }

@@ -29,5 +29,7 @@ function unrestAt(node: SimulatedNode, leader: RaftCore, entriesMax: number): st
   if (appliedIndex !== core.lastIndex) return `has applied ${appliedIndex} of ${core.lastIndex} entries`;
   if (replica?.waitingCount !== 0) return `has ${replica?.waitingCount} pending requests`;
   const spare = checkpointIndex - durable.base.index;
-  return spare > entriesMax ? `keeps ${spare} entries below its checkpoint, but only ${entriesMax} are allowed` : undefined;
+  return spare > entriesMax
+    ? `keeps ${spare} entries below its checkpoint, but only ${entriesMax} are allowed`
+    : undefined;
 }

@@ -52,7 +52,8 @@ export function watchLog(world: World, node: WorldNode, log: LogStore): void {
 function checkHardState(world: World, { name, durable }: WorldNode, { hardState }: LogWrite): void {
   if (hardState === undefined) return;
   const { term, votedFor } = durable.hardState;
-  if (hardState.term < term) world.report("monotonic terms", `${name} overwrote term ${term} with term ${hardState.term}`);
+  if (hardState.term < term)
+    world.report("monotonic terms", `${name} overwrote term ${term} with term ${hardState.term}`);
   if (hardState.term === term && votedFor !== undefined && hardState.votedFor !== votedFor) {
     world.report("one vote per term", `${name} forgets its vote for n${votedFor} in term ${term}`);
   }
@@ -70,7 +71,8 @@ function checkNewcomer(world: World, { name, storeId }: WorldNode, { entries }: 
 function checkCut(world: World, node: WorldNode, { position, configuration, stateGeneration }: LogCut): void {
   const { name, durable, checkpointIndex } = node;
   const cut = `${name} compacted its log to entry ${position.index} of term ${position.term}`;
-  if (position.index <= durable.base.index) world.report("compaction", `${cut}, but it already started at ${durable.base.index}`);
+  if (position.index <= durable.base.index)
+    world.report("compaction", `${cut}, but it already started at ${durable.base.index}`);
   if (world.committed.termAt(position.index) !== position.term)
     world.report("compaction", `${cut}, which has not committed`);
   if (stateGeneration === undefined && position.index > checkpointIndex) {

@@ -129,7 +129,8 @@ export function watchMachine(world: World, node: WorldNode, machine: SequenceMac
     const { divergence } = world;
     if (divergence.doomed === "next") divergence.doomed = context;
     const { index, ordinal } = divergence.doomed ?? {};
-    if (index === context.index && ordinal === context.ordinal) throw new TypeError("an injected fault on this node only");
+    if (index === context.index && ordinal === context.ordinal)
+      throw new TypeError("an injected fault on this node only");
     divergence.applied(context, applied.record);
     return applied;
   };

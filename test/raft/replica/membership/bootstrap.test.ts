@@ -208,21 +208,24 @@ t.test("no second cluster can commit, however the initial members start, restart
   t.ok(founded > 400, `${founded} of 600 founded`);
 });
 
-t.test("an initial member wiped during bootstrap reports that the cluster has a different store id for it", async (t) => {
-  const cluster = new VirtualCluster(3);
-  const [slow, other, wiped] = cluster.nodes;
-  if (slow === undefined || other === undefined || wiped === undefined) throw new Error("there are three nodes");
-  for (const node of [slow, other]) node.syncMs = 50;
-  await cluster.start();
-  // The slow nodes have made up their minds, and are writing.
-  cluster.time.advance(10);
-  await wiped.crash();
-  wiped.wipe();
-  await wiped.start();
-  cluster.time.until(() => slow.isReady && other.isReady);
-  cluster.time.advance(1000);
-  t.match(wiped.replica?.view().reason, /the cluster knows node 3 by store/);
-});
+t.test(
+  "an initial member wiped during bootstrap reports that the cluster has a different store id for it",
+  async (t) => {
+    const cluster = new VirtualCluster(3);
+    const [slow, other, wiped] = cluster.nodes;
+    if (slow === undefined || other === undefined || wiped === undefined) throw new Error("there are three nodes");
+    for (const node of [slow, other]) node.syncMs = 50;
+    await cluster.start();
+    // The slow nodes have made up their minds, and are writing.
+    cluster.time.advance(10);
+    await wiped.crash();
+    wiped.wipe();
+    await wiped.start();
+    cluster.time.until(() => slow.isReady && other.isReady);
+    cluster.time.advance(1000);
+    t.match(wiped.replica?.view().reason, /the cluster knows node 3 by store/);
+  },
+);
 
 t.test("an initial member reports which peers it is waiting for, and why", async (t) => {
   const cluster = new VirtualCluster(3);

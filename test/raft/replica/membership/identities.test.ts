@@ -118,14 +118,17 @@ t.test("two clusters never mix, not even where a store is a member of both", asy
   t.match(identities.rejection(2), /belongs to cluster c2, but this node belongs to c1/);
 });
 
-t.test("until the cluster id commits, peers are accepted by store id alone, so that two bootstraps can merge", async (t) => {
-  const founding = configuration(THREE.members, "mine, uncommitted");
-  const identities = identitiesOf(founding, { isNamed: false });
-  t.equal(identities.hello().clusterId, "", "a name that has not committed is told to nobody");
-  t.same(heardOf(identities, hello(2, { clusterId: "" })), { asks: true, counts: true });
-  t.same(heardOf(identities, hello(4, { clusterId: "theirs" })), { asks: false, counts: false });
-  t.same(heardOf(identities, hello(2, { clusterId: "theirs" })), { asks: true, counts: true });
-});
+t.test(
+  "until the cluster id commits, peers are accepted by store id alone, so that two bootstraps can merge",
+  async (t) => {
+    const founding = configuration(THREE.members, "mine, uncommitted");
+    const identities = identitiesOf(founding, { isNamed: false });
+    t.equal(identities.hello().clusterId, "", "a name that has not committed is told to nobody");
+    t.same(heardOf(identities, hello(2, { clusterId: "" })), { asks: true, counts: true });
+    t.same(heardOf(identities, hello(4, { clusterId: "theirs" })), { asks: false, counts: false });
+    t.same(heardOf(identities, hello(2, { clusterId: "theirs" })), { asks: true, counts: true });
+  },
+);
 
 t.test("a node unaware that its cluster id has committed accepts a leader that joined later", async (t) => {
   const grown = configuration([...THREE.members, member(4)]);

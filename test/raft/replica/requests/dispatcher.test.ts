@@ -175,17 +175,20 @@ function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwa
 
 const REASONS: readonly ForwardRejected["reason"][] = ["notLeader", "clockSkew", "overloaded"];
 for (const reason of REASONS) {
-  t.test(`after a forward is rejected (${reason}), the node retries after a heartbeat, not on every turn`, async (t) => {
-    const { dispatch, forwards } = withUncertainCommand();
-    let refused = forwards.length;
-    for (let now = 1; now <= 1000; now++) {
-      dispatch.forward(1, now);
-      for (const { forwardId } of forwards.slice(refused)) {
-        dispatch.receiveRejection({ type: "forwardRejected", forwardId, reason, leaderId: 1 }, now);
+  t.test(
+    `after a forward is rejected (${reason}), the node retries after a heartbeat, not on every turn`,
+    async (t) => {
+      const { dispatch, forwards } = withUncertainCommand();
+      let refused = forwards.length;
+      for (let now = 1; now <= 1000; now++) {
+        dispatch.forward(1, now);
+        for (const { forwardId } of forwards.slice(refused)) {
+          dispatch.receiveRejection({ type: "forwardRejected", forwardId, reason, leaderId: 1 }, now);
+        }
+        refused = forwards.length;
       }
-      refused = forwards.length;
-    }
-    t.ok(forwards.length > 2, "it goes on asking");
-    t.ok(forwards.length <= 2 + 1000 / HEARTBEAT_MS, `${forwards.length} times in a second`);
-  });
+      t.ok(forwards.length > 2, "it goes on asking");
+      t.ok(forwards.length <= 2 + 1000 / HEARTBEAT_MS, `${forwards.length} times in a second`);
+    },
+  );
 }

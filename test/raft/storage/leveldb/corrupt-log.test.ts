@@ -296,20 +296,23 @@ t.test("records of the previous version are read, and a later version's aren't m
   }
 });
 
-t.test("a vote whose write was lost from the write-ahead log survives in the head record of later writes", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
-  const store = await open(directory);
-  for (let term = 1; term <= 1000; term++) {
-    await writeLog(store, { hardState: { term, votedFor: (term % 3) + 1 }, entries: [] });
-  }
-  const copy = `${directory}-damaged`;
-  await cp(directory, copy, { recursive: true });
-  await store.close();
-  for (let lost = 0; lost < 20; lost++) await loseBatch(copy, 700 + lost);
-  const again = await open(copy);
-  t.same(again.recovery.hardState, { term: 1000, votedFor: (1000 % 3) + 1 });
-  await again.close();
-});
+t.test(
+  "a vote whose write was lost from the write-ahead log survives in the head record of later writes",
+  async (t) => {
+    const directory = join(await temporaryDirectory(t), "log");
+    const store = await open(directory);
+    for (let term = 1; term <= 1000; term++) {
+      await writeLog(store, { hardState: { term, votedFor: (term % 3) + 1 }, entries: [] });
+    }
+    const copy = `${directory}-damaged`;
+    await cp(directory, copy, { recursive: true });
+    await store.close();
+    for (let lost = 0; lost < 20; lost++) await loseBatch(copy, 700 + lost);
+    const again = await open(copy);
+    t.same(again.recovery.hardState, { term: 1000, votedFor: (1000 % 3) + 1 });
+    await again.close();
+  },
+);
 
 t.test("a read detects a record that was damaged after the store was opened", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");

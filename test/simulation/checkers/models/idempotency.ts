@@ -81,7 +81,8 @@ export class MemoModel {
     if (result.kind === "refused" && result.code === "IDEMPOTENCY_MISMATCH")
       return "was mistaken for a retry of another request";
     const isFull = key !== "" && this.#liveCount >= this.#settings.idempotencyKeysMax;
-    if (result.kind === "refused" && result.field === "idempotencyKey" && !isFull) return "was rejected because the key table was full";
+    if (result.kind === "refused" && result.field === "idempotencyKey" && !isFull)
+      return "was rejected because the key table was full";
     if (result.kind !== "drawn") return undefined;
     if (result.replayed) return "was replayed, but there was no earlier draw";
     if (isFull) return "drew with a new key although the key table was full";

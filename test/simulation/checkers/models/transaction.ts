@@ -54,7 +54,8 @@ export class JointModel {
     const known = this.#places.get(key);
     this.#places.set(key, text);
     if (known !== undefined) {
-      if (known !== text) this.#report("same effect everywhere", `n${node} has ${text} at ${key}, but other nodes have ${known}`);
+      if (known !== text)
+        this.#report("same effect everywhere", `n${node} has ${text} at ${key}, but other nodes have ${known}`);
       return;
     }
     const [outcome] = outcomes;
@@ -92,7 +93,10 @@ export class JointModel {
     if (!acted || before === undefined) return;
     const available = before.available + delta;
     if (version !== before.version || outcome.version !== version + 1 || outcome.quantity !== available) {
-      this.#report("stock", `${place.text} changed ${JSON.stringify(before)} by ${delta} to ${JSON.stringify(outcome)}`);
+      this.#report(
+        "stock",
+        `${place.text} changed ${JSON.stringify(before)} by ${delta} to ${JSON.stringify(outcome)}`,
+      );
     }
     if (available < 0) this.#report("stock", `${place.text} sold more than is in stock`);
     this.#product = { available, version: version + 1 };
