@@ -10,12 +10,12 @@ type DrawOptions struct {
 	ClientID      string
 	CorrelationID string
 	GeneratedBy   string
-	// Calendar date of the document, YYYY-MM-DD; chooses the period.
+	// The document's date, YYYY-MM-DD. It selects the period.
 	DocumentDate string
-	// The same document gets the same number, however often it is asked for.
+	// The same document always gets the same number.
 	DocumentRef string
-	// The same key and request give the same answer. Without a key or a document, clients generate a key so that they can
-	// retry.
+	// A retry with the same key and request gets the same response. Without a key or a document, clients generate a key so
+	// that they can retry.
 	IdempotencyKey string
 	// Draws without any key: then a draw with an unknown outcome isn't retried.
 	WithoutKey bool
@@ -24,7 +24,7 @@ type DrawOptions struct {
 // BatchOptions are all optional. See Ptr.
 type BatchOptions struct {
 	DrawOptions
-	// One range of numbers; the default.
+	// Require a single range of consecutive numbers; true by default.
 	Contiguous *bool
 }
 
@@ -44,11 +44,11 @@ type ResetOptions struct {
 	Site         string
 	Partition    string
 	DocumentType string
-	// The period of the series, as status and draws name it; empty: the current one.
+	// The period of the series, as GetStatus and draws return it; empty for the current one.
 	Period string
-	// Also if numbers that were issued would be issued again.
+	// Proceed even if issued numbers could be issued again.
 	Force bool
-	// Refused if another version of the definition is in force.
+	// The call is rejected unless this is the definition's current version.
 	ExpectedVersion *int64
 	ClientID        string
 	CorrelationID   string
@@ -77,13 +77,12 @@ type NumberName struct {
 	Prefix        string
 	Counter       *int64
 	FullNumber    string
-	// Of the counter; the current one if empty.
+	// The counter's period; the current one if empty.
 	Period       string
 	Site         string
 	Partition    string
 	DocumentType string
-	// The draw that the number must still belong to. With it, the call may be repeated whatever became of the first
-	// attempt.
+	// The draw that the number must still belong to. Setting it makes the call safe to retry.
 	MessageID string
 }
 
@@ -117,7 +116,7 @@ type VoidOptions struct {
 type PageOptions struct {
 	// All if absent.
 	State string
-	// The `next` of an earlier page.
+	// The `next` value of the previous page.
 	After string
 	// 1 to 1000; 100 if absent.
 	Limit *int64
@@ -127,11 +126,11 @@ type PageOptions struct {
 
 // UnconfirmedOptions are all optional but DrawnBefore. See Ptr.
 type UnconfirmedOptions struct {
-	// RFC 3339, exclusive. Leave out the last minutes: those documents may still be committing.
+	// RFC 3339, exclusive. Exclude the last few minutes, since those documents may still be in progress.
 	DrawnBefore string
-	// RFC 3339, inclusive: when your system began to confirm its numbers. Empty: from the first draw on.
+	// RFC 3339, inclusive: when your system started to confirm its numbers. Empty for no lower limit.
 	DrawnSince string
-	// The `next` of an earlier page.
+	// The `next` value of the previous page.
 	After string
 	// 1 to 1000; 100 if absent.
 	Limit *int64
@@ -140,9 +139,9 @@ type UnconfirmedOptions struct {
 // DeleteOptions are all optional but Reason. See Ptr.
 type DeleteOptions struct {
 	Reason string
-	// Also where numbers were issued: a later sequence of that name may issue them again.
+	// Delete the sequence even if it has issued numbers. A later sequence with the same prefix may repeat them.
 	Force bool
-	// Refused if another version of the definition is in force.
+	// The call is rejected unless this is the definition's current version.
 	ExpectedVersion *int64
 	ClientID        string
 	CorrelationID   string
@@ -151,9 +150,9 @@ type DeleteOptions struct {
 
 // ExplainOptions are all optional but Reason. See Ptr.
 type ExplainOptions struct {
-	// What readers of the records should know.
+	// The explanation, for readers of the audit trail.
 	Reason string
-	// The document that it is about; empty: the sequence as a whole.
+	// The document that it concerns; empty for the whole sequence.
 	DocumentRef   string
 	ClientID      string
 	CorrelationID string
@@ -176,7 +175,7 @@ type CorrectDateOptions struct {
 
 // ClosingOptions are all optional but Mode and Reason. See Ptr.
 type ClosingOptions struct {
-	// soft: save for administrators; hard: for good; open: what was closed softly is open again.
+	// soft: only administrators can draw; hard: closed permanently; open: reopens a soft-closed period.
 	Mode          string
 	Reason        string
 	ClientID      string
@@ -187,7 +186,7 @@ type ClosingOptions struct {
 // ImportOptions are all optional but Reason. See Ptr.
 type ImportOptions struct {
 	Reason string
-	// Nothing is written, and the answer is the same.
+	// Return the same response, but write nothing.
 	DryRun        bool
 	ClientID      string
 	CorrelationID string
@@ -200,20 +199,20 @@ type ExportOptions struct {
 	FromTime string
 	// RFC 3339, exclusive.
 	ToTime string
-	// Instead of both: 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20.
+	// Instead of from_time and to_time: 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20.
 	Period string
 }
 
 // AuditOptions are all optional. See Ptr.
 type AuditOptions struct {
-	// `next` of the page before.
+	// The `next` value of the previous page.
 	After string
-	// 1 to 1000; 0: 100.
+	// 1 to 1000; 0 means 100.
 	Limit       int32
 	NewestFirst bool
-	// Empty: of all sequences.
+	// Empty for all sequences.
 	Prefix string
-	// Only such records; empty: all.
+	// Filters for the records; empty ones match all.
 	Kind          string
 	Site          string
 	DocumentRef   string
@@ -228,9 +227,9 @@ type AuditOptions struct {
 
 // EventsOptions are all optional. See Ptr.
 type EventsOptions struct {
-	// The cursor or the message id of an event, or "latest" for what comes from now on; empty: from the first event on.
+	// The cursor or message id of an event, or "latest" for new events only; empty to start with the first event.
 	After string
-	// Only such events; empty: all.
+	// Filters for the events; empty ones match all.
 	Prefix        string
 	Kind          string
 	Site          string
@@ -238,7 +237,7 @@ type EventsOptions struct {
 	ClientID      string
 	CorrelationID string
 	GeneratedBy   string
-	// With every number that was handed out.
+	// List every number of each event.
 	Expand bool
 }
 
@@ -256,41 +255,41 @@ type ConfigChange struct {
 	TimeZone *string
 	// 1 (January) to 12.
 	FiscalYearStart *int32
-	// 1 to 31; the month's last day where it has no such day.
+	// 1 to 31; the last day of the month if the month is shorter.
 	FiscalYearStartDay *int32
 	// global, site, partition or document_type.
 	Scope    *string
 	IsActive *bool
-	// Documents may be dated years from today.
+	// Allow document dates that are years from today.
 	AnyDate *bool
-	// How far ahead of today and how far back documents may be dated.
+	// How many days in the future and in the past a document date may be.
 	DaysAhead *int32
 	DaysBack  *int32
-	// No document is dated earlier than those numbered before it.
+	// Reject documents dated before the previous one.
 	Chronological *bool
-	// The first and the last day that documents may have, YYYY-MM-DD; empty: any.
+	// The first and the last valid document date, YYYY-MM-DD; empty for no limit.
 	ValidFrom  *string
 	ValidUntil *string
-	// How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it.
+	// How long a number of the type "suppressed" is held before it is released; 0 to hold it until a caller releases it.
 	SuppressedSeconds *int32
-	// What an authority gave the series when it was reported.
+	// The code that a tax authority assigned to the series.
 	SeriesCode *string
-	// What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
+	// What happens to released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
 	GapPolicy *string
 	// The numbering rules to enforce, such as india; empty for none.
 	Profile     *string
 	Description *string
-	// Draws without a document_ref are refused.
+	// Reject draws without a document_ref.
 	DocumentRequired *bool
-	// Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX.
+	// Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
 	PerTenant *bool
 }
 
 // UpdateOptions are all optional. See Ptr.
 type UpdateOptions struct {
-	// Also where another sequence could write the same numbers.
+	// Accept the definition even if another sequence could produce the same numbers.
 	AllowOverlap bool
-	// Refused if another version of the definition is in force.
+	// The call is rejected unless this is the definition's current version.
 	ExpectedVersion *int64
 	ClientID        string
 	CorrelationID   string

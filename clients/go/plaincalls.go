@@ -20,31 +20,31 @@ func (c *Client) NextBatch(ctx context.Context, prefix string, count int32, opti
 	return run(ctx, c, options.drawing(&request.IdempotencyKey), request, sequentialid.SequentialIDServiceClient.GetNextBatch, drawnBatchOf)
 }
 
-// Reserve holds numbers for a while: confirm them in time, or they are released.
+// Reserve reserves numbers. They are released unless they are confirmed in time.
 func (c *Client) Reserve(ctx context.Context, prefix string, options ReserveOptions) (Reservation, error) {
 	request := reserveRequest(prefix, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.Reserve, reservationOf)
 }
 
-// Confirm confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn.
+// Confirm confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number.
 func (c *Client) Confirm(ctx context.Context, number NumberName, options ConfirmOptions) (SettledNumbers, error) {
 	request := confirmRequest(number, options)
 	return run(ctx, c, number.settling(), request, sequentialid.SequentialIDServiceClient.Confirm, settledNumbersOf)
 }
 
-// Release releases unused numbers: they are drawn again, or stay gaps with a reason.
+// Release releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps.
 func (c *Client) Release(ctx context.Context, number NumberName, options ReleaseOptions) (SettledNumbers, error) {
 	request := releaseRequest(number, options)
 	return run(ctx, c, number.settling(), request, sequentialid.SequentialIDServiceClient.Release, settledNumbersOf)
 }
 
-// Void makes a number a gap for good.
+// Void voids a number, which leaves a permanent gap.
 func (c *Client) Void(ctx context.Context, number NumberName, options VoidOptions) (SettledNumbers, error) {
 	request := voidRequest(number, options)
 	return run(ctx, c, number.settling(), request, sequentialid.SequentialIDServiceClient.Void, settledNumbersOf)
 }
 
-// Gaps lists numbers that no document has: who released them, when and why.
+// Gaps lists the numbers that no document uses, with who caused each gap, when and why.
 func (c *Client) Gaps(ctx context.Context, prefix string, options PageOptions) (GapPage, error) {
 	request := gapsRequest(prefix, options)
 	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ListGaps, gapPageOf)
@@ -66,13 +66,13 @@ func (c *Client) Find(ctx context.Context, prefix string, documentRef string) (*
 	})
 }
 
-// Validate checks that every number from first to last is accounted for, of one sequence or of all.
+// Validate checks that every number is accounted for, in one sequence or in all of them.
 func (c *Client) Validate(ctx context.Context, prefix string, options PageOptions) (Validation, error) {
 	request := validateRequest(prefix, options)
 	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.Validate, validationOf)
 }
 
-// Status shows where a sequence stands. NOT_FOUND if the prefix was never used.
+// Status returns the status of a sequence. NOT_FOUND if the prefix was never used.
 func (c *Client) Status(ctx context.Context, prefix string, options StatusOptions) (SequenceStatus, error) {
 	request := statusRequest(prefix, options)
 	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.GetStatus, sequenceStatusOf)
@@ -86,7 +86,7 @@ func (c *Client) GetConfig(ctx context.Context, prefix string) (*SequenceConfig,
 	})
 }
 
-// UpdateConfig creates or changes a definition (operators). What is absent stays as it is.
+// UpdateConfig creates or changes a definition (operators). Omitted fields are unchanged.
 func (c *Client) UpdateConfig(ctx context.Context, prefix string, change ConfigChange, options UpdateOptions) (SequenceConfig, error) {
 	request := updateConfigRequest(prefix, change, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.UpdateConfig, func(answer *sequentialid.UpdateConfigResponse) SequenceConfig {
@@ -100,13 +100,14 @@ func (c *Client) Reset(ctx context.Context, prefix string, newValue int64, optio
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.ResetCounter, resetOutcomeOf)
 }
 
-// DeleteSequence deletes a sequence that was created by mistake (operators). What it did stays readable.
+// DeleteSequence deletes a sequence that was created by mistake (operators). Its documents and audit trail stay
+// readable.
 func (c *Client) DeleteSequence(ctx context.Context, prefix string, options DeleteOptions) (DeletedSequence, error) {
 	request := deleteSequenceRequest(prefix, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.DeleteSequence, deletedSequenceOf)
 }
 
-// ClosePeriod closes a period, so that its documents take no more numbers, or opens it again (operators).
+// ClosePeriod closes a period to new numbers, or reopens it (operators).
 func (c *Client) ClosePeriod(ctx context.Context, prefix string, period string, options ClosingOptions) (ClosedPeriod, error) {
 	request := closePeriodRequest(prefix, period, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.ClosePeriod, closedPeriodOf)
@@ -133,19 +134,19 @@ func (c *Client) Closings(ctx context.Context, prefix string) ([]Closing, error)
 	})
 }
 
-// Checkpoints lists how far the records of each sequence have come, signed, to be kept elsewhere.
+// Checkpoints lists a signed checkpoint of each sequence's records, to store outside the cluster.
 func (c *Client) Checkpoints(ctx context.Context, prefix string, options PageOptions) (CheckpointPage, error) {
 	request := checkpointsRequest(prefix, options)
 	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ListCheckpoints, checkpointPageOf)
 }
 
-// Audit lists what happened to a sequence, or to all, a page at a time.
+// Audit lists the audit records of one sequence or of all, a page at a time.
 func (c *Client) Audit(ctx context.Context, options AuditOptions) (AuditPage, error) {
 	request := auditRequest(options)
 	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.Audit, auditPageOf)
 }
 
-// Health shows the state of the node that answers.
+// Health returns the health of the node that serves the call.
 func (c *Client) Health(ctx context.Context) (NodeHealth, error) {
 	request := healthRequest()
 	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.Health, nodeHealthOf)

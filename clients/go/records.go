@@ -16,9 +16,9 @@ type DrawnNumber struct {
 	// RFC 3339, UTC.
 	GeneratedAt string
 	MessageID   string
-	// This is the answer of an earlier call with the same idempotency key.
+	// This is the response to an earlier call with the same idempotency key.
 	Replayed bool
-	// How many numbers are left; absent while they are more than a tenth of the range.
+	// How many numbers are left; only present once a tenth of the range or less remains.
 	Remaining *int64
 	// This call created the sequence: check the prefix for a typo.
 	Created bool
@@ -57,7 +57,7 @@ func drawnRangeOf(message *sequentialid.NumberRange) DrawnRange {
 
 // DrawnBatch is what NextBatch, Find answer.
 type DrawnBatch struct {
-	// Complete up to 10 000 numbers, empty above; `ranges` is always complete.
+	// Every number for batches of up to 10 000, otherwise empty. `ranges` is always complete.
 	FullNumbers  []string
 	Prefix       string
 	Count        int32
@@ -68,7 +68,7 @@ type DrawnBatch struct {
 	GeneratedAt  string
 	BatchID      string
 	Replayed     bool
-	// As of a single number.
+	// As in GetNextResponse.
 	Remaining *int64
 	// This call created the sequence: check the prefix for a typo.
 	Created bool
@@ -106,35 +106,35 @@ type SequenceConfig struct {
 	TimeZone string
 	// 1 (January) to 12.
 	FiscalYearStart int32
-	// 1 to 31; the month's last day where it has no such day.
+	// 1 to 31; the last day of the month if the month is shorter.
 	FiscalYearStartDay int32
 	// global, site, partition or document_type.
 	Scope    string
 	IsActive bool
-	// Documents may be dated years from today.
+	// Allow document dates that are years from today.
 	AnyDate bool
-	// How far ahead of today and how far back documents may be dated.
+	// How many days in the future and in the past a document date may be.
 	DaysAhead int32
 	DaysBack  int32
-	// No document is dated earlier than those numbered before it.
+	// Reject documents dated before the previous one.
 	Chronological bool
-	// The first and the last day that documents may have, YYYY-MM-DD; empty: any.
+	// The first and the last valid document date, YYYY-MM-DD; empty for no limit.
 	ValidFrom  string
 	ValidUntil string
-	// How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it.
+	// How long a number of the type "suppressed" is held before it is released; 0 to hold it until a caller releases it.
 	SuppressedSeconds int32
-	// What an authority gave the series when it was reported.
+	// The code that a tax authority assigned to the series.
 	SeriesCode string
-	// What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
+	// What happens to released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
 	GapPolicy string
 	// The numbering rules to enforce, such as india; empty for none.
 	Profile     string
 	Description string
-	// Of an update: the version that it is meant for; refused if another one is in force.
+	// In an update: the expected version. The update is rejected unless it is the current one.
 	Version int64
-	// Draws without a document_ref are refused.
+	// Reject draws without a document_ref.
 	DocumentRequired bool
-	// Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX.
+	// Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
 	PerTenant bool
 }
 
@@ -175,13 +175,13 @@ type SequenceStatus struct {
 	Prefix string
 	// Before the first draw: start - step, which may be below 0.
 	CurrentCounter int64
-	// Absent once the maximum is reached: 0 is a counter, too.
+	// Absent once the maximum is reached, since 0 is a valid counter.
 	NextCounter *int64
-	// Empty once the maximum is reached, and where the template shows what was not asked for (a site).
+	// Empty once the maximum is reached, or if the template needs a value that the request didn't give, such as a site.
 	NextFullNumber string
 	Period         string
 	TotalGenerated int64
-	// Numbers of the series that were released, and those that wait to be confirmed.
+	// How many numbers of the series are released, and how many are reserved.
 	Released int64
 	Reserved int64
 	// Absent before the first draw.
@@ -193,7 +193,7 @@ type SequenceStatus struct {
 	// Absent while no leader is known.
 	LeaderID     int64
 	AppliedIndex int64
-	// Committed entries that the node which answers knows of and has not applied.
+	// Committed entries that the responding node knows of but has not applied.
 	Lag int64
 	// How many numbers are left up to the maximum; absent if the maximum is out of reach.
 	Remaining *int64
@@ -227,7 +227,7 @@ type Reservation struct {
 	Prefix        string
 	Binding       string
 	Count         int64
-	// The first of them; absent where they are drawn late.
+	// The first number; absent with late binding.
 	Counter     *int64
 	FullNumber  *string
 	FullNumbers []string
@@ -260,11 +260,11 @@ type SettledNumbers struct {
 	Prefix string
 	Period string
 	Count  int64
-	// The first of them; absent where there are none, as of a reservation that was released before its numbers were drawn.
+	// The first number; absent if there are none, as when a late-binding reservation is released.
 	Counter     *int64
 	FullNumber  *string
 	FullNumbers []string
-	// It had been done before, and nothing changed.
+	// True if this had already been done, so nothing changed.
 	Replayed bool
 	// Why released numbers are not reused, although the gap policy is reuse.
 	Note *string
@@ -292,22 +292,22 @@ type Gap struct {
 	FirstCounter int64
 	LastCounter  int64
 	Count        int64
-	// Absent where they were never written.
+	// Absent if the full number is unknown, as for some skipped numbers.
 	FirstFullNumber *string
 	LastFullNumber  *string
 	// RFC 3339, UTC; absent if unknown.
 	Since  *string
 	Reason string
-	// The command that made them so.
+	// The record that caused the gap.
 	MessageID   string
 	Principal   string
 	ClientID    string
 	GeneratedBy string
-	// Whose they had been.
+	// The document that had the numbers.
 	DocumentRef string
-	// YYYY-MM-DD: until when an authority has to hear that they were not used; empty: it need not.
+	// The deadline for declaring them unused to an authority, YYYY-MM-DD; empty if there is none.
 	DeclareBy string
-	// How often the counter had started again.
+	// How many times the counter had been restarted.
 	Epoch int64
 }
 
@@ -336,7 +336,7 @@ func gapOf(message *sequentialid.Gap) Gap {
 // GapPage is what Gaps answers.
 type GapPage struct {
 	Gaps []Gap
-	// Absent at the end.
+	// Absent on the last page.
 	Next *string
 }
 
@@ -358,7 +358,7 @@ type UnconfirmedNumbers struct {
 	LastFullNumber  string
 	// RFC 3339, UTC.
 	GeneratedAt string
-	// Of the draw. Send it with a confirm or release, to make that safe to retry.
+	// The id of the draw. Send it when you confirm or release the number, so that the call is safe to retry.
 	MessageID   string
 	DocumentRef string
 	Principal   string
@@ -387,7 +387,7 @@ func unconfirmedNumbersOf(message *sequentialid.UnconfirmedNumbers) UnconfirmedN
 // UnconfirmedPage is what Unconfirmed answers.
 type UnconfirmedPage struct {
 	Numbers []UnconfirmedNumbers
-	// Absent at the end.
+	// Absent on the last page.
 	Next *string
 }
 
@@ -398,7 +398,7 @@ func unconfirmedPageOf(message *sequentialid.ListUnconfirmedResponse) Unconfirme
 	}
 }
 
-// SeriesCount: how many numbers of a series are in which state.
+// SeriesCount: how many numbers of a series are in each state.
 type SeriesCount struct {
 	Prefix       string
 	Period       string
@@ -433,7 +433,7 @@ func seriesCountOf(message *sequentialid.SeriesCount) SeriesCount {
 
 // Validation is what Validate answers.
 type Validation struct {
-	// Of the series on this page.
+	// Whether all series on this page are valid.
 	Valid  bool
 	Series []SeriesCount
 	Next   *string
@@ -465,7 +465,7 @@ func resetOutcomeOf(message *sequentialid.ResetCounterResponse) ResetOutcome {
 // DeletedSequence is what DeleteSequence answers.
 type DeletedSequence struct {
 	Message string
-	// Of the last definition; a later sequence of that name goes on with the next.
+	// The version of the deleted definition. A later sequence with the same prefix continues with the next version.
 	Version int64
 	// How many numbers it had issued.
 	Issued int64
@@ -513,7 +513,7 @@ func closedPeriodOf(message *sequentialid.ClosePeriodResponse) ClosedPeriod {
 
 // ExplainedRecords is what Explain answers.
 type ExplainedRecords struct {
-	// Of the record.
+	// The id of the new record.
 	MessageID string
 }
 
@@ -529,9 +529,9 @@ type CorrectedDate struct {
 	// YYYY-MM-DD.
 	OldDocumentDate string
 	DocumentDate    string
-	// False if the document had that date already.
+	// False if the document already had that date.
 	Changed bool
-	// Why the new date looks wrong, although it is allowed.
+	// Reasons why the new date may be a mistake, even though it is allowed.
 	Warnings []string
 }
 
@@ -552,7 +552,7 @@ type ImportedSeries struct {
 	FirstFullNumber string
 	LastFullNumber  string
 	Count           int64
-	// Of the numbers before and between them that stay gaps.
+	// How many numbers before and between them remain gaps.
 	Missing int64
 }
 
@@ -569,7 +569,7 @@ func importedSeriesOf(message *sequentialid.ImportedSeries) ImportedSeries {
 
 // ImportedNumbers is part of an answer.
 type ImportedNumbers struct {
-	// How many numbers are new here, and how many had been taken over before.
+	// How many numbers were imported, and how many the sequence already had.
 	TakenOver int64
 	Repeated  int64
 	Series    []ImportedSeries
@@ -589,13 +589,13 @@ type Checkpoint struct {
 	Prefix    string
 	// The number of the newest record.
 	Record int64
-	// SHA-256 over all records up to that one.
+	// The SHA-256 chain hash of all records up to `record`.
 	Link string
 	// RFC 3339, UTC.
 	Time string
 	// Ed25519, SubjectPublicKeyInfo in base64.
 	PublicKey string
-	// Over the fields up to `time`, in this order, as JSON without blanks.
+	// Signs the fields up to `time`, in this order, as compact JSON.
 	Signature string
 }
 
@@ -614,12 +614,13 @@ func checkpointOf(message *sequentialid.Checkpoint) Checkpoint {
 // CheckpointPage is what Checkpoints answers.
 type CheckpointPage struct {
 	Checkpoints []Checkpoint
-	// Of everything that a backup holds; `record` is the number of an entry. Only on the first page of all sequences.
+	// A checkpoint of the whole journal, for verifying backups; `record` is a log index. Only on the first page, and only
+	// without `prefix`.
 	Journal *Checkpoint
-	// Absent at the end.
+	// Absent on the last page.
 	Next *string
-	// For each of the checkpoints, the records of before there were chains: `record` is how many, `link` is over all of
-	// them.
+	// For each checkpoint, the records written before the hash chain started: `record` is their count, and `link` their
+	// hash.
 	Earlier []Checkpoint
 }
 
@@ -658,7 +659,7 @@ func eventNumberOf(message *sequentialid.Number) EventNumber {
 	}
 }
 
-// Event: what the audit trail tells of a draw, a reset or a change.
+// Event: an audit record of a draw, a reset or another change.
 type Event struct {
 	MessageID string
 	// drawn, reserved, confirmed, released, voided, reset, configured, deleted, periodClosed; later versions have more.
@@ -677,18 +678,17 @@ type Event struct {
 	Site          string
 	Partition     string
 	DocumentType  string
-	// Of a draw: how many numbers, and which, in the order drawn.
+	// For a draw: how many numbers, and their ranges in the order drawn.
 	Count           int64
 	Ranges          []CounterRange
 	FirstFullNumber string
 	LastFullNumber  string
 	DocumentRef     string
 	DocumentDate    string
-	// What else there is to tell of its kind, by the names that REST has for it: texts as they are, everything else as
-	// JSON.
+	// The other fields of this kind of event, by their REST names. Strings are unchanged, and other values are JSON.
 	Details map[string]string
-	// With `expand`. More than a thousand at once come in parts: events of their own, whose message ids have a third
-	// number.
+	// Set with `expand`. Draws of more than 1000 numbers are split into several events, whose message ids have a third
+	// part.
 	Numbers []EventNumber
 	// In Watch: send it as `after` to resume after this event. Unlike the message id, it detects a restored cluster.
 	Cursor string
@@ -726,7 +726,7 @@ func eventOf(message *sequentialid.Event) Event {
 // AuditPage is what Audit answers.
 type AuditPage struct {
 	Records []Event
-	// Empty at the end.
+	// Empty on the last page.
 	Next string
 }
 

@@ -21,41 +21,41 @@ type SequentialIDServiceClient interface {
 	GetNext(ctx context.Context, in *GetNextRequest, opts ...grpc.CallOption) (*GetNextResponse, error)
 	// Draws 1 to 1 000 000 numbers at once.
 	GetNextBatch(ctx context.Context, in *GetNextBatchRequest, opts ...grpc.CallOption) (*GetNextBatchResponse, error)
-	// Many draws under way at once, for callers that want the most numbers a second: each goes and is answered as a GetNext of its
-	// own, as soon as it is done. When the stream ends, what has no answer was not looked at if the status is OK or names NOT_EXECUTED;
-	// after any other end its outcome is not known.
+	// Pipelines many draws over one stream, for the highest throughput. Each draw runs as its own GetNext, and its
+	// response is sent as soon as it completes. If the stream ends with OK or NOT_EXECUTED, draws without a response were
+	// not executed. After any other status their outcome is unknown.
 	StreamNext(ctx context.Context, opts ...grpc.CallOption) (SequentialIDService_StreamNextClient, error)
-	// Holds numbers for a while: confirm them in time, or they are released.
+	// Reserves numbers. They are released unless they are confirmed in time.
 	Reserve(ctx context.Context, in *ReserveRequest, opts ...grpc.CallOption) (*ReserveResponse, error)
-	// Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn.
+	// Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number.
 	Confirm(ctx context.Context, in *ConfirmRequest, opts ...grpc.CallOption) (*SettledResponse, error)
-	// Releases unused numbers: they are drawn again, or stay gaps with a reason.
+	// Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps.
 	Release(ctx context.Context, in *ReleaseRequest, opts ...grpc.CallOption) (*SettledResponse, error)
-	// Makes a number a gap for good.
+	// Voids a number, which leaves a permanent gap.
 	Void(ctx context.Context, in *VoidRequest, opts ...grpc.CallOption) (*SettledResponse, error)
-	// Lists numbers that no document has: who released them, when and why.
+	// Lists the numbers that no document uses, with who caused each gap, when and why.
 	ListGaps(ctx context.Context, in *ListGapsRequest, opts ...grpc.CallOption) (*ListGapsResponse, error)
 	// Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`.
 	ListUnconfirmed(ctx context.Context, in *ListUnconfirmedRequest, opts ...grpc.CallOption) (*ListUnconfirmedResponse, error)
 	// Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided.
 	FindDocument(ctx context.Context, in *FindDocumentRequest, opts ...grpc.CallOption) (*FindDocumentResponse, error)
-	// Checks that every number from first to last is accounted for, of one sequence or of all.
+	// Checks that every number is accounted for, in one sequence or in all of them.
 	Validate(ctx context.Context, in *ValidateRequest, opts ...grpc.CallOption) (*ValidateResponse, error)
 	// Moves a counter (operators). The next number is new_value + step.
 	ResetCounter(ctx context.Context, in *ResetCounterRequest, opts ...grpc.CallOption) (*ResetCounterResponse, error)
-	// Shows where a sequence stands. NOT_FOUND if the prefix was never used.
+	// Returns the status of a sequence. NOT_FOUND if the prefix was never used.
 	GetStatus(ctx context.Context, in *GetStatusRequest, opts ...grpc.CallOption) (*GetStatusResponse, error)
-	// Shows the state of the node that answers.
+	// Returns the health of the node that serves the call.
 	Health(ctx context.Context, in *HealthRequest, opts ...grpc.CallOption) (*HealthResponse, error)
-	// The same call as Health under its second name.
+	// An alias of Health.
 	HealthCheck(ctx context.Context, in *HealthRequest, opts ...grpc.CallOption) (*HealthResponse, error)
 	// Reads the definition of a sequence. There is none if the prefix was never used.
 	GetConfig(ctx context.Context, in *GetConfigRequest, opts ...grpc.CallOption) (*GetConfigResponse, error)
-	// Creates or changes a definition (operators). What is absent stays as it is.
+	// Creates or changes a definition (operators). Omitted fields are unchanged.
 	UpdateConfig(ctx context.Context, in *UpdateConfigRequest, opts ...grpc.CallOption) (*UpdateConfigResponse, error)
-	// Deletes a sequence that was created by mistake (operators). What it did stays readable.
+	// Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable.
 	DeleteSequence(ctx context.Context, in *DeleteSequenceRequest, opts ...grpc.CallOption) (*DeleteSequenceResponse, error)
-	// Closes a period, so that its documents take no more numbers, or opens it again (operators).
+	// Closes a period to new numbers, or reopens it (operators).
 	ClosePeriod(ctx context.Context, in *ClosePeriodRequest, opts ...grpc.CallOption) (*ClosePeriodResponse, error)
 	// Lists the closed days, ascending.
 	ListClosings(ctx context.Context, in *ListClosingsRequest, opts ...grpc.CallOption) (*ListClosingsResponse, error)
@@ -63,17 +63,18 @@ type SequentialIDServiceClient interface {
 	Explain(ctx context.Context, in *ExplainRequest, opts ...grpc.CallOption) (*ExplainResponse, error)
 	// Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing.
 	CorrectDate(ctx context.Context, in *CorrectDateRequest, opts ...grpc.CallOption) (*CorrectDateResponse, error)
-	// Takes over numbers that another system issued (operators); their series count on behind them. To send them again
-	// changes nothing.
+	// Imports numbers that another system issued (operators). Each series continues after them. Repeating it changes
+	// nothing.
 	ImportNumbers(ctx context.Context, in *ImportNumbersRequest, opts ...grpc.CallOption) (*ImportNumbersResponse, error)
-	// Every record of a sequence up to now, as its chain proves them. When the stream breaks off, the last `next` goes on at any node.
+	// Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
+	// resume on any node from the last `next`.
 	ExportRecords(ctx context.Context, in *ExportRecordsRequest, opts ...grpc.CallOption) (SequentialIDService_ExportRecordsClient, error)
-	// Lists how far the records of each sequence have come, signed, to be kept elsewhere.
+	// Lists a signed checkpoint of each sequence's records, to store outside the cluster.
 	ListCheckpoints(ctx context.Context, in *ListCheckpointsRequest, opts ...grpc.CallOption) (*ListCheckpointsResponse, error)
-	// Lists what happened to a sequence, or to all, a page at a time.
+	// Lists the audit records of one sequence or of all, a page at a time.
 	Audit(ctx context.Context, in *AuditRequest, opts ...grpc.CallOption) (*AuditResponse, error)
-	// What happened after an event, and then whatever happens, for as long as the caller likes. When the stream breaks off, the
-	// last `next` goes on at any node: no event is missed, and none comes twice.
+	// Streams the events after a cursor, and then new ones until the caller cancels. If the stream is interrupted, resume
+	// on any node from the last `next`: no event is missed or repeated.
 	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (SequentialIDService_WatchClient, error)
 }
 
@@ -404,41 +405,41 @@ type SequentialIDServiceServer interface {
 	GetNext(context.Context, *GetNextRequest) (*GetNextResponse, error)
 	// Draws 1 to 1 000 000 numbers at once.
 	GetNextBatch(context.Context, *GetNextBatchRequest) (*GetNextBatchResponse, error)
-	// Many draws under way at once, for callers that want the most numbers a second: each goes and is answered as a GetNext of its
-	// own, as soon as it is done. When the stream ends, what has no answer was not looked at if the status is OK or names NOT_EXECUTED;
-	// after any other end its outcome is not known.
+	// Pipelines many draws over one stream, for the highest throughput. Each draw runs as its own GetNext, and its
+	// response is sent as soon as it completes. If the stream ends with OK or NOT_EXECUTED, draws without a response were
+	// not executed. After any other status their outcome is unknown.
 	StreamNext(SequentialIDService_StreamNextServer) error
-	// Holds numbers for a while: confirm them in time, or they are released.
+	// Reserves numbers. They are released unless they are confirmed in time.
 	Reserve(context.Context, *ReserveRequest) (*ReserveResponse, error)
-	// Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn.
+	// Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number.
 	Confirm(context.Context, *ConfirmRequest) (*SettledResponse, error)
-	// Releases unused numbers: they are drawn again, or stay gaps with a reason.
+	// Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps.
 	Release(context.Context, *ReleaseRequest) (*SettledResponse, error)
-	// Makes a number a gap for good.
+	// Voids a number, which leaves a permanent gap.
 	Void(context.Context, *VoidRequest) (*SettledResponse, error)
-	// Lists numbers that no document has: who released them, when and why.
+	// Lists the numbers that no document uses, with who caused each gap, when and why.
 	ListGaps(context.Context, *ListGapsRequest) (*ListGapsResponse, error)
 	// Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`.
 	ListUnconfirmed(context.Context, *ListUnconfirmedRequest) (*ListUnconfirmedResponse, error)
 	// Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided.
 	FindDocument(context.Context, *FindDocumentRequest) (*FindDocumentResponse, error)
-	// Checks that every number from first to last is accounted for, of one sequence or of all.
+	// Checks that every number is accounted for, in one sequence or in all of them.
 	Validate(context.Context, *ValidateRequest) (*ValidateResponse, error)
 	// Moves a counter (operators). The next number is new_value + step.
 	ResetCounter(context.Context, *ResetCounterRequest) (*ResetCounterResponse, error)
-	// Shows where a sequence stands. NOT_FOUND if the prefix was never used.
+	// Returns the status of a sequence. NOT_FOUND if the prefix was never used.
 	GetStatus(context.Context, *GetStatusRequest) (*GetStatusResponse, error)
-	// Shows the state of the node that answers.
+	// Returns the health of the node that serves the call.
 	Health(context.Context, *HealthRequest) (*HealthResponse, error)
-	// The same call as Health under its second name.
+	// An alias of Health.
 	HealthCheck(context.Context, *HealthRequest) (*HealthResponse, error)
 	// Reads the definition of a sequence. There is none if the prefix was never used.
 	GetConfig(context.Context, *GetConfigRequest) (*GetConfigResponse, error)
-	// Creates or changes a definition (operators). What is absent stays as it is.
+	// Creates or changes a definition (operators). Omitted fields are unchanged.
 	UpdateConfig(context.Context, *UpdateConfigRequest) (*UpdateConfigResponse, error)
-	// Deletes a sequence that was created by mistake (operators). What it did stays readable.
+	// Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable.
 	DeleteSequence(context.Context, *DeleteSequenceRequest) (*DeleteSequenceResponse, error)
-	// Closes a period, so that its documents take no more numbers, or opens it again (operators).
+	// Closes a period to new numbers, or reopens it (operators).
 	ClosePeriod(context.Context, *ClosePeriodRequest) (*ClosePeriodResponse, error)
 	// Lists the closed days, ascending.
 	ListClosings(context.Context, *ListClosingsRequest) (*ListClosingsResponse, error)
@@ -446,17 +447,18 @@ type SequentialIDServiceServer interface {
 	Explain(context.Context, *ExplainRequest) (*ExplainResponse, error)
 	// Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing.
 	CorrectDate(context.Context, *CorrectDateRequest) (*CorrectDateResponse, error)
-	// Takes over numbers that another system issued (operators); their series count on behind them. To send them again
-	// changes nothing.
+	// Imports numbers that another system issued (operators). Each series continues after them. Repeating it changes
+	// nothing.
 	ImportNumbers(context.Context, *ImportNumbersRequest) (*ImportNumbersResponse, error)
-	// Every record of a sequence up to now, as its chain proves them. When the stream breaks off, the last `next` goes on at any node.
+	// Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
+	// resume on any node from the last `next`.
 	ExportRecords(*ExportRecordsRequest, SequentialIDService_ExportRecordsServer) error
-	// Lists how far the records of each sequence have come, signed, to be kept elsewhere.
+	// Lists a signed checkpoint of each sequence's records, to store outside the cluster.
 	ListCheckpoints(context.Context, *ListCheckpointsRequest) (*ListCheckpointsResponse, error)
-	// Lists what happened to a sequence, or to all, a page at a time.
+	// Lists the audit records of one sequence or of all, a page at a time.
 	Audit(context.Context, *AuditRequest) (*AuditResponse, error)
-	// What happened after an event, and then whatever happens, for as long as the caller likes. When the stream breaks off, the
-	// last `next` goes on at any node: no event is missed, and none comes twice.
+	// Streams the events after a cursor, and then new ones until the caller cancels. If the stream is interrupted, resume
+	// on any node from the last `next`: no event is missed or repeated.
 	Watch(*WatchRequest, SequentialIDService_WatchServer) error
 	mustEmbedUnimplementedSequentialIDServiceServer()
 }

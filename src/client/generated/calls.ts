@@ -84,14 +84,14 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     return drawnBatchOf(await this.caller.run("getNextBatch", { ...options, prefix: prefix, count: optionalInt32(count, "count") ?? 0 }, drawCall(options)));
   }
 
-  /** Holds numbers for a while: confirm them in time, or they are released. */
+  /** Reserves numbers. They are released unless they are confirmed in time. */
   async reserve(prefix: string, options: ReserveOptions): Promise<Reservation> {
     prefix = checkPrefix(prefix);
     options = checkObject(options, shapes.ReserveOptions);
     return reservationOf(await this.caller.run("reserve", { ...options, prefix: prefix, ttlSeconds: optionalInt64(options.ttlSeconds, "ttl_seconds") ?? 0n, count: optionalInt64(options.count, "count") }, onceCall(options)));
   }
 
-  /** Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn. */
+  /** Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number. */
   async confirm(number: string | NumberName, options: ConfirmOptions = {}): Promise<SettledNumbers> {
     if (typeof number !== "string") number = checkObject(number, shapes.NumberName, "number");
     options = checkObject(options, shapes.ConfirmOptions);
@@ -99,7 +99,7 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     return settledNumbersOf(await this.caller.run("confirm", { ...options, ...target, counter: optionalInt64(target.counter, "counter") }, settleCall(number, options)));
   }
 
-  /** Releases unused numbers: they are drawn again, or stay gaps with a reason. */
+  /** Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps. */
   async release(number: string | NumberName, options: ReleaseOptions = {}): Promise<SettledNumbers> {
     if (typeof number !== "string") number = checkObject(number, shapes.NumberName, "number");
     options = checkObject(options, shapes.ReleaseOptions);
@@ -107,14 +107,14 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     return settledNumbersOf(await this.caller.run("release", { ...options, ...target, counter: optionalInt64(target.counter, "counter") }, settleCall(number, options)));
   }
 
-  /** Makes a number a gap for good. */
+  /** Voids a number, which leaves a permanent gap. */
   async void(number: NumberName, options: VoidOptions): Promise<SettledNumbers> {
     number = checkObject(number, shapes.NumberName, "number");
     options = checkObject(options, shapes.VoidOptions);
     return settledNumbersOf(await this.caller.run("void", { ...options, ...number, counter: optionalInt64(number.counter, "counter") }, settleCall(number, options)));
   }
 
-  /** Lists numbers that no document has: who released them, when and why. */
+  /** Lists the numbers that no document uses, with who caused each gap, when and why. */
   async gaps(prefix: string, options: GapOptions = {}): Promise<GapPage> {
     prefix = checkPrefix(prefix);
     options = checkObject(options, shapes.GapOptions);
@@ -140,14 +140,14 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     return response.found ? drawnBatchOf(present(response.numbers, "numbers")) : undefined;
   }
 
-  /** Checks that every number from first to last is accounted for, of one sequence or of all. */
+  /** Checks that every number is accounted for, in one sequence or in all of them. */
   async validate(prefix?: string, options: ValidateOptions = {}): Promise<Validation> {
     prefix = checkValue(prefix, "text", "prefix");
     options = checkObject(options, shapes.ValidateOptions);
     return validationOf(await this.caller.run("validate", { ...options, prefix: prefix ?? "", limit: optionalInt64(options.limit, "limit"), issuedTwice: options.issuedTwice ?? false }, readCall(options)));
   }
 
-  /** Shows where a sequence stands. NOT_FOUND if the prefix was never used. */
+  /** Returns the status of a sequence. NOT_FOUND if the prefix was never used. */
   async status(prefix: string, options: StatusOptions = {}): Promise<SequenceStatus> {
     prefix = checkPrefix(prefix);
     options = checkObject(options, shapes.StatusOptions);
@@ -162,7 +162,7 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     return response.found ? sequenceConfigOf(present(response.config, "config")) : undefined;
   }
 
-  /** Creates or changes a definition (operators). What is absent stays as it is. */
+  /** Creates or changes a definition (operators). Omitted fields are unchanged. */
   async updateConfig(prefix: string, change: ConfigChange, options: UpdateOptions = {}): Promise<SequenceConfig> {
     prefix = checkPrefix(prefix);
     change = checkObject(change, shapes.ConfigChange, "change");
@@ -179,14 +179,14 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     return resetOutcomeOf(await this.caller.run("resetCounter", { ...options, prefix: prefix, newValue: optionalInt64(newValue, "new_value") ?? 0n, force: options.force ?? false, expectedVersion: optionalInt64(options.expectedVersion, "expected_version"), scope: { site: options.site ?? "", partition: options.partition ?? "", documentType: options.documentType ?? "", period: options.period ?? "" } }, onceCall(options)));
   }
 
-  /** Deletes a sequence that was created by mistake (operators). What it did stays readable. */
+  /** Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable. */
   async deleteSequence(prefix: string, options: DeleteOptions): Promise<DeletedSequence> {
     prefix = checkPrefix(prefix);
     options = checkObject(options, shapes.DeleteOptions);
     return deletedSequenceOf(await this.caller.run("deleteSequence", { ...options, prefix: prefix, force: options.force ?? false, expectedVersion: optionalInt64(options.expectedVersion, "expected_version") }, onceCall(options)));
   }
 
-  /** Closes a period, so that its documents take no more numbers, or opens it again (operators). */
+  /** Closes a period to new numbers, or reopens it (operators). */
   async closePeriod(prefix: string, period: string, options: ClosingOptions): Promise<ClosedPeriod> {
     prefix = checkPrefix(prefix);
     period = checkValue(period, "text!", "period");
@@ -217,19 +217,19 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     return response.closings.map(closingOf);
   }
 
-  /** Lists how far the records of each sequence have come, signed, to be kept elsewhere. */
+  /** Lists a signed checkpoint of each sequence's records, to store outside the cluster. */
   async checkpoints(options: CheckpointOptions = {}): Promise<CheckpointPage> {
     options = checkObject(options, shapes.CheckpointOptions);
     return checkpointPageOf(await this.caller.run("listCheckpoints", { ...options, limit: optionalInt64(options.limit, "limit") }, readCall(options)));
   }
 
-  /** Lists what happened to a sequence, or to all, a page at a time. */
+  /** Lists the audit records of one sequence or of all, a page at a time. */
   async audit(options: AuditOptions = {}): Promise<AuditPage> {
     options = checkObject(options, shapes.AuditOptions);
     return auditPageOf(await this.caller.run("audit", { ...options, limit: optionalInt32(options.limit, "limit") ?? 0, newestFirst: options.newestFirst ?? false }, readCall(options)));
   }
 
-  /** Shows the state of the node that answers. */
+  /** Returns the health of the node that serves the call. */
   async health(options: CallOptions = {}): Promise<NodeHealth> {
     options = checkObject(options, shapes.CallOptions);
     return nodeHealthOf(await this.caller.run("health", {  }, readCall(options)));

@@ -14,16 +14,19 @@ export interface DrawOptions extends CallOptions {
   readonly clientId?: string;
   readonly correlationId?: string;
   readonly generatedBy?: string;
-  /** Calendar date of the document, YYYY-MM-DD; chooses the period. */
+  /** The document's date, YYYY-MM-DD. It selects the period. */
   readonly documentDate?: string;
-  /** The same document gets the same number, however often it is asked for. */
+  /** The same document always gets the same number. */
   readonly documentRef?: string;
-  /** The same key and request give the same answer. Without a key or a document, clients generate a key so that they can retry. */
+  /**
+   * A retry with the same key and request gets the same response. Without a key or a document, clients generate a key so that
+   * they can retry.
+   */
   readonly idempotencyKey?: string;
 }
 
 export interface BatchOptions extends DrawOptions {
-  /** One range of numbers; the default. */
+  /** Require a single range of consecutive numbers; true by default. */
   readonly contiguous?: boolean;
 }
 
@@ -41,11 +44,11 @@ export interface ResetOptions extends CallOptions {
   readonly site?: string;
   readonly partition?: string;
   readonly documentType?: string;
-  /** The period of the series, as status and draws name it; empty: the current one. */
+  /** The period of the series, as GetStatus and draws return it; empty for the current one. */
   readonly period?: string;
-  /** Also if numbers that were issued would be issued again. */
+  /** Proceed even if issued numbers could be issued again. */
   readonly force?: boolean;
-  /** Refused if another version of the definition is in force. */
+  /** The call is rejected unless this is the definition's current version. */
   readonly expectedVersion?: number;
   readonly clientId?: string;
   readonly correlationId?: string;
@@ -71,12 +74,12 @@ export interface NumberName {
   readonly prefix: string;
   readonly counter?: number;
   readonly fullNumber?: string;
-  /** Of the counter; the current one if empty. */
+  /** The counter's period; the current one if empty. */
   readonly period?: string;
   readonly site?: string;
   readonly partition?: string;
   readonly documentType?: string;
-  /** The draw that the number must still belong to. With it, the call may be repeated whatever became of the first attempt. */
+  /** The draw that the number must still belong to. Setting it makes the call safe to retry. */
   readonly messageId?: string;
 }
 
@@ -108,7 +111,7 @@ export interface VoidOptions extends CallOptions {
 }
 
 export interface PageOptions extends CallOptions {
-  /** The `next` of an earlier page. */
+  /** The `next` value of the previous page. */
   readonly after?: string;
   /** 1 to 1000; 100 if absent. */
   readonly limit?: number;
@@ -117,25 +120,25 @@ export interface PageOptions extends CallOptions {
 export interface GapOptions extends CallOptions {
   /** All if absent. */
   readonly state?: "reserved" | "released" | "void" | "skipped";
-  /** The `next` of an earlier page. */
+  /** The `next` value of the previous page. */
   readonly after?: string;
   /** 1 to 1000; 100 if absent. */
   readonly limit?: number;
 }
 
 export interface UnconfirmedOptions extends CallOptions {
-  /** RFC 3339, exclusive. Leave out the last minutes: those documents may still be committing. */
+  /** RFC 3339, exclusive. Exclude the last few minutes, since those documents may still be in progress. */
   readonly drawnBefore: string;
-  /** RFC 3339, inclusive: when your system began to confirm its numbers. Empty: from the first draw on. */
+  /** RFC 3339, inclusive: when your system started to confirm its numbers. Empty for no lower limit. */
   readonly drawnSince?: string;
-  /** The `next` of an earlier page. */
+  /** The `next` value of the previous page. */
   readonly after?: string;
   /** 1 to 1000; 100 if absent. */
   readonly limit?: number;
 }
 
 export interface ValidateOptions extends CallOptions {
-  /** The `next` of an earlier page. */
+  /** The `next` value of the previous page. */
   readonly after?: string;
   readonly limit?: number;
   /** Only series that issued a number twice without a release in between. */
@@ -143,9 +146,9 @@ export interface ValidateOptions extends CallOptions {
 }
 
 export interface CheckpointOptions extends CallOptions {
-  /** Empty: of all sequences. */
+  /** Empty for all sequences. */
   readonly prefix?: string;
-  /** `next` of the page before. */
+  /** The `next` value of the previous page. */
   readonly after?: string;
   /** 1 to 1000; 100 if absent. */
   readonly limit?: number;
@@ -153,9 +156,9 @@ export interface CheckpointOptions extends CallOptions {
 
 export interface DeleteOptions extends CallOptions {
   readonly reason: string;
-  /** Also where numbers were issued: a later sequence of that name may issue them again. */
+  /** Delete the sequence even if it has issued numbers. A later sequence with the same prefix may repeat them. */
   readonly force?: boolean;
-  /** Refused if another version of the definition is in force. */
+  /** The call is rejected unless this is the definition's current version. */
   readonly expectedVersion?: number;
   readonly clientId?: string;
   readonly correlationId?: string;
@@ -163,9 +166,9 @@ export interface DeleteOptions extends CallOptions {
 }
 
 export interface ExplainOptions extends CallOptions {
-  /** What readers of the records should know. */
+  /** The explanation, for readers of the audit trail. */
   readonly reason: string;
-  /** The document that it is about; empty: the sequence as a whole. */
+  /** The document that it concerns; empty for the whole sequence. */
   readonly documentRef?: string;
   readonly clientId?: string;
   readonly correlationId?: string;
@@ -186,7 +189,7 @@ export interface CorrectDateOptions extends CallOptions {
 }
 
 export interface ClosingOptions extends CallOptions {
-  /** soft: save for administrators; hard: for good; open: what was closed softly is open again. */
+  /** soft: only administrators can draw; hard: closed permanently; open: reopens a soft-closed period. */
   readonly mode: "soft" | "hard" | "open";
   readonly reason: string;
   readonly clientId?: string;
@@ -205,7 +208,7 @@ export interface OldNumber {
 
 export interface ImportOptions extends CallOptions {
   readonly reason: string;
-  /** Nothing is written, and the answer is the same. */
+  /** Return the same response, but write nothing. */
   readonly dryRun?: boolean;
   readonly clientId?: string;
   readonly correlationId?: string;
@@ -217,19 +220,19 @@ export interface ExportOptions extends CallOptions {
   readonly fromTime?: string;
   /** RFC 3339, exclusive. */
   readonly toTime?: string;
-  /** Instead of both: 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20. */
+  /** Instead of from_time and to_time: 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20. */
   readonly period?: string;
 }
 
 export interface AuditOptions extends CallOptions {
-  /** `next` of the page before. */
+  /** The `next` value of the previous page. */
   readonly after?: string;
-  /** 1 to 1000; 0: 100. */
+  /** 1 to 1000; 0 means 100. */
   readonly limit?: number;
   readonly newestFirst?: boolean;
-  /** Empty: of all sequences. */
+  /** Empty for all sequences. */
   readonly prefix?: string;
-  /** Only such records; empty: all. */
+  /** Filters for the records; empty ones match all. */
   readonly kind?: string;
   readonly site?: string;
   readonly documentRef?: string;
@@ -243,9 +246,9 @@ export interface AuditOptions extends CallOptions {
 }
 
 export interface EventsOptions extends CallOptions {
-  /** The cursor or the message id of an event, or "latest" for what comes from now on; empty: from the first event on. */
+  /** The cursor or message id of an event, or "latest" for new events only; empty to start with the first event. */
   readonly after?: string;
-  /** Only such events; empty: all. */
+  /** Filters for the events; empty ones match all. */
   readonly prefix?: string;
   readonly kind?: string;
   readonly site?: string;
@@ -253,7 +256,7 @@ export interface EventsOptions extends CallOptions {
   readonly clientId?: string;
   readonly correlationId?: string;
   readonly generatedBy?: string;
-  /** With every number that was handed out. */
+  /** List every number of each event. */
   readonly expand?: boolean;
 }
 
@@ -270,40 +273,40 @@ export interface ConfigChange {
   readonly timeZone?: string;
   /** 1 (January) to 12. */
   readonly fiscalYearStart?: number;
-  /** 1 to 31; the month's last day where it has no such day. */
+  /** 1 to 31; the last day of the month if the month is shorter. */
   readonly fiscalYearStartDay?: number;
   /** global, site, partition or document_type. */
   readonly scope?: string;
   readonly isActive?: boolean;
-  /** Documents may be dated years from today. */
+  /** Allow document dates that are years from today. */
   readonly anyDate?: boolean;
-  /** How far ahead of today and how far back documents may be dated. */
+  /** How many days in the future and in the past a document date may be. */
   readonly daysAhead?: number;
   readonly daysBack?: number;
-  /** No document is dated earlier than those numbered before it. */
+  /** Reject documents dated before the previous one. */
   readonly chronological?: boolean;
-  /** The first and the last day that documents may have, YYYY-MM-DD; empty: any. */
+  /** The first and the last valid document date, YYYY-MM-DD; empty for no limit. */
   readonly validFrom?: string;
   readonly validUntil?: string;
-  /** How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it. */
+  /** How long a number of the type "suppressed" is held before it is released; 0 to hold it until a caller releases it. */
   readonly suppressedSeconds?: number;
-  /** What an authority gave the series when it was reported. */
+  /** The code that a tax authority assigned to the series. */
   readonly seriesCode?: string;
-  /** What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next). */
+  /** What happens to released numbers: keep (they stay gaps) or reuse (the lowest is drawn next). */
   readonly gapPolicy?: string;
   /** The numbering rules to enforce, such as india; empty for none. */
   readonly profile?: string;
   readonly description?: string;
-  /** Draws without a document_ref are refused. */
+  /** Reject draws without a document_ref. */
   readonly documentRequired?: boolean;
-  /** Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX. */
+  /** Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX. */
   readonly perTenant?: boolean;
 }
 
 export interface UpdateOptions extends CallOptions {
-  /** Also where another sequence could write the same numbers. */
+  /** Accept the definition even if another sequence could produce the same numbers. */
   readonly allowOverlap?: boolean;
-  /** Refused if another version of the definition is in force. */
+  /** The call is rejected unless this is the definition's current version. */
   readonly expectedVersion?: number;
   readonly clientId?: string;
   readonly correlationId?: string;

@@ -11,9 +11,9 @@ export interface DrawnNumber {
   /** RFC 3339, UTC. */
   readonly generatedAt: string;
   readonly messageId: string;
-  /** This is the answer of an earlier call with the same idempotency key. */
+  /** This is the response to an earlier call with the same idempotency key. */
   readonly replayed: boolean;
-  /** How many numbers are left; absent while they are more than a tenth of the range. */
+  /** How many numbers are left; only present once a tenth of the range or less remains. */
   readonly remaining: number | undefined;
   /** This call created the sequence: check the prefix for a typo. */
   readonly created: boolean;
@@ -36,7 +36,7 @@ export function drawnRangeOf(message: wire.NumberRange): DrawnRange {
 }
 
 export interface DrawnBatch {
-  /** Complete up to 10 000 numbers, empty above; `ranges` is always complete. */
+  /** Every number for batches of up to 10 000, otherwise empty. `ranges` is always complete. */
   readonly fullNumbers: readonly string[];
   readonly prefix: string;
   readonly count: number;
@@ -47,7 +47,7 @@ export interface DrawnBatch {
   readonly generatedAt: string;
   readonly batchId: string;
   readonly replayed: boolean;
-  /** As of a single number. */
+  /** As in GetNextResponse. */
   readonly remaining: number | undefined;
   /** This call created the sequence: check the prefix for a typo. */
   readonly created: boolean;
@@ -77,35 +77,35 @@ export interface SequenceConfig {
   readonly timeZone: string;
   /** 1 (January) to 12. */
   readonly fiscalYearStart: number;
-  /** 1 to 31; the month's last day where it has no such day. */
+  /** 1 to 31; the last day of the month if the month is shorter. */
   readonly fiscalYearStartDay: number;
   /** global, site, partition or document_type. */
   readonly scope: string;
   readonly isActive: boolean;
-  /** Documents may be dated years from today. */
+  /** Allow document dates that are years from today. */
   readonly anyDate: boolean;
-  /** How far ahead of today and how far back documents may be dated. */
+  /** How many days in the future and in the past a document date may be. */
   readonly daysAhead: number;
   readonly daysBack: number;
-  /** No document is dated earlier than those numbered before it. */
+  /** Reject documents dated before the previous one. */
   readonly chronological: boolean;
-  /** The first and the last day that documents may have, YYYY-MM-DD; empty: any. */
+  /** The first and the last valid document date, YYYY-MM-DD; empty for no limit. */
   readonly validFrom: string;
   readonly validUntil: string;
-  /** How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it. */
+  /** How long a number of the type "suppressed" is held before it is released; 0 to hold it until a caller releases it. */
   readonly suppressedSeconds: number;
-  /** What an authority gave the series when it was reported. */
+  /** The code that a tax authority assigned to the series. */
   readonly seriesCode: string;
-  /** What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next). */
+  /** What happens to released numbers: keep (they stay gaps) or reuse (the lowest is drawn next). */
   readonly gapPolicy: string;
   /** The numbering rules to enforce, such as india; empty for none. */
   readonly profile: string;
   readonly description: string;
-  /** Of an update: the version that it is meant for; refused if another one is in force. */
+  /** In an update: the expected version. The update is rejected unless it is the current one. */
   readonly version: number;
-  /** Draws without a document_ref are refused. */
+  /** Reject draws without a document_ref. */
   readonly documentRequired: boolean;
-  /** Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX. */
+  /** Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX. */
   readonly perTenant: boolean;
 }
 
@@ -147,13 +147,13 @@ export interface SequenceStatus {
   readonly prefix: string;
   /** Before the first draw: start - step, which may be below 0. */
   readonly currentCounter: number;
-  /** Absent once the maximum is reached: 0 is a counter, too. */
+  /** Absent once the maximum is reached, since 0 is a valid counter. */
   readonly nextCounter: number | undefined;
-  /** Empty once the maximum is reached, and where the template shows what was not asked for (a site). */
+  /** Empty once the maximum is reached, or if the template needs a value that the request didn't give, such as a site. */
   readonly nextFullNumber: string | undefined;
   readonly period: string;
   readonly totalGenerated: number;
-  /** Numbers of the series that were released, and those that wait to be confirmed. */
+  /** How many numbers of the series are released, and how many are reserved. */
   readonly released: number;
   readonly reserved: number;
   /** Absent before the first draw. */
@@ -165,7 +165,7 @@ export interface SequenceStatus {
   /** Absent while no leader is known. */
   readonly leaderId: number | undefined;
   readonly appliedIndex: number;
-  /** Committed entries that the node which answers knows of and has not applied. */
+  /** Committed entries that the responding node knows of but has not applied. */
   readonly lag: number;
   /** How many numbers are left up to the maximum; absent if the maximum is out of reach. */
   readonly remaining: number | undefined;
@@ -187,7 +187,7 @@ export interface Reservation {
   readonly prefix: string;
   readonly binding: string;
   readonly count: number;
-  /** The first of them; absent where they are drawn late. */
+  /** The first number; absent with late binding. */
   readonly counter: number | undefined;
   readonly fullNumber: string | undefined;
   readonly fullNumbers: readonly string[];
@@ -208,11 +208,11 @@ export interface SettledNumbers {
   readonly prefix: string;
   readonly period: string;
   readonly count: number;
-  /** The first of them; absent where there are none, as of a reservation that was released before its numbers were drawn. */
+  /** The first number; absent if there are none, as when a late-binding reservation is released. */
   readonly counter: number | undefined;
   readonly fullNumber: string | undefined;
   readonly fullNumbers: readonly string[];
-  /** It had been done before, and nothing changed. */
+  /** True if this had already been done, so nothing changed. */
   readonly replayed: boolean;
   /** Why released numbers are not reused, although the gap policy is reuse. */
   readonly note: string | undefined;
@@ -230,22 +230,22 @@ export interface Gap {
   readonly firstCounter: number;
   readonly lastCounter: number;
   readonly count: number;
-  /** Absent where they were never written. */
+  /** Absent if the full number is unknown, as for some skipped numbers. */
   readonly firstFullNumber: string | undefined;
   readonly lastFullNumber: string | undefined;
   /** RFC 3339, UTC; absent if unknown. */
   readonly since: string | undefined;
   readonly reason: string;
-  /** The command that made them so. */
+  /** The record that caused the gap. */
   readonly messageId: string;
   readonly principal: string;
   readonly clientId: string;
   readonly generatedBy: string;
-  /** Whose they had been. */
+  /** The document that had the numbers. */
   readonly documentRef: string;
-  /** YYYY-MM-DD: until when an authority has to hear that they were not used; empty: it need not. */
+  /** The deadline for declaring them unused to an authority, YYYY-MM-DD; empty if there is none. */
   readonly declareBy: string;
-  /** How often the counter had started again. */
+  /** How many times the counter had been restarted. */
   readonly epoch: number;
 }
 
@@ -255,7 +255,7 @@ export function gapOf(message: wire.Gap): Gap {
 
 export interface GapPage {
   readonly gaps: readonly Gap[];
-  /** Absent at the end. */
+  /** Absent on the last page. */
   readonly next: string | undefined;
 }
 
@@ -278,7 +278,7 @@ export interface UnconfirmedNumbers {
   readonly lastFullNumber: string;
   /** RFC 3339, UTC. */
   readonly generatedAt: string;
-  /** Of the draw. Send it with a confirm or release, to make that safe to retry. */
+  /** The id of the draw. Send it when you confirm or release the number, so that the call is safe to retry. */
   readonly messageId: string;
   readonly documentRef: string;
   readonly principal: string;
@@ -292,7 +292,7 @@ export function unconfirmedNumbersOf(message: wire.UnconfirmedNumbers): Unconfir
 
 export interface UnconfirmedPage {
   readonly numbers: readonly UnconfirmedNumbers[];
-  /** Absent at the end. */
+  /** Absent on the last page. */
   readonly next: string | undefined;
 }
 
@@ -304,7 +304,7 @@ export function unconfirmedPageOf(message: wire.ListUnconfirmedResponse): Unconf
   };
 }
 
-/** How many numbers of a series are in which state. */
+/** How many numbers of a series are in each state. */
 export interface SeriesCount {
   readonly prefix: string;
   readonly period: string;
@@ -325,7 +325,7 @@ export function seriesCountOf(message: wire.SeriesCount): SeriesCount {
 }
 
 export interface Validation {
-  /** Of the series on this page. */
+  /** Whether all series on this page are valid. */
   readonly valid: boolean;
   readonly series: readonly SeriesCount[];
   readonly next: string | undefined;
@@ -352,7 +352,7 @@ export function resetOutcomeOf(message: wire.ResetCounterResponse): ResetOutcome
 
 export interface DeletedSequence {
   readonly message: string;
-  /** Of the last definition; a later sequence of that name goes on with the next. */
+  /** The version of the deleted definition. A later sequence with the same prefix continues with the next version. */
   readonly version: number;
   /** How many numbers it had issued. */
   readonly issued: number;
@@ -384,7 +384,7 @@ export function closedPeriodOf(message: wire.ClosePeriodResponse): ClosedPeriod 
 }
 
 export interface ExplainedRecords {
-  /** Of the record. */
+  /** The id of the new record. */
   readonly messageId: string;
 }
 
@@ -397,9 +397,9 @@ export interface CorrectedDate {
   /** YYYY-MM-DD. */
   readonly oldDocumentDate: string;
   readonly documentDate: string;
-  /** False if the document had that date already. */
+  /** False if the document already had that date. */
   readonly changed: boolean;
-  /** Why the new date looks wrong, although it is allowed. */
+  /** Reasons why the new date may be a mistake, even though it is allowed. */
   readonly warnings: readonly string[];
 }
 
@@ -413,7 +413,7 @@ export interface ImportedSeries {
   readonly firstFullNumber: string;
   readonly lastFullNumber: string;
   readonly count: number;
-  /** Of the numbers before and between them that stay gaps. */
+  /** How many numbers before and between them remain gaps. */
   readonly missing: number;
 }
 
@@ -422,7 +422,7 @@ export function importedSeriesOf(message: wire.ImportedSeries): ImportedSeries {
 }
 
 export interface ImportedNumbers {
-  /** How many numbers are new here, and how many had been taken over before. */
+  /** How many numbers were imported, and how many the sequence already had. */
   readonly takenOver: number;
   readonly repeated: number;
   readonly series: readonly ImportedSeries[];
@@ -441,13 +441,13 @@ export interface Checkpoint {
   readonly prefix: string;
   /** The number of the newest record. */
   readonly record: number;
-  /** SHA-256 over all records up to that one. */
+  /** The SHA-256 chain hash of all records up to `record`. */
   readonly link: string;
   /** RFC 3339, UTC. */
   readonly time: string;
   /** Ed25519, SubjectPublicKeyInfo in base64. */
   readonly publicKey: string;
-  /** Over the fields up to `time`, in this order, as JSON without blanks. */
+  /** Signs the fields up to `time`, in this order, as compact JSON. */
   readonly signature: string;
 }
 
@@ -457,11 +457,14 @@ export function checkpointOf(message: wire.Checkpoint): Checkpoint {
 
 export interface CheckpointPage {
   readonly checkpoints: readonly Checkpoint[];
-  /** Of everything that a backup holds; `record` is the number of an entry. Only on the first page of all sequences. */
+  /**
+   * A checkpoint of the whole journal, for verifying backups; `record` is a log index. Only on the first page, and only without
+   * `prefix`.
+   */
   readonly journal: Checkpoint | undefined;
-  /** Absent at the end. */
+  /** Absent on the last page. */
   readonly next: string | undefined;
-  /** For each of the checkpoints, the records of before there were chains: `record` is how many, `link` is over all of them. */
+  /** For each checkpoint, the records written before the hash chain started: `record` is their count, and `link` their hash. */
   readonly earlier: readonly Checkpoint[];
 }
 
@@ -493,7 +496,7 @@ export function eventNumberOf(message: wire.Number): EventNumber {
   return toNumbers(message);
 }
 
-/** What the audit trail tells of a draw, a reset or a change. */
+/** An audit record of a draw, a reset or another change. */
 export interface FolioEvent {
   readonly messageId: string;
   /** drawn, reserved, confirmed, released, voided, reset, configured, deleted, periodClosed; later versions have more. */
@@ -512,16 +515,16 @@ export interface FolioEvent {
   readonly site: string;
   readonly partition: string;
   readonly documentType: string;
-  /** Of a draw: how many numbers, and which, in the order drawn. */
+  /** For a draw: how many numbers, and their ranges in the order drawn. */
   readonly count: number;
   readonly ranges: readonly CounterRange[];
   readonly firstFullNumber: string;
   readonly lastFullNumber: string;
   readonly documentRef: string;
   readonly documentDate: string;
-  /** What else there is to tell of its kind, by the names that REST has for it: texts as they are, everything else as JSON. */
+  /** The other fields of this kind of event, by their REST names. Strings are unchanged, and other values are JSON. */
   readonly details: Readonly<Record<string, string>>;
-  /** With `expand`. More than a thousand at once come in parts: events of their own, whose message ids have a third number. */
+  /** Set with `expand`. Draws of more than 1000 numbers are split into several events, whose message ids have a third part. */
   readonly numbers: readonly EventNumber[];
   /** In Watch: send it as `after` to resume after this event. Unlike the message id, it detects a restored cluster. */
   readonly cursor: string;
@@ -539,7 +542,7 @@ export function eventOf(message: wire.Event): FolioEvent {
 
 export interface AuditPage {
   readonly records: readonly FolioEvent[];
-  /** Empty at the end. */
+  /** Empty on the last page. */
   readonly next: string | undefined;
 }
 

@@ -17,8 +17,8 @@ import {
 } from "@grpc/grpc-js";
 
 /**
- * The same service as sequentialid.SequentialIDService for callers of its first definition, which has other messages. It is
- * complete and stays as it is: what is new comes to sequentialid. Times are seconds since 1970, and 0, "" or false is absent.
+ * The first version of sequentialid.SequentialIDService, which has different messages. It is frozen: new features go
+ * into sequentialid. Times are seconds since 1970, and 0, "" or false means absent.
  */
 
 export interface GetNextRequest {
@@ -45,11 +45,11 @@ export interface GetStatusResponse {
   /** 0 once the maximum is reached. */
   nextCounter: bigint;
   prefix: string;
-  /** All three say whether the cluster is healthy: it has no parts that could fail by themselves. */
+  /** All three report whether the cluster is healthy, since Folio has no separate components. */
   redisHealthy: boolean;
   queueHealthy: boolean;
   dbHealthy: boolean;
-  /** As current_counter: no number is given out without its record. */
+  /** Same as current_counter: no number is issued without its audit record. */
   lastAuditCounter: bigint;
 }
 
@@ -67,7 +67,7 @@ export interface ResetCounterResponse {
   message: string;
   oldValue: bigint;
   newValue: bigint;
-  /** What the audit trail has as request_id. */
+  /** The request_id in the audit trail. */
   resetId: string;
 }
 
@@ -86,7 +86,7 @@ export interface UpdateConfigRequest {
 export interface UpdateConfigResponse {
   success: boolean;
   message: string;
-  /** Absent where there was none. */
+  /** Absent if there was no definition. */
   oldConfig: PrefixConfig | undefined;
   newConfig: PrefixConfig | undefined;
 }
@@ -105,7 +105,7 @@ export interface PrefixConfig {
   paddingLength: number;
   formatTemplate: string;
   resetRule: string;
-  /** Always 0: the audit trail has the resets. */
+  /** Always 0. Resets are recorded in the audit trail. */
   lastResetAt: bigint;
   createdAt: bigint;
   updatedAt: bigint;
@@ -1757,7 +1757,7 @@ export const SequentialIDServiceService = {
       Buffer.from(ResetCounterResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ResetCounterResponse => ResetCounterResponse.decode(value),
   },
-  /** Changes a definition (administrators). What is absent stays as it is. */
+  /** Changes a definition (administrators). Omitted fields are unchanged. */
   updateConfig: {
     path: "/sequential_id.SequentialIDService/UpdateConfig" as const,
     requestStream: false as const,
@@ -1803,7 +1803,7 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   getStatus: handleUnaryCall<GetStatusRequest, GetStatusResponse>;
   /** Moves a counter (administrators). The next number is set_to + step. */
   resetCounter: handleUnaryCall<ResetCounterRequest, ResetCounterResponse>;
-  /** Changes a definition (administrators). What is absent stays as it is. */
+  /** Changes a definition (administrators). Omitted fields are unchanged. */
   updateConfig: handleUnaryCall<UpdateConfigRequest, UpdateConfigResponse>;
   getConfig: handleUnaryCall<GetConfigRequest, GetConfigResponse>;
   healthCheck: handleUnaryCall<HealthCheckRequest, HealthCheckResponse>;
@@ -1857,7 +1857,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ResetCounterResponse) => void,
   ): ClientUnaryCall;
-  /** Changes a definition (administrators). What is absent stays as it is. */
+  /** Changes a definition (administrators). Omitted fields are unchanged. */
   updateConfig(
     request: UpdateConfigRequest,
     callback: (error: ServiceError | null, response: UpdateConfigResponse) => void,

@@ -21,23 +21,26 @@ import {
 } from "@grpc/grpc-js";
 
 /**
- * The public API of Folio. Field numbers 1..19 are those of the clients that already speak this
- * service and never change; what Folio adds starts at 20.
+ * The public API of Folio. Field numbers 1..19 are used by existing clients of this service and never change. Folio's
+ * additions start at 20.
  */
 
 export interface GetNextRequest {
   prefix: string;
   clientId: string;
   correlationId: string;
-  /** The same key and request give the same answer. Without a key or a document, clients generate a key so that they can retry. */
+  /**
+   * A retry with the same key and request gets the same response. Without a key or a document, clients generate a key
+   * so that they can retry.
+   */
   idempotencyKey: string;
   generatedBy: string;
   site: string;
   partition: string;
   documentType: string;
-  /** Calendar date of the document, YYYY-MM-DD; chooses the period. */
+  /** The document's date, YYYY-MM-DD. It selects the period. */
   documentDate: string;
-  /** The same document gets the same number, however often it is asked for. */
+  /** The same document always gets the same number. */
   documentRef: string;
 }
 
@@ -50,13 +53,13 @@ export interface GetNextResponse {
   messageId: string;
   /** Empty if the sequence never resets. */
   period: string;
-  /** This is the answer of an earlier call with the same idempotency key. */
+  /** This is the response to an earlier call with the same idempotency key. */
   replayed: boolean;
-  /** The node that answers is the leader: draws are fastest there. */
+  /** The responding node is the leader, where draws are fastest. */
   atLeader: boolean;
   /** This call created the sequence: check the prefix for a typo. */
   created: boolean;
-  /** How many numbers are left; absent while they are more than a tenth of the range. */
+  /** How many numbers are left; only present once a tenth of the range or less remains. */
   remaining?: bigint | undefined;
 }
 
@@ -66,17 +69,20 @@ export interface StreamNextRequest {
 }
 
 export interface StreamedDraw {
-  /** Names the draw in its answer, in the nodes' logs and in the journal: 1 to 128 visible ASCII characters, another for each draw. */
+  /**
+   * Identifies the draw in its response, the logs and the journal: 1 to 128 visible ASCII characters, unique for each
+   * draw.
+   */
   requestId: string;
   request:
     | GetNextRequest
     | undefined;
-  /** How long its caller waits; 0: as long as the node does by itself. */
+  /** The draw's timeout; 0 for the node's default. */
   timeoutMs: bigint;
 }
 
 export interface StreamNextResponse {
-  /** In the order in which they were done. */
+  /** In order of completion. */
   answers: StreamedAnswer[];
 }
 
@@ -87,16 +93,16 @@ export interface StreamedAnswer {
   failure: StreamedFailure | undefined;
 }
 
-/** What a GetNext that fails has in its status and in its ErrorInfo. */
+/** The status and ErrorInfo that a failed GetNext would return. */
 export interface StreamedFailure {
-  /** Of google.rpc.Code. */
+  /** A google.rpc.Code. */
   status: number;
   /** VALIDATION_ERROR, NOT_EXECUTED, OUTCOME_UNKNOWN and so on. */
   code: string;
   message: string;
-  /** Of the request, if it is about one. */
+  /** The request field that caused the error, if any. */
   field: string;
-  /** When a repetition may succeed; 0: waiting changes nothing. */
+  /** When a retry may succeed; 0 if waiting doesn't help. */
   retryAfterSeconds: number;
 }
 
@@ -112,7 +118,7 @@ export interface GetNextBatchRequest {
   documentType: string;
   documentDate: string;
   documentRef: string;
-  /** One range of numbers; the default. */
+  /** Require a single range of consecutive numbers; true by default. */
   contiguous?: boolean | undefined;
 }
 
@@ -124,7 +130,7 @@ export interface NumberRange {
 }
 
 export interface GetNextBatchResponse {
-  /** Complete up to 10 000 numbers, empty above; `ranges` is always complete. */
+  /** Every number for batches of up to 10 000, otherwise empty. `ranges` is always complete. */
   fullNumbers: string[];
   prefix: string;
   startCounter: bigint;
@@ -138,7 +144,7 @@ export interface GetNextBatchResponse {
   atLeader: boolean;
   /** This call created the sequence: check the prefix for a typo. */
   created: boolean;
-  /** As of a single number. */
+  /** As in GetNextResponse. */
   remaining?: bigint | undefined;
 }
 
@@ -166,7 +172,7 @@ export interface ReserveResponse {
   prefix: string;
   binding: string;
   count: bigint;
-  /** The first of them; absent where they are drawn late. */
+  /** The first number; absent with late binding. */
   counter?: bigint | undefined;
   fullNumber?: string | undefined;
   fullNumbers: string[];
@@ -177,18 +183,21 @@ export interface ReserveResponse {
   created?: boolean | undefined;
 }
 
-/** Either reservation_id, and with counter or full_number one of its numbers; or prefix, and counter or full_number. */
+/**
+ * Send either reservation_id (optionally with counter or full_number, to select one of its numbers), or prefix with
+ * counter or full_number.
+ */
 export interface ConfirmRequest {
   reservationId: string;
   prefix: string;
   counter?: bigint | undefined;
   fullNumber: string;
-  /** Of the counter; the current one if empty. */
+  /** The counter's period; the current one if empty. */
   period: string;
   site: string;
   partition: string;
   documentType: string;
-  /** The draw that the number must still belong to. With it, the call may be repeated whatever became of the first attempt. */
+  /** The draw that the number must still belong to. Setting it makes the call safe to retry. */
   messageId: string;
   /** The document that gets the reserved numbers, as if they had been drawn for it. */
   documentRef: string;
@@ -197,7 +206,7 @@ export interface ConfirmRequest {
   generatedBy: string;
 }
 
-/** As a ConfirmRequest. */
+/** Selects numbers in the same way as ConfirmRequest. */
 export interface ReleaseRequest {
   reservationId: string;
   prefix: string;
@@ -236,11 +245,11 @@ export interface SettledResponse {
   prefix: string;
   period: string;
   count: bigint;
-  /** The first of them; absent where there are none, as of a reservation that was released before its numbers were drawn. */
+  /** The first number; absent if there are none, as when a late-binding reservation is released. */
   counter?: bigint | undefined;
   fullNumber?: string | undefined;
   fullNumbers: string[];
-  /** It had been done before, and nothing changed. */
+  /** True if this had already been done, so nothing changed. */
   replayed: boolean;
   /** Why released numbers are not reused, although the gap policy is reuse. */
   note?: string | undefined;
@@ -250,7 +259,7 @@ export interface ListGapsRequest {
   prefix: string;
   /** All if absent. */
   state: string;
-  /** The `next` of an earlier page. */
+  /** The `next` value of the previous page. */
   after: string;
   /** 1 to 1000; 100 if absent. */
   limit?: bigint | undefined;
@@ -258,7 +267,7 @@ export interface ListGapsRequest {
 
 export interface ListGapsResponse {
   gaps: Gap[];
-  /** Absent at the end. */
+  /** Absent on the last page. */
   next?: string | undefined;
 }
 
@@ -270,7 +279,7 @@ export interface Gap {
   firstCounter: bigint;
   lastCounter: bigint;
   count: bigint;
-  /** Absent where they were never written. */
+  /** Absent if the full number is unknown, as for some skipped numbers. */
   firstFullNumber?: string | undefined;
   lastFullNumber?:
     | string
@@ -278,26 +287,26 @@ export interface Gap {
   /** RFC 3339, UTC; absent if unknown. */
   since?: string | undefined;
   reason: string;
-  /** The command that made them so. */
+  /** The record that caused the gap. */
   messageId: string;
   principal: string;
   clientId: string;
   generatedBy: string;
-  /** Whose they had been. */
+  /** The document that had the numbers. */
   documentRef: string;
-  /** YYYY-MM-DD: until when an authority has to hear that they were not used; empty: it need not. */
+  /** The deadline for declaring them unused to an authority, YYYY-MM-DD; empty if there is none. */
   declareBy: string;
-  /** How often the counter had started again. */
+  /** How many times the counter had been restarted. */
   epoch: bigint;
 }
 
 export interface ListUnconfirmedRequest {
   prefix: string;
-  /** RFC 3339, exclusive. Leave out the last minutes: those documents may still be committing. */
+  /** RFC 3339, exclusive. Exclude the last few minutes, since those documents may still be in progress. */
   drawnBefore: string;
-  /** RFC 3339, inclusive: when your system began to confirm its numbers. Empty: from the first draw on. */
+  /** RFC 3339, inclusive: when your system started to confirm its numbers. Empty for no lower limit. */
   drawnSince: string;
-  /** The `next` of an earlier page. */
+  /** The `next` value of the previous page. */
   after: string;
   /** 1 to 1000; 100 if absent. */
   limit?: bigint | undefined;
@@ -305,7 +314,7 @@ export interface ListUnconfirmedRequest {
 
 export interface ListUnconfirmedResponse {
   numbers: UnconfirmedNumbers[];
-  /** Absent at the end. */
+  /** Absent on the last page. */
   next?: string | undefined;
 }
 
@@ -320,7 +329,7 @@ export interface UnconfirmedNumbers {
   lastFullNumber: string;
   /** RFC 3339, UTC. */
   generatedAt: string;
-  /** Of the draw. Send it with a confirm or release, to make that safe to retry. */
+  /** The id of the draw. Send it when you confirm or release the number, so that the call is safe to retry. */
   messageId: string;
   documentRef: string;
   principal: string;
@@ -339,9 +348,9 @@ export interface FindDocumentResponse {
 }
 
 export interface ValidateRequest {
-  /** Empty: all sequences. */
+  /** Empty for all sequences. */
   prefix: string;
-  /** The `next` of an earlier page. */
+  /** The `next` value of the previous page. */
   after: string;
   limit?:
     | bigint
@@ -351,13 +360,13 @@ export interface ValidateRequest {
 }
 
 export interface ValidateResponse {
-  /** Of the series on this page. */
+  /** Whether all series on this page are valid. */
   valid: boolean;
   series: SeriesCount[];
   next?: string | undefined;
 }
 
-/** How many numbers of a series are in which state. */
+/** How many numbers of a series are in each state. */
 export interface SeriesCount {
   prefix: string;
   period: string;
@@ -377,7 +386,7 @@ export interface Scope {
   site: string;
   partition: string;
   documentType: string;
-  /** The period of the series, as status and draws name it; empty: the current one. */
+  /** The period of the series, as GetStatus and draws return it; empty for the current one. */
   period: string;
 }
 
@@ -388,9 +397,9 @@ export interface ResetCounterRequest {
   reason: string;
   clientId: string;
   correlationId: string;
-  /** Also if numbers that were issued would be issued again. */
+  /** Proceed even if issued numbers could be issued again. */
   force: boolean;
-  /** Refused if another version of the definition is in force. */
+  /** The call is rejected unless this is the definition's current version. */
   expectedVersion?: bigint | undefined;
   scope: Scope | undefined;
 }
@@ -422,11 +431,11 @@ export interface GetStatusResponse {
   config:
     | ConfigInfo
     | undefined;
-  /** Absent once the maximum is reached: 0 is a counter, too. */
+  /** Absent once the maximum is reached, since 0 is a valid counter. */
   nextCounter?:
     | bigint
     | undefined;
-  /** Empty once the maximum is reached, and where the template shows what was not asked for (a site). */
+  /** Empty once the maximum is reached, or if the template needs a value that the request didn't give, such as a site. */
   nextFullNumber: string;
   period: string;
   clusterHealthy: boolean;
@@ -434,9 +443,9 @@ export interface GetStatusResponse {
   /** Absent while no leader is known. */
   leaderId: bigint;
   appliedIndex: bigint;
-  /** Committed entries that the node which answers knows of and has not applied. */
+  /** Committed entries that the responding node knows of but has not applied. */
   lag: bigint;
-  /** Numbers of the series that were released, and those that wait to be confirmed. */
+  /** How many numbers of the series are released, and how many are reserved. */
   released: bigint;
   reserved: bigint;
   /** How many numbers are left up to the maximum; absent if the maximum is out of reach. */
@@ -462,7 +471,7 @@ export interface ConfigInfo {
   timeZone?:
     | string
     | undefined;
-  /** Of an update: the version that it is meant for; refused if another one is in force. */
+  /** In an update: the expected version. The update is rejected unless it is the current one. */
   version?: bigint | undefined;
   step?:
     | bigint
@@ -475,24 +484,24 @@ export interface ConfigInfo {
   fiscalYearStart?:
     | number
     | undefined;
-  /** Documents may be dated years from today. */
+  /** Allow document dates that are years from today. */
   anyDate?:
     | boolean
     | undefined;
-  /** 1 to 31; the month's last day where it has no such day. */
+  /** 1 to 31; the last day of the month if the month is shorter. */
   fiscalYearStartDay?:
     | number
     | undefined;
-  /** How far ahead of today and how far back documents may be dated. */
+  /** How many days in the future and in the past a document date may be. */
   daysAhead?: number | undefined;
   daysBack?:
     | number
     | undefined;
-  /** No document is dated earlier than those numbered before it. */
+  /** Reject documents dated before the previous one. */
   chronological?:
     | boolean
     | undefined;
-  /** The first and the last day that documents may have, YYYY-MM-DD; empty: any. */
+  /** The first and the last valid document date, YYYY-MM-DD; empty for no limit. */
   validFrom?: string | undefined;
   validUntil?:
     | string
@@ -501,23 +510,23 @@ export interface ConfigInfo {
   profile?:
     | string
     | undefined;
-  /** How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it. */
+  /** How long a number of the type "suppressed" is held before it is released; 0 to hold it until a caller releases it. */
   suppressedSeconds?:
     | number
     | undefined;
-  /** What an authority gave the series when it was reported. */
+  /** The code that a tax authority assigned to the series. */
   seriesCode?:
     | string
     | undefined;
-  /** What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next). */
+  /** What happens to released numbers: keep (they stay gaps) or reuse (the lowest is drawn next). */
   gapPolicy?:
     | string
     | undefined;
-  /** Draws without a document_ref are refused. */
+  /** Reject draws without a document_ref. */
   documentRequired?:
     | boolean
     | undefined;
-  /** Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX. */
+  /** Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX. */
   perTenant?: boolean | undefined;
 }
 
@@ -534,7 +543,7 @@ export interface UpdateConfigRequest {
   config: ConfigInfo | undefined;
   clientId: string;
   correlationId: string;
-  /** Also where another sequence could write the same numbers. */
+  /** Accept the definition even if another sequence could produce the same numbers. */
   allowOverlap: boolean;
 }
 
@@ -547,9 +556,9 @@ export interface UpdateConfigResponse {
 export interface DeleteSequenceRequest {
   prefix: string;
   reason: string;
-  /** Also where numbers were issued: a later sequence of that name may issue them again. */
+  /** Delete the sequence even if it has issued numbers. A later sequence with the same prefix may repeat them. */
   force: boolean;
-  /** Refused if another version of the definition is in force. */
+  /** The call is rejected unless this is the definition's current version. */
   expectedVersion?: bigint | undefined;
   clientId: string;
   correlationId: string;
@@ -558,7 +567,7 @@ export interface DeleteSequenceRequest {
 
 export interface DeleteSequenceResponse {
   message: string;
-  /** Of the last definition; a later sequence of that name goes on with the next. */
+  /** The version of the deleted definition. A later sequence with the same prefix continues with the next version. */
   version: bigint;
   /** How many numbers it had issued. */
   issued: bigint;
@@ -568,7 +577,7 @@ export interface ClosePeriodRequest {
   prefix: string;
   /** 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20, whatever the reset rule. */
   period: string;
-  /** soft: save for administrators; hard: for good; open: what was closed softly is open again. */
+  /** soft: only administrators can draw; hard: closed permanently; open: reopens a soft-closed period. */
   mode: string;
   reason: string;
   clientId: string;
@@ -604,9 +613,9 @@ export interface Closing {
 
 export interface ExplainRequest {
   prefix: string;
-  /** What readers of the records should know. */
+  /** The explanation, for readers of the audit trail. */
   reason: string;
-  /** The document that it is about; empty: the sequence as a whole. */
+  /** The document that it concerns; empty for the whole sequence. */
   documentRef: string;
   clientId: string;
   correlationId: string;
@@ -614,7 +623,7 @@ export interface ExplainRequest {
 }
 
 export interface ExplainResponse {
-  /** Of the record. */
+  /** The id of the new record. */
   messageId: string;
 }
 
@@ -639,9 +648,9 @@ export interface CorrectDateResponse {
   /** YYYY-MM-DD. */
   oldDocumentDate: string;
   documentDate: string;
-  /** False if the document had that date already. */
+  /** False if the document already had that date. */
   changed: boolean;
-  /** Why the new date looks wrong, although it is allowed. */
+  /** Reasons why the new date may be a mistake, even though it is allowed. */
   warnings: string[];
 }
 
@@ -650,16 +659,16 @@ export interface ImportNumbersRequest {
   /** 1 to 1000; ascending within each series. */
   numbers: OldNumber[];
   reason: string;
-  /** Nothing is written, and the answer is the same. */
+  /** Return the same response, but write nothing. */
   dryRun: boolean;
-  /** Of a dry run in several calls: the last number of each series that earlier calls had. */
+  /** For a dry run that is split across several calls: the last number of each series in the earlier calls. */
   behind: string[];
   clientId: string;
   correlationId: string;
   generatedBy: string;
 }
 
-/** One that another system issued, or several in a row for the same document or for none. */
+/** A number that another system issued, or several consecutive ones with the same document (or none). */
 export interface OldNumber {
   fullNumber: string;
   /** 1 to 1 000 000; 1 if absent. */
@@ -671,7 +680,7 @@ export interface OldNumber {
 
 export interface ImportNumbersResponse {
   prefix: string;
-  /** How many numbers are new here, and how many had been taken over before. */
+  /** How many numbers were imported, and how many the sequence already had. */
   takenOver: bigint;
   repeated: bigint;
   series: ImportedSeries[];
@@ -683,7 +692,7 @@ export interface ImportedSeries {
   firstFullNumber: string;
   lastFullNumber: string;
   count: bigint;
-  /** Of the numbers before and between them that stay gaps. */
+  /** How many numbers before and between them remain gaps. */
   missing: bigint;
 }
 
@@ -693,23 +702,23 @@ export interface ExportRecordsRequest {
   fromTime: string;
   /** RFC 3339, exclusive. */
   toTime: string;
-  /** Instead of both: 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20. */
+  /** Instead of from_time and to_time: 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20. */
   period: string;
-  /** The last `next` of a stream that broke off. */
+  /** The last `next` value of an interrupted stream. */
   after: string;
 }
 
 export interface ExportRecordsResponse {
-  /** Of JSON, oldest first. A line each, they are a file that `folio verify` checks. */
+  /** JSON records, oldest first. Write one per line to get a file that `folio verify` can check. */
   records: string[];
-  /** Where to go on, as `after`; empty: these were the last. */
+  /** Pass as `after` to resume; empty after the last records. */
   next: string;
 }
 
 export interface ListCheckpointsRequest {
-  /** Empty: of all sequences. */
+  /** Empty for all sequences. */
   prefix: string;
-  /** `next` of the page before. */
+  /** The `next` value of the previous page. */
   after: string;
   /** 1 to 1000; 100 if absent. */
   limit?: bigint | undefined;
@@ -717,15 +726,21 @@ export interface ListCheckpointsRequest {
 
 export interface ListCheckpointsResponse {
   checkpoints: Checkpoint[];
-  /** Of everything that a backup holds; `record` is the number of an entry. Only on the first page of all sequences. */
+  /**
+   * A checkpoint of the whole journal, for verifying backups; `record` is a log index. Only on the first page, and only
+   * without `prefix`.
+   */
   journal:
     | Checkpoint
     | undefined;
-  /** Absent at the end. */
+  /** Absent on the last page. */
   next?:
     | string
     | undefined;
-  /** For each of the checkpoints, the records of before there were chains: `record` is how many, `link` is over all of them. */
+  /**
+   * For each checkpoint, the records written before the hash chain started: `record` is their count, and `link` their
+   * hash.
+   */
   earlier: Checkpoint[];
 }
 
@@ -734,25 +749,25 @@ export interface Checkpoint {
   prefix: string;
   /** The number of the newest record. */
   record: bigint;
-  /** SHA-256 over all records up to that one. */
+  /** The SHA-256 chain hash of all records up to `record`. */
   link: string;
   /** RFC 3339, UTC. */
   time: string;
   /** Ed25519, SubjectPublicKeyInfo in base64. */
   publicKey: string;
-  /** Over the fields up to `time`, in this order, as JSON without blanks. */
+  /** Signs the fields up to `time`, in this order, as compact JSON. */
   signature: string;
 }
 
 export interface AuditRequest {
-  /** Empty: of all sequences. */
+  /** Empty for all sequences. */
   prefix: string;
-  /** `next` of the page before. */
+  /** The `next` value of the previous page. */
   after: string;
-  /** 1 to 1000; 0: 100. */
+  /** 1 to 1000; 0 means 100. */
   limit: number;
   newestFirst: boolean;
-  /** Only such records; empty: all. */
+  /** Filters for the records; empty ones match all. */
   kind: string;
   site: string;
   documentRef: string;
@@ -767,14 +782,14 @@ export interface AuditRequest {
 
 export interface AuditResponse {
   records: Event[];
-  /** Empty at the end. */
+  /** Empty on the last page. */
   next: string;
 }
 
 export interface WatchRequest {
-  /** The cursor or the message id of an event, or "latest" for what comes from now on; empty: from the first event on. */
+  /** The cursor or message id of an event, or "latest" for new events only; empty to start with the first event. */
   after: string;
-  /** Only such events; empty: all. */
+  /** Filters for the events; empty ones match all. */
   prefix: string;
   kind: string;
   site: string;
@@ -782,18 +797,18 @@ export interface WatchRequest {
   clientId: string;
   generatedBy: string;
   correlationId: string;
-  /** With every number that was handed out. */
+  /** List every number of each event. */
   expand: boolean;
 }
 
 export interface WatchResponse {
-  /** Oldest first; none: nothing happened for some seconds. */
+  /** Oldest first. A response without events is a heartbeat. */
   events: Event[];
-  /** Where to go on, as `after`. */
+  /** Pass as `after` to resume. */
   next: string;
 }
 
-/** What the audit trail tells of a draw, a reset or a change. */
+/** An audit record of a draw, a reset or another change. */
 export interface Event {
   messageId: string;
   /** drawn, reserved, confirmed, released, voided, reset, configured, deleted, periodClosed; later versions have more. */
@@ -812,16 +827,19 @@ export interface Event {
   site: string;
   partition: string;
   documentType: string;
-  /** Of a draw: how many numbers, and which, in the order drawn. */
+  /** For a draw: how many numbers, and their ranges in the order drawn. */
   count: bigint;
   ranges: CounterRange[];
   firstFullNumber: string;
   lastFullNumber: string;
   documentRef: string;
   documentDate: string;
-  /** What else there is to tell of its kind, by the names that REST has for it: texts as they are, everything else as JSON. */
+  /** The other fields of this kind of event, by their REST names. Strings are unchanged, and other values are JSON. */
   details: { [key: string]: string };
-  /** With `expand`. More than a thousand at once come in parts: events of their own, whose message ids have a third number. */
+  /**
+   * Set with `expand`. Draws of more than 1000 numbers are split into several events, whose message ids have a third
+   * part.
+   */
   numbers: Number[];
   /** In Watch: send it as `after` to resume after this event. Unlike the message id, it detects a restored cluster. */
   cursor: string;
@@ -9465,9 +9483,9 @@ export const SequentialIDServiceService = {
     responseDeserialize: (value: Buffer): GetNextBatchResponse => GetNextBatchResponse.decode(value),
   },
   /**
-   * Many draws under way at once, for callers that want the most numbers a second: each goes and is answered as a GetNext of its
-   * own, as soon as it is done. When the stream ends, what has no answer was not looked at if the status is OK or names NOT_EXECUTED;
-   * after any other end its outcome is not known.
+   * Pipelines many draws over one stream, for the highest throughput. Each draw runs as its own GetNext, and its
+   * response is sent as soon as it completes. If the stream ends with OK or NOT_EXECUTED, draws without a response were
+   * not executed. After any other status their outcome is unknown.
    */
   streamNext: {
     path: "/sequentialid.SequentialIDService/StreamNext" as const,
@@ -9478,7 +9496,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: StreamNextResponse): Buffer => Buffer.from(StreamNextResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): StreamNextResponse => StreamNextResponse.decode(value),
   },
-  /** Holds numbers for a while: confirm them in time, or they are released. */
+  /** Reserves numbers. They are released unless they are confirmed in time. */
   reserve: {
     path: "/sequentialid.SequentialIDService/Reserve" as const,
     requestStream: false as const,
@@ -9488,7 +9506,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: ReserveResponse): Buffer => Buffer.from(ReserveResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ReserveResponse => ReserveResponse.decode(value),
   },
-  /** Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn. */
+  /** Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number. */
   confirm: {
     path: "/sequentialid.SequentialIDService/Confirm" as const,
     requestStream: false as const,
@@ -9498,7 +9516,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: SettledResponse): Buffer => Buffer.from(SettledResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SettledResponse => SettledResponse.decode(value),
   },
-  /** Releases unused numbers: they are drawn again, or stay gaps with a reason. */
+  /** Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps. */
   release: {
     path: "/sequentialid.SequentialIDService/Release" as const,
     requestStream: false as const,
@@ -9508,7 +9526,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: SettledResponse): Buffer => Buffer.from(SettledResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SettledResponse => SettledResponse.decode(value),
   },
-  /** Makes a number a gap for good. */
+  /** Voids a number, which leaves a permanent gap. */
   void: {
     path: "/sequentialid.SequentialIDService/Void" as const,
     requestStream: false as const,
@@ -9518,7 +9536,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: SettledResponse): Buffer => Buffer.from(SettledResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SettledResponse => SettledResponse.decode(value),
   },
-  /** Lists numbers that no document has: who released them, when and why. */
+  /** Lists the numbers that no document uses, with who caused each gap, when and why. */
   listGaps: {
     path: "/sequentialid.SequentialIDService/ListGaps" as const,
     requestStream: false as const,
@@ -9551,7 +9569,7 @@ export const SequentialIDServiceService = {
       Buffer.from(FindDocumentResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): FindDocumentResponse => FindDocumentResponse.decode(value),
   },
-  /** Checks that every number from first to last is accounted for, of one sequence or of all. */
+  /** Checks that every number is accounted for, in one sequence or in all of them. */
   validate: {
     path: "/sequentialid.SequentialIDService/Validate" as const,
     requestStream: false as const,
@@ -9572,7 +9590,7 @@ export const SequentialIDServiceService = {
       Buffer.from(ResetCounterResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ResetCounterResponse => ResetCounterResponse.decode(value),
   },
-  /** Shows where a sequence stands. NOT_FOUND if the prefix was never used. */
+  /** Returns the status of a sequence. NOT_FOUND if the prefix was never used. */
   getStatus: {
     path: "/sequentialid.SequentialIDService/GetStatus" as const,
     requestStream: false as const,
@@ -9582,7 +9600,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: GetStatusResponse): Buffer => Buffer.from(GetStatusResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetStatusResponse => GetStatusResponse.decode(value),
   },
-  /** Shows the state of the node that answers. */
+  /** Returns the health of the node that serves the call. */
   health: {
     path: "/sequentialid.SequentialIDService/Health" as const,
     requestStream: false as const,
@@ -9592,7 +9610,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: HealthResponse): Buffer => Buffer.from(HealthResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): HealthResponse => HealthResponse.decode(value),
   },
-  /** The same call as Health under its second name. */
+  /** An alias of Health. */
   healthCheck: {
     path: "/sequentialid.SequentialIDService/HealthCheck" as const,
     requestStream: false as const,
@@ -9612,7 +9630,7 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: GetConfigResponse): Buffer => Buffer.from(GetConfigResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetConfigResponse => GetConfigResponse.decode(value),
   },
-  /** Creates or changes a definition (operators). What is absent stays as it is. */
+  /** Creates or changes a definition (operators). Omitted fields are unchanged. */
   updateConfig: {
     path: "/sequentialid.SequentialIDService/UpdateConfig" as const,
     requestStream: false as const,
@@ -9623,7 +9641,7 @@ export const SequentialIDServiceService = {
       Buffer.from(UpdateConfigResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): UpdateConfigResponse => UpdateConfigResponse.decode(value),
   },
-  /** Deletes a sequence that was created by mistake (operators). What it did stays readable. */
+  /** Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable. */
   deleteSequence: {
     path: "/sequentialid.SequentialIDService/DeleteSequence" as const,
     requestStream: false as const,
@@ -9635,7 +9653,7 @@ export const SequentialIDServiceService = {
       Buffer.from(DeleteSequenceResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteSequenceResponse => DeleteSequenceResponse.decode(value),
   },
-  /** Closes a period, so that its documents take no more numbers, or opens it again (operators). */
+  /** Closes a period to new numbers, or reopens it (operators). */
   closePeriod: {
     path: "/sequentialid.SequentialIDService/ClosePeriod" as const,
     requestStream: false as const,
@@ -9677,8 +9695,8 @@ export const SequentialIDServiceService = {
     responseDeserialize: (value: Buffer): CorrectDateResponse => CorrectDateResponse.decode(value),
   },
   /**
-   * Takes over numbers that another system issued (operators); their series count on behind them. To send them again
-   * changes nothing.
+   * Imports numbers that another system issued (operators). Each series continues after them. Repeating it changes
+   * nothing.
    */
   importNumbers: {
     path: "/sequentialid.SequentialIDService/ImportNumbers" as const,
@@ -9690,7 +9708,10 @@ export const SequentialIDServiceService = {
       Buffer.from(ImportNumbersResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ImportNumbersResponse => ImportNumbersResponse.decode(value),
   },
-  /** Every record of a sequence up to now, as its chain proves them. When the stream breaks off, the last `next` goes on at any node. */
+  /**
+   * Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
+   * resume on any node from the last `next`.
+   */
   exportRecords: {
     path: "/sequentialid.SequentialIDService/ExportRecords" as const,
     requestStream: false as const,
@@ -9701,7 +9722,7 @@ export const SequentialIDServiceService = {
       Buffer.from(ExportRecordsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ExportRecordsResponse => ExportRecordsResponse.decode(value),
   },
-  /** Lists how far the records of each sequence have come, signed, to be kept elsewhere. */
+  /** Lists a signed checkpoint of each sequence's records, to store outside the cluster. */
   listCheckpoints: {
     path: "/sequentialid.SequentialIDService/ListCheckpoints" as const,
     requestStream: false as const,
@@ -9713,7 +9734,7 @@ export const SequentialIDServiceService = {
       Buffer.from(ListCheckpointsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListCheckpointsResponse => ListCheckpointsResponse.decode(value),
   },
-  /** Lists what happened to a sequence, or to all, a page at a time. */
+  /** Lists the audit records of one sequence or of all, a page at a time. */
   audit: {
     path: "/sequentialid.SequentialIDService/Audit" as const,
     requestStream: false as const,
@@ -9724,8 +9745,8 @@ export const SequentialIDServiceService = {
     responseDeserialize: (value: Buffer): AuditResponse => AuditResponse.decode(value),
   },
   /**
-   * What happened after an event, and then whatever happens, for as long as the caller likes. When the stream breaks off, the
-   * last `next` goes on at any node: no event is missed, and none comes twice.
+   * Streams the events after a cursor, and then new ones until the caller cancels. If the stream is interrupted, resume
+   * on any node from the last `next`: no event is missed or repeated.
    */
   watch: {
     path: "/sequentialid.SequentialIDService/Watch" as const,
@@ -9744,42 +9765,42 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   /** Draws 1 to 1 000 000 numbers at once. */
   getNextBatch: handleUnaryCall<GetNextBatchRequest, GetNextBatchResponse>;
   /**
-   * Many draws under way at once, for callers that want the most numbers a second: each goes and is answered as a GetNext of its
-   * own, as soon as it is done. When the stream ends, what has no answer was not looked at if the status is OK or names NOT_EXECUTED;
-   * after any other end its outcome is not known.
+   * Pipelines many draws over one stream, for the highest throughput. Each draw runs as its own GetNext, and its
+   * response is sent as soon as it completes. If the stream ends with OK or NOT_EXECUTED, draws without a response were
+   * not executed. After any other status their outcome is unknown.
    */
   streamNext: handleBidiStreamingCall<StreamNextRequest, StreamNextResponse>;
-  /** Holds numbers for a while: confirm them in time, or they are released. */
+  /** Reserves numbers. They are released unless they are confirmed in time. */
   reserve: handleUnaryCall<ReserveRequest, ReserveResponse>;
-  /** Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn. */
+  /** Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number. */
   confirm: handleUnaryCall<ConfirmRequest, SettledResponse>;
-  /** Releases unused numbers: they are drawn again, or stay gaps with a reason. */
+  /** Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps. */
   release: handleUnaryCall<ReleaseRequest, SettledResponse>;
-  /** Makes a number a gap for good. */
+  /** Voids a number, which leaves a permanent gap. */
   void: handleUnaryCall<VoidRequest, SettledResponse>;
-  /** Lists numbers that no document has: who released them, when and why. */
+  /** Lists the numbers that no document uses, with who caused each gap, when and why. */
   listGaps: handleUnaryCall<ListGapsRequest, ListGapsResponse>;
   /** Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`. */
   listUnconfirmed: handleUnaryCall<ListUnconfirmedRequest, ListUnconfirmedResponse>;
   /** Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided. */
   findDocument: handleUnaryCall<FindDocumentRequest, FindDocumentResponse>;
-  /** Checks that every number from first to last is accounted for, of one sequence or of all. */
+  /** Checks that every number is accounted for, in one sequence or in all of them. */
   validate: handleUnaryCall<ValidateRequest, ValidateResponse>;
   /** Moves a counter (operators). The next number is new_value + step. */
   resetCounter: handleUnaryCall<ResetCounterRequest, ResetCounterResponse>;
-  /** Shows where a sequence stands. NOT_FOUND if the prefix was never used. */
+  /** Returns the status of a sequence. NOT_FOUND if the prefix was never used. */
   getStatus: handleUnaryCall<GetStatusRequest, GetStatusResponse>;
-  /** Shows the state of the node that answers. */
+  /** Returns the health of the node that serves the call. */
   health: handleUnaryCall<HealthRequest, HealthResponse>;
-  /** The same call as Health under its second name. */
+  /** An alias of Health. */
   healthCheck: handleUnaryCall<HealthRequest, HealthResponse>;
   /** Reads the definition of a sequence. There is none if the prefix was never used. */
   getConfig: handleUnaryCall<GetConfigRequest, GetConfigResponse>;
-  /** Creates or changes a definition (operators). What is absent stays as it is. */
+  /** Creates or changes a definition (operators). Omitted fields are unchanged. */
   updateConfig: handleUnaryCall<UpdateConfigRequest, UpdateConfigResponse>;
-  /** Deletes a sequence that was created by mistake (operators). What it did stays readable. */
+  /** Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable. */
   deleteSequence: handleUnaryCall<DeleteSequenceRequest, DeleteSequenceResponse>;
-  /** Closes a period, so that its documents take no more numbers, or opens it again (operators). */
+  /** Closes a period to new numbers, or reopens it (operators). */
   closePeriod: handleUnaryCall<ClosePeriodRequest, ClosePeriodResponse>;
   /** Lists the closed days, ascending. */
   listClosings: handleUnaryCall<ListClosingsRequest, ListClosingsResponse>;
@@ -9788,19 +9809,22 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   /** Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing. */
   correctDate: handleUnaryCall<CorrectDateRequest, CorrectDateResponse>;
   /**
-   * Takes over numbers that another system issued (operators); their series count on behind them. To send them again
-   * changes nothing.
+   * Imports numbers that another system issued (operators). Each series continues after them. Repeating it changes
+   * nothing.
    */
   importNumbers: handleUnaryCall<ImportNumbersRequest, ImportNumbersResponse>;
-  /** Every record of a sequence up to now, as its chain proves them. When the stream breaks off, the last `next` goes on at any node. */
+  /**
+   * Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
+   * resume on any node from the last `next`.
+   */
   exportRecords: handleServerStreamingCall<ExportRecordsRequest, ExportRecordsResponse>;
-  /** Lists how far the records of each sequence have come, signed, to be kept elsewhere. */
+  /** Lists a signed checkpoint of each sequence's records, to store outside the cluster. */
   listCheckpoints: handleUnaryCall<ListCheckpointsRequest, ListCheckpointsResponse>;
-  /** Lists what happened to a sequence, or to all, a page at a time. */
+  /** Lists the audit records of one sequence or of all, a page at a time. */
   audit: handleUnaryCall<AuditRequest, AuditResponse>;
   /**
-   * What happened after an event, and then whatever happens, for as long as the caller likes. When the stream breaks off, the
-   * last `next` goes on at any node: no event is missed, and none comes twice.
+   * Streams the events after a cursor, and then new ones until the caller cancels. If the stream is interrupted, resume
+   * on any node from the last `next`: no event is missed or repeated.
    */
   watch: handleServerStreamingCall<WatchRequest, WatchResponse>;
 }
@@ -9839,9 +9863,9 @@ export interface SequentialIDServiceClient extends Client {
     callback: (error: ServiceError | null, response: GetNextBatchResponse) => void,
   ): ClientUnaryCall;
   /**
-   * Many draws under way at once, for callers that want the most numbers a second: each goes and is answered as a GetNext of its
-   * own, as soon as it is done. When the stream ends, what has no answer was not looked at if the status is OK or names NOT_EXECUTED;
-   * after any other end its outcome is not known.
+   * Pipelines many draws over one stream, for the highest throughput. Each draw runs as its own GetNext, and its
+   * response is sent as soon as it completes. If the stream ends with OK or NOT_EXECUTED, draws without a response were
+   * not executed. After any other status their outcome is unknown.
    */
   streamNext(): ClientDuplexStream<StreamNextRequest, StreamNextResponse>;
   streamNext(options: Partial<CallOptions>): ClientDuplexStream<StreamNextRequest, StreamNextResponse>;
@@ -9849,7 +9873,7 @@ export interface SequentialIDServiceClient extends Client {
     metadata: Metadata,
     options?: Partial<CallOptions>,
   ): ClientDuplexStream<StreamNextRequest, StreamNextResponse>;
-  /** Holds numbers for a while: confirm them in time, or they are released. */
+  /** Reserves numbers. They are released unless they are confirmed in time. */
   reserve(
     request: ReserveRequest,
     callback: (error: ServiceError | null, response: ReserveResponse) => void,
@@ -9865,7 +9889,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ReserveResponse) => void,
   ): ClientUnaryCall;
-  /** Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn. */
+  /** Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number. */
   confirm(
     request: ConfirmRequest,
     callback: (error: ServiceError | null, response: SettledResponse) => void,
@@ -9881,7 +9905,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SettledResponse) => void,
   ): ClientUnaryCall;
-  /** Releases unused numbers: they are drawn again, or stay gaps with a reason. */
+  /** Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps. */
   release(
     request: ReleaseRequest,
     callback: (error: ServiceError | null, response: SettledResponse) => void,
@@ -9897,7 +9921,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SettledResponse) => void,
   ): ClientUnaryCall;
-  /** Makes a number a gap for good. */
+  /** Voids a number, which leaves a permanent gap. */
   void(
     request: VoidRequest,
     callback: (error: ServiceError | null, response: SettledResponse) => void,
@@ -9913,7 +9937,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SettledResponse) => void,
   ): ClientUnaryCall;
-  /** Lists numbers that no document has: who released them, when and why. */
+  /** Lists the numbers that no document uses, with who caused each gap, when and why. */
   listGaps(
     request: ListGapsRequest,
     callback: (error: ServiceError | null, response: ListGapsResponse) => void,
@@ -9961,7 +9985,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: FindDocumentResponse) => void,
   ): ClientUnaryCall;
-  /** Checks that every number from first to last is accounted for, of one sequence or of all. */
+  /** Checks that every number is accounted for, in one sequence or in all of them. */
   validate(
     request: ValidateRequest,
     callback: (error: ServiceError | null, response: ValidateResponse) => void,
@@ -9993,7 +10017,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ResetCounterResponse) => void,
   ): ClientUnaryCall;
-  /** Shows where a sequence stands. NOT_FOUND if the prefix was never used. */
+  /** Returns the status of a sequence. NOT_FOUND if the prefix was never used. */
   getStatus(
     request: GetStatusRequest,
     callback: (error: ServiceError | null, response: GetStatusResponse) => void,
@@ -10009,7 +10033,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetStatusResponse) => void,
   ): ClientUnaryCall;
-  /** Shows the state of the node that answers. */
+  /** Returns the health of the node that serves the call. */
   health(
     request: HealthRequest,
     callback: (error: ServiceError | null, response: HealthResponse) => void,
@@ -10025,7 +10049,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: HealthResponse) => void,
   ): ClientUnaryCall;
-  /** The same call as Health under its second name. */
+  /** An alias of Health. */
   healthCheck(
     request: HealthRequest,
     callback: (error: ServiceError | null, response: HealthResponse) => void,
@@ -10057,7 +10081,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetConfigResponse) => void,
   ): ClientUnaryCall;
-  /** Creates or changes a definition (operators). What is absent stays as it is. */
+  /** Creates or changes a definition (operators). Omitted fields are unchanged. */
   updateConfig(
     request: UpdateConfigRequest,
     callback: (error: ServiceError | null, response: UpdateConfigResponse) => void,
@@ -10073,7 +10097,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: UpdateConfigResponse) => void,
   ): ClientUnaryCall;
-  /** Deletes a sequence that was created by mistake (operators). What it did stays readable. */
+  /** Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable. */
   deleteSequence(
     request: DeleteSequenceRequest,
     callback: (error: ServiceError | null, response: DeleteSequenceResponse) => void,
@@ -10089,7 +10113,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteSequenceResponse) => void,
   ): ClientUnaryCall;
-  /** Closes a period, so that its documents take no more numbers, or opens it again (operators). */
+  /** Closes a period to new numbers, or reopens it (operators). */
   closePeriod(
     request: ClosePeriodRequest,
     callback: (error: ServiceError | null, response: ClosePeriodResponse) => void,
@@ -10154,8 +10178,8 @@ export interface SequentialIDServiceClient extends Client {
     callback: (error: ServiceError | null, response: CorrectDateResponse) => void,
   ): ClientUnaryCall;
   /**
-   * Takes over numbers that another system issued (operators); their series count on behind them. To send them again
-   * changes nothing.
+   * Imports numbers that another system issued (operators). Each series continues after them. Repeating it changes
+   * nothing.
    */
   importNumbers(
     request: ImportNumbersRequest,
@@ -10172,7 +10196,10 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ImportNumbersResponse) => void,
   ): ClientUnaryCall;
-  /** Every record of a sequence up to now, as its chain proves them. When the stream breaks off, the last `next` goes on at any node. */
+  /**
+   * Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
+   * resume on any node from the last `next`.
+   */
   exportRecords(
     request: ExportRecordsRequest,
     options?: Partial<CallOptions>,
@@ -10182,7 +10209,7 @@ export interface SequentialIDServiceClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<ExportRecordsResponse>;
-  /** Lists how far the records of each sequence have come, signed, to be kept elsewhere. */
+  /** Lists a signed checkpoint of each sequence's records, to store outside the cluster. */
   listCheckpoints(
     request: ListCheckpointsRequest,
     callback: (error: ServiceError | null, response: ListCheckpointsResponse) => void,
@@ -10198,7 +10225,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListCheckpointsResponse) => void,
   ): ClientUnaryCall;
-  /** Lists what happened to a sequence, or to all, a page at a time. */
+  /** Lists the audit records of one sequence or of all, a page at a time. */
   audit(
     request: AuditRequest,
     callback: (error: ServiceError | null, response: AuditResponse) => void,
@@ -10215,8 +10242,8 @@ export interface SequentialIDServiceClient extends Client {
     callback: (error: ServiceError | null, response: AuditResponse) => void,
   ): ClientUnaryCall;
   /**
-   * What happened after an event, and then whatever happens, for as long as the caller likes. When the stream breaks off, the
-   * last `next` goes on at any node: no event is missed, and none comes twice.
+   * Streams the events after a cursor, and then new ones until the caller cancels. If the stream is interrupted, resume
+   * on any node from the last `next`: no event is missed or repeated.
    */
   watch(request: WatchRequest, options?: Partial<CallOptions>): ClientReadableStream<WatchResponse>;
   watch(

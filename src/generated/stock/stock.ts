@@ -18,18 +18,18 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 
-/** Stock over gRPC: what the port for stock serves, with Folio's errors and keys. */
+/** The gRPC version of the inventory API, with Folio's errors and API keys. */
 
 export interface Product {
   productId: string;
   name: string;
   available: bigint;
   price: number;
-  /** Each change adds 1. */
+  /** Increases by 1 with each change. */
   version: bigint;
   /** RFC 3339. */
   lastUpdated: string;
-  /** For stores, beside what is available. */
+  /** The quantity allotted to stores, which is not included in `available`. */
   setAside: bigint;
 }
 
@@ -39,7 +39,7 @@ export interface GetProductRequest {
 
 export interface ListProductsRequest {
   offset: bigint;
-  /** 1 to 200; 0: 50. */
+  /** 1 to 200; 0 means 50. */
   limit: bigint;
 }
 
@@ -50,18 +50,21 @@ export interface ListProductsResponse {
 
 export interface StockChange {
   productId: string;
-  /** What is added; negative: taken. */
+  /** The quantity to add, or to remove if negative. */
   delta: bigint;
-  /** The product's, as the caller saw it. */
+  /** The product version that the caller last read. */
   version: bigint;
-  /** Stands for this one change: for 24 hours a repeat is answered as the first call was, and another change is refused. */
+  /**
+   * Identifies this change for 24 hours: a retry gets the original response, and a different change with this key is
+   * rejected.
+   */
   idempotencyKey: string;
 }
 
 export interface ChangeStockRequest {
   change: StockChange | undefined;
   storeId: string;
-  /** The prefix of a sequence: a number is drawn, too, or nothing happens. */
+  /** The prefix of a sequence to draw a number from, atomically with the change. */
   numberSequence: string;
 }
 
@@ -77,17 +80,17 @@ export interface ChangeStockBatchRequest {
   storeId: string;
 }
 
-/** One for each item, in their order. */
+/** One result for each item, in request order. */
 export interface ItemsResponse {
   items: Item[];
 }
 
 export interface Item {
   productId: string;
-  /** Why nothing was changed, such as version_conflict; empty: it was. */
+  /** The error code, such as version_conflict; empty on success. */
   refusal: string;
   detail: string;
-  /** As the product is now; 0 where the refusal does not tell. */
+  /** The product's current values; 0 if the error doesn't include them. */
   available: bigint;
   version: bigint;
 }
@@ -103,7 +106,7 @@ export interface CreateProductsRequest {
   products: NewProduct[];
 }
 
-/** What is absent stays as it is. */
+/** Omitted fields are unchanged. */
 export interface ProductSettings {
   productId: string;
   name?: string | undefined;
@@ -111,7 +114,7 @@ export interface ProductSettings {
   price?:
     | number
     | undefined;
-  /** The product's, as the caller saw it: nothing is set if it has changed since. Absent: whatever it is. */
+  /** The product version that the caller last read. The update is rejected if it has changed. Omit it to skip the check. */
   version?: bigint | undefined;
 }
 
@@ -122,9 +125,9 @@ export interface SetProductsRequest {
 export interface Allotment {
   storeId: string;
   productId: string;
-  /** What the store's share is to be. */
+  /** The store's new share. */
   quantity: bigint;
-  /** Also where it becomes less, though the store may have sold some of it while it was cut off. */
+  /** Allow lowering the share, even though the store may have sold some of it while offline. */
   force: boolean;
 }
 
@@ -133,7 +136,7 @@ export interface SetAllotmentsRequest {
 }
 
 export interface ListAllotmentsRequest {
-  /** Empty: all stores. */
+  /** Empty for all stores. */
   storeId: string;
 }
 
@@ -146,7 +149,7 @@ export interface DeleteProductsRequest {
 }
 
 export interface WatchStockRequest {
-  /** Of the first event wanted; events count from 0, and none is missing. */
+  /** The offset of the first event to return. Offsets are consecutive and start at 0. */
   offset: bigint;
 }
 
@@ -1874,7 +1877,7 @@ export const StockEvent: MessageFns<StockEvent> = {
 
 export type StockServiceService = typeof StockServiceService;
 export const StockServiceService = {
-  /** One product, as it is now. */
+  /** Returns the current state of a product. */
   getProduct: {
     path: "/stock.StockService/GetProduct" as const,
     requestStream: false as const,
@@ -1884,7 +1887,7 @@ export const StockServiceService = {
     responseSerialize: (value: Product): Buffer => Buffer.from(Product.encode(value).finish()),
     responseDeserialize: (value: Buffer): Product => Product.decode(value),
   },
-  /** Products in the order of their ids. */
+  /** Lists products, sorted by id. */
   listProducts: {
     path: "/stock.StockService/ListProducts" as const,
     requestStream: false as const,
@@ -1895,7 +1898,7 @@ export const StockServiceService = {
       Buffer.from(ListProductsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListProductsResponse => ListProductsResponse.decode(value),
   },
-  /** Changes a quantity; with `number_sequence`, a number is drawn in the same step. */
+  /** Changes a quantity. With `number_sequence`, a number is drawn in the same transaction. */
   changeStock: {
     path: "/stock.StockService/ChangeStock" as const,
     requestStream: false as const,
@@ -1905,7 +1908,7 @@ export const StockServiceService = {
     responseSerialize: (value: ChangeStockResponse): Buffer => Buffer.from(ChangeStockResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ChangeStockResponse => ChangeStockResponse.decode(value),
   },
-  /** Changes quantities one after the other, each on its own. */
+  /** Applies several independent changes, in order. */
   changeStockBatch: {
     path: "/stock.StockService/ChangeStockBatch" as const,
     requestStream: false as const,
@@ -1916,7 +1919,7 @@ export const StockServiceService = {
     responseSerialize: (value: ItemsResponse): Buffer => Buffer.from(ItemsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ItemsResponse => ItemsResponse.decode(value),
   },
-  /** New products (administrators). */
+  /** Creates products (administrators). */
   createProducts: {
     path: "/stock.StockService/CreateProducts" as const,
     requestStream: false as const,
@@ -1937,7 +1940,7 @@ export const StockServiceService = {
     responseSerialize: (value: ItemsResponse): Buffer => Buffer.from(ItemsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ItemsResponse => ItemsResponse.decode(value),
   },
-  /** Takes products away (administrators). */
+  /** Deletes products (administrators). */
   deleteProducts: {
     path: "/stock.StockService/DeleteProducts" as const,
     requestStream: false as const,
@@ -1948,7 +1951,7 @@ export const StockServiceService = {
     responseSerialize: (value: ItemsResponse): Buffer => Buffer.from(ItemsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ItemsResponse => ItemsResponse.decode(value),
   },
-  /** Sets stock aside for stores, which sell it also while they are cut off (administrators). To ask again does no harm. */
+  /** Sets stock aside for stores, which can sell it even while they are offline (administrators). Idempotent. */
   setAllotments: {
     path: "/stock.StockService/SetAllotments" as const,
     requestStream: false as const,
@@ -1958,7 +1961,7 @@ export const StockServiceService = {
     responseSerialize: (value: ItemsResponse): Buffer => Buffer.from(ItemsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ItemsResponse => ItemsResponse.decode(value),
   },
-  /** What is set aside for stores (administrators). */
+  /** Lists the stock that is set aside for stores (administrators). */
   listAllotments: {
     path: "/stock.StockService/ListAllotments" as const,
     requestStream: false as const,
@@ -1970,7 +1973,7 @@ export const StockServiceService = {
       Buffer.from(ListAllotmentsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListAllotmentsResponse => ListAllotmentsResponse.decode(value),
   },
-  /** Every change from an offset on, for as long as the caller likes. The last `next_offset` goes on at any node. */
+  /** Streams every change from an offset until the caller cancels. Resume on any node from the last `next_offset`. */
   watchStock: {
     path: "/stock.StockService/WatchStock" as const,
     requestStream: false as const,
@@ -1983,30 +1986,30 @@ export const StockServiceService = {
 } as const;
 
 export interface StockServiceServer extends UntypedServiceImplementation {
-  /** One product, as it is now. */
+  /** Returns the current state of a product. */
   getProduct: handleUnaryCall<GetProductRequest, Product>;
-  /** Products in the order of their ids. */
+  /** Lists products, sorted by id. */
   listProducts: handleUnaryCall<ListProductsRequest, ListProductsResponse>;
-  /** Changes a quantity; with `number_sequence`, a number is drawn in the same step. */
+  /** Changes a quantity. With `number_sequence`, a number is drawn in the same transaction. */
   changeStock: handleUnaryCall<ChangeStockRequest, ChangeStockResponse>;
-  /** Changes quantities one after the other, each on its own. */
+  /** Applies several independent changes, in order. */
   changeStockBatch: handleUnaryCall<ChangeStockBatchRequest, ItemsResponse>;
-  /** New products (administrators). */
+  /** Creates products (administrators). */
   createProducts: handleUnaryCall<CreateProductsRequest, ItemsResponse>;
   /** Sets fields of products (administrators). */
   setProducts: handleUnaryCall<SetProductsRequest, ItemsResponse>;
-  /** Takes products away (administrators). */
+  /** Deletes products (administrators). */
   deleteProducts: handleUnaryCall<DeleteProductsRequest, ItemsResponse>;
-  /** Sets stock aside for stores, which sell it also while they are cut off (administrators). To ask again does no harm. */
+  /** Sets stock aside for stores, which can sell it even while they are offline (administrators). Idempotent. */
   setAllotments: handleUnaryCall<SetAllotmentsRequest, ItemsResponse>;
-  /** What is set aside for stores (administrators). */
+  /** Lists the stock that is set aside for stores (administrators). */
   listAllotments: handleUnaryCall<ListAllotmentsRequest, ListAllotmentsResponse>;
-  /** Every change from an offset on, for as long as the caller likes. The last `next_offset` goes on at any node. */
+  /** Streams every change from an offset until the caller cancels. Resume on any node from the last `next_offset`. */
   watchStock: handleServerStreamingCall<WatchStockRequest, WatchStockResponse>;
 }
 
 export interface StockServiceClient extends Client {
-  /** One product, as it is now. */
+  /** Returns the current state of a product. */
   getProduct(
     request: GetProductRequest,
     callback: (error: ServiceError | null, response: Product) => void,
@@ -2022,7 +2025,7 @@ export interface StockServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: Product) => void,
   ): ClientUnaryCall;
-  /** Products in the order of their ids. */
+  /** Lists products, sorted by id. */
   listProducts(
     request: ListProductsRequest,
     callback: (error: ServiceError | null, response: ListProductsResponse) => void,
@@ -2038,7 +2041,7 @@ export interface StockServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListProductsResponse) => void,
   ): ClientUnaryCall;
-  /** Changes a quantity; with `number_sequence`, a number is drawn in the same step. */
+  /** Changes a quantity. With `number_sequence`, a number is drawn in the same transaction. */
   changeStock(
     request: ChangeStockRequest,
     callback: (error: ServiceError | null, response: ChangeStockResponse) => void,
@@ -2054,7 +2057,7 @@ export interface StockServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ChangeStockResponse) => void,
   ): ClientUnaryCall;
-  /** Changes quantities one after the other, each on its own. */
+  /** Applies several independent changes, in order. */
   changeStockBatch(
     request: ChangeStockBatchRequest,
     callback: (error: ServiceError | null, response: ItemsResponse) => void,
@@ -2070,7 +2073,7 @@ export interface StockServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ItemsResponse) => void,
   ): ClientUnaryCall;
-  /** New products (administrators). */
+  /** Creates products (administrators). */
   createProducts(
     request: CreateProductsRequest,
     callback: (error: ServiceError | null, response: ItemsResponse) => void,
@@ -2102,7 +2105,7 @@ export interface StockServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ItemsResponse) => void,
   ): ClientUnaryCall;
-  /** Takes products away (administrators). */
+  /** Deletes products (administrators). */
   deleteProducts(
     request: DeleteProductsRequest,
     callback: (error: ServiceError | null, response: ItemsResponse) => void,
@@ -2118,7 +2121,7 @@ export interface StockServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ItemsResponse) => void,
   ): ClientUnaryCall;
-  /** Sets stock aside for stores, which sell it also while they are cut off (administrators). To ask again does no harm. */
+  /** Sets stock aside for stores, which can sell it even while they are offline (administrators). Idempotent. */
   setAllotments(
     request: SetAllotmentsRequest,
     callback: (error: ServiceError | null, response: ItemsResponse) => void,
@@ -2134,7 +2137,7 @@ export interface StockServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ItemsResponse) => void,
   ): ClientUnaryCall;
-  /** What is set aside for stores (administrators). */
+  /** Lists the stock that is set aside for stores (administrators). */
   listAllotments(
     request: ListAllotmentsRequest,
     callback: (error: ServiceError | null, response: ListAllotmentsResponse) => void,
@@ -2150,7 +2153,7 @@ export interface StockServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListAllotmentsResponse) => void,
   ): ClientUnaryCall;
-  /** Every change from an offset on, for as long as the caller likes. The last `next_offset` goes on at any node. */
+  /** Streams every change from an offset until the caller cancels. Resume on any node from the last `next_offset`. */
   watchStock(request: WatchStockRequest, options?: Partial<CallOptions>): ClientReadableStream<WatchStockResponse>;
   watchStock(
     request: WatchStockRequest,

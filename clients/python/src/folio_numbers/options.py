@@ -33,17 +33,17 @@ class DrawOptions(CallOptions, total=False):
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]
-    #: Calendar date of the document, YYYY-MM-DD; chooses the period.
+    #: The document's date, YYYY-MM-DD. It selects the period.
     document_date: Optional[Union[str, date]]
-    #: The same document gets the same number, however often it is asked for.
+    #: The same document always gets the same number.
     document_ref: Optional[Union[str, int, UUID]]
-    #: The same key and request give the same answer. Without a key or a document, clients generate a key so that they
-    #: can retry.
+    #: A retry with the same key and request gets the same response. Without a key or a document, clients generate a key
+    #: so that they can retry.
     idempotency_key: Optional[str]
 
 
 class BatchOptions(DrawOptions, total=False):
-    #: One range of numbers; the default.
+    #: Require a single range of consecutive numbers; true by default.
     contiguous: Optional[bool]
 
 
@@ -59,11 +59,11 @@ class ResetOptions(CallOptions, total=False):
     site: Optional[str]
     partition: Optional[str]
     document_type: Optional[str]
-    #: The period of the series, as status and draws name it; empty: the current one.
+    #: The period of the series, as GetStatus and draws return it; empty for the current one.
     period: Optional[str]
-    #: Also if numbers that were issued would be issued again.
+    #: Proceed even if issued numbers could be issued again.
     force: Optional[bool]
-    #: Refused if another version of the definition is in force.
+    #: The call is rejected unless this is the definition's current version.
     expected_version: Optional[int]
     client_id: Optional[str]
     correlation_id: Optional[str]
@@ -107,13 +107,12 @@ class ConfirmOptions(CallOptions, total=False):
     prefix: Optional[str]
     counter: Optional[int]
     full_number: Optional[str]
-    #: Of the counter; the current one if empty.
+    #: The counter's period; the current one if empty.
     period: Optional[str]
     site: Optional[str]
     partition: Optional[str]
     document_type: Optional[str]
-    #: The draw that the number must still belong to. With it, the call may be repeated whatever became of the first
-    #: attempt.
+    #: The draw that the number must still belong to. Setting it makes the call safe to retry.
     message_id: Optional[str]
 
 
@@ -137,25 +136,25 @@ class ReleaseOptions(CallOptions, total=False):
 class GapOptions(CallOptions, total=False):
     #: All if absent.
     state: Optional[Literal["reserved", "released", "void", "skipped"]]
-    #: The `next` of an earlier page.
+    #: The `next` value of the previous page.
     after: Optional[str]
     #: 1 to 1000; 100 if absent.
     limit: Optional[int]
 
 
 class UnconfirmedOptions(CallOptions, total=False):
-    #: RFC 3339, inclusive: when your system began to confirm its numbers. Empty: from the first draw on.
+    #: RFC 3339, inclusive: when your system started to confirm its numbers. Empty for no lower limit.
     drawn_since: Optional[str]
-    #: The `next` of an earlier page.
+    #: The `next` value of the previous page.
     after: Optional[str]
     #: 1 to 1000; 100 if absent.
     limit: Optional[int]
 
 
 class ValidateOptions(CallOptions, total=False):
-    #: Empty: all sequences.
+    #: Empty for all sequences.
     prefix: Optional[str]
-    #: The `next` of an earlier page.
+    #: The `next` value of the previous page.
     after: Optional[str]
     limit: Optional[int]
     #: Only series that issued a number twice without a release in between.
@@ -163,18 +162,18 @@ class ValidateOptions(CallOptions, total=False):
 
 
 class CheckpointOptions(CallOptions, total=False):
-    #: Empty: of all sequences.
+    #: Empty for all sequences.
     prefix: Optional[str]
-    #: `next` of the page before.
+    #: The `next` value of the previous page.
     after: Optional[str]
     #: 1 to 1000; 100 if absent.
     limit: Optional[int]
 
 
 class DeleteOptions(CallOptions, total=False):
-    #: Also where numbers were issued: a later sequence of that name may issue them again.
+    #: Delete the sequence even if it has issued numbers. A later sequence with the same prefix may repeat them.
     force: Optional[bool]
-    #: Refused if another version of the definition is in force.
+    #: The call is rejected unless this is the definition's current version.
     expected_version: Optional[int]
     client_id: Optional[str]
     correlation_id: Optional[str]
@@ -182,7 +181,7 @@ class DeleteOptions(CallOptions, total=False):
 
 
 class ExplainOptions(CallOptions, total=False):
-    #: The document that it is about; empty: the sequence as a whole.
+    #: The document that it concerns; empty for the whole sequence.
     document_ref: Optional[Union[str, int, UUID]]
     client_id: Optional[str]
     correlation_id: Optional[str]
@@ -220,7 +219,7 @@ class OldNumber(_OldNumber, total=False):
 
 
 class ImportOptions(CallOptions, total=False):
-    #: Nothing is written, and the answer is the same.
+    #: Return the same response, but write nothing.
     dry_run: Optional[bool]
     client_id: Optional[str]
     correlation_id: Optional[str]
@@ -232,19 +231,19 @@ class ExportOptions(CallOptions, total=False):
     from_time: Optional[str]
     #: RFC 3339, exclusive.
     to_time: Optional[str]
-    #: Instead of both: 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20.
+    #: Instead of from_time and to_time: 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20.
     period: Optional[str]
 
 
 class AuditOptions(CallOptions, total=False):
-    #: `next` of the page before.
+    #: The `next` value of the previous page.
     after: Optional[str]
-    #: 1 to 1000; 0: 100.
+    #: 1 to 1000; 0 means 100.
     limit: Optional[int]
     newest_first: Optional[bool]
-    #: Empty: of all sequences.
+    #: Empty for all sequences.
     prefix: Optional[str]
-    #: Only such records; empty: all.
+    #: Filters for the records; empty ones match all.
     kind: Optional[str]
     site: Optional[str]
     document_ref: Optional[Union[str, int, UUID]]
@@ -258,9 +257,9 @@ class AuditOptions(CallOptions, total=False):
 
 
 class EventsOptions(CallOptions, total=False):
-    #: The cursor or the message id of an event, or "latest" for what comes from now on; empty: from the first event on.
+    #: The cursor or message id of an event, or "latest" for new events only; empty to start with the first event.
     after: Optional[str]
-    #: Only such events; empty: all.
+    #: Filters for the events; empty ones match all.
     prefix: Optional[str]
     kind: Optional[str]
     site: Optional[str]
@@ -268,7 +267,7 @@ class EventsOptions(CallOptions, total=False):
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]
-    #: With every number that was handed out.
+    #: List every number of each event.
     expand: Optional[bool]
 
 
@@ -285,40 +284,41 @@ class ConfigChange(TypedDict, total=False):
     time_zone: Optional[str]
     #: 1 (January) to 12.
     fiscal_year_start: Optional[int]
-    #: 1 to 31; the month's last day where it has no such day.
+    #: 1 to 31; the last day of the month if the month is shorter.
     fiscal_year_start_day: Optional[int]
     #: global, site, partition or document_type.
     scope: Optional[str]
     is_active: Optional[bool]
-    #: Documents may be dated years from today.
+    #: Allow document dates that are years from today.
     any_date: Optional[bool]
-    #: How far ahead of today and how far back documents may be dated.
+    #: How many days in the future and in the past a document date may be.
     days_ahead: Optional[int]
     days_back: Optional[int]
-    #: No document is dated earlier than those numbered before it.
+    #: Reject documents dated before the previous one.
     chronological: Optional[bool]
-    #: The first and the last day that documents may have, YYYY-MM-DD; empty: any.
+    #: The first and the last valid document date, YYYY-MM-DD; empty for no limit.
     valid_from: Optional[str]
     valid_until: Optional[str]
-    #: How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it.
+    #: How long a number of the type "suppressed" is held before it is released; 0 to hold it until a caller releases
+    #: it.
     suppressed_seconds: Optional[int]
-    #: What an authority gave the series when it was reported.
+    #: The code that a tax authority assigned to the series.
     series_code: Optional[str]
-    #: What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
+    #: What happens to released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
     gap_policy: Optional[str]
     #: The numbering rules to enforce, such as india; empty for none.
     profile: Optional[str]
     description: Optional[str]
-    #: Draws without a document_ref are refused.
+    #: Reject draws without a document_ref.
     document_required: Optional[bool]
-    #: Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX.
+    #: Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
     per_tenant: Optional[bool]
 
 
 class UpdateOptions(CallOptions, total=False):
-    #: Also where another sequence could write the same numbers.
+    #: Accept the definition even if another sequence could produce the same numbers.
     allow_overlap: Optional[bool]
-    #: Refused if another version of the definition is in force.
+    #: The call is rejected unless this is the definition's current version.
     expected_version: Optional[int]
     client_id: Optional[str]
     correlation_id: Optional[str]

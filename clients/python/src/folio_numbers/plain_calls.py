@@ -30,25 +30,25 @@ class PlainCalls:
         return self._run(calls.draw("GetNextBatch", wire.GetNextBatchRequest(), fields, records.drawn_batch_of))
 
     def reserve(self, prefix: str, *, ttl_seconds: int, **given: Unpack[options.ReserveOptions]) -> records.Reservation:
-        """Holds numbers for a while: confirm them in time, or they are released."""
+        """Reserves numbers. They are released unless they are confirmed in time."""
         fields: dict[str, object] = {"prefix": prefix, "ttl_seconds": ttl_seconds, **given}
         return self._run(calls.change("Reserve", wire.ReserveRequest(), fields, records.reservation_of))
 
     def confirm(self, **given: Unpack[options.ConfirmOptions]) -> records.SettledNumbers:
-        """Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn."""
+        """Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number."""
         return self._run(calls.settle("Confirm", wire.ConfirmRequest(), given, records.settled_numbers_of))
 
     def release(self, **given: Unpack[options.ReleaseOptions]) -> records.SettledNumbers:
-        """Releases unused numbers: they are drawn again, or stay gaps with a reason."""
+        """Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps."""
         return self._run(calls.settle("Release", wire.ReleaseRequest(), given, records.settled_numbers_of))
 
     def void(self, *, reason: str, **given: Unpack[options.NumberOptions]) -> records.SettledNumbers:
-        """Makes a number a gap for good."""
+        """Voids a number, which leaves a permanent gap."""
         fields: dict[str, object] = {"reason": reason, **given}
         return self._run(calls.settle("Void", wire.VoidRequest(), fields, records.settled_numbers_of))
 
     def gaps(self, prefix: str, **given: Unpack[options.GapOptions]) -> records.GapPage:
-        """Lists numbers that no document has: who released them, when and why."""
+        """Lists the numbers that no document uses, with who caused each gap, when and why."""
         fields: dict[str, object] = {"prefix": prefix, **given}
         return self._run(calls.read("ListGaps", wire.ListGapsRequest(), fields, records.gap_page_of))
 
@@ -71,11 +71,11 @@ class PlainCalls:
         return self._run(calls.read("FindDocument", wire.FindDocumentRequest(), fields, lambda answer: records.drawn_batch_of(present(answer, "numbers")) if answer.found else None))
 
     def validate(self, **given: Unpack[options.ValidateOptions]) -> records.Validation:
-        """Checks that every number from first to last is accounted for, of one sequence or of all."""
+        """Checks that every number is accounted for, in one sequence or in all of them."""
         return self._run(calls.read("Validate", wire.ValidateRequest(), given, records.validation_of))
 
     def status(self, prefix: str, **given: Unpack[options.StatusOptions]) -> records.SequenceStatus:
-        """Shows where a sequence stands. NOT_FOUND if the prefix was never used."""
+        """Returns the status of a sequence. NOT_FOUND if the prefix was never used."""
         fields: dict[str, object] = {"prefix": prefix, **given}
         return self._run(calls.read("GetStatus", wire.GetStatusRequest(), fields, records.sequence_status_of))
 
@@ -87,7 +87,7 @@ class PlainCalls:
     def update_config(
         self, prefix: str, change: options.ConfigChange, **given: Unpack[options.UpdateOptions]
     ) -> records.SequenceConfig:
-        """Creates or changes a definition (operators). What is absent stays as it is."""
+        """Creates or changes a definition (operators). Omitted fields are unchanged."""
         return self._run(calls.update_config(prefix, change, given, lambda answer: records.sequence_config_of(present(answer, "config"))))
 
     def reset(
@@ -99,14 +99,14 @@ class PlainCalls:
     def delete_sequence(
         self, prefix: str, *, reason: str, **given: Unpack[options.DeleteOptions]
     ) -> records.DeletedSequence:
-        """Deletes a sequence that was created by mistake (operators). What it did stays readable."""
+        """Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable."""
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return self._run(calls.change("DeleteSequence", wire.DeleteSequenceRequest(), fields, records.deleted_sequence_of))
 
     def close_period(
         self, prefix: str, period: str, *, mode: str, reason: str, **given: Unpack[options.ClosingOptions]
     ) -> records.ClosedPeriod:
-        """Closes a period, so that its documents take no more numbers, or opens it again (operators)."""
+        """Closes a period to new numbers, or reopens it (operators)."""
         fields: dict[str, object] = {"prefix": prefix, "period": period, "mode": mode, "reason": reason, **given}
         return self._run(calls.change("ClosePeriod", wire.ClosePeriodRequest(), fields, records.closed_period_of))
 
@@ -130,15 +130,15 @@ class PlainCalls:
         return self._run(calls.read("ListClosings", wire.ListClosingsRequest(), fields, lambda answer: tuple(map(records.closing_of, answer.closings))))
 
     def checkpoints(self, **given: Unpack[options.CheckpointOptions]) -> records.CheckpointPage:
-        """Lists how far the records of each sequence have come, signed, to be kept elsewhere."""
+        """Lists a signed checkpoint of each sequence's records, to store outside the cluster."""
         return self._run(calls.read("ListCheckpoints", wire.ListCheckpointsRequest(), given, records.checkpoint_page_of))
 
     def audit(self, **given: Unpack[options.AuditOptions]) -> records.AuditPage:
-        """Lists what happened to a sequence, or to all, a page at a time."""
+        """Lists the audit records of one sequence or of all, a page at a time."""
         return self._run(calls.read("Audit", wire.AuditRequest(), given, records.audit_page_of))
 
     def health(self, **given: Unpack[options.CallOptions]) -> records.NodeHealth:
-        """Shows the state of the node that answers."""
+        """Returns the health of the node that serves the call."""
         return self._run(calls.read("Health", wire.HealthRequest(), given, records.node_health_of))
 
 
@@ -161,25 +161,25 @@ class AsyncPlainCalls:
     async def reserve(
         self, prefix: str, *, ttl_seconds: int, **given: Unpack[options.ReserveOptions]
     ) -> records.Reservation:
-        """Holds numbers for a while: confirm them in time, or they are released."""
+        """Reserves numbers. They are released unless they are confirmed in time."""
         fields: dict[str, object] = {"prefix": prefix, "ttl_seconds": ttl_seconds, **given}
         return await self._run(calls.change("Reserve", wire.ReserveRequest(), fields, records.reservation_of))
 
     async def confirm(self, **given: Unpack[options.ConfirmOptions]) -> records.SettledNumbers:
-        """Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn."""
+        """Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number."""
         return await self._run(calls.settle("Confirm", wire.ConfirmRequest(), given, records.settled_numbers_of))
 
     async def release(self, **given: Unpack[options.ReleaseOptions]) -> records.SettledNumbers:
-        """Releases unused numbers: they are drawn again, or stay gaps with a reason."""
+        """Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps."""
         return await self._run(calls.settle("Release", wire.ReleaseRequest(), given, records.settled_numbers_of))
 
     async def void(self, *, reason: str, **given: Unpack[options.NumberOptions]) -> records.SettledNumbers:
-        """Makes a number a gap for good."""
+        """Voids a number, which leaves a permanent gap."""
         fields: dict[str, object] = {"reason": reason, **given}
         return await self._run(calls.settle("Void", wire.VoidRequest(), fields, records.settled_numbers_of))
 
     async def gaps(self, prefix: str, **given: Unpack[options.GapOptions]) -> records.GapPage:
-        """Lists numbers that no document has: who released them, when and why."""
+        """Lists the numbers that no document uses, with who caused each gap, when and why."""
         fields: dict[str, object] = {"prefix": prefix, **given}
         return await self._run(calls.read("ListGaps", wire.ListGapsRequest(), fields, records.gap_page_of))
 
@@ -202,11 +202,11 @@ class AsyncPlainCalls:
         return await self._run(calls.read("FindDocument", wire.FindDocumentRequest(), fields, lambda answer: records.drawn_batch_of(present(answer, "numbers")) if answer.found else None))
 
     async def validate(self, **given: Unpack[options.ValidateOptions]) -> records.Validation:
-        """Checks that every number from first to last is accounted for, of one sequence or of all."""
+        """Checks that every number is accounted for, in one sequence or in all of them."""
         return await self._run(calls.read("Validate", wire.ValidateRequest(), given, records.validation_of))
 
     async def status(self, prefix: str, **given: Unpack[options.StatusOptions]) -> records.SequenceStatus:
-        """Shows where a sequence stands. NOT_FOUND if the prefix was never used."""
+        """Returns the status of a sequence. NOT_FOUND if the prefix was never used."""
         fields: dict[str, object] = {"prefix": prefix, **given}
         return await self._run(calls.read("GetStatus", wire.GetStatusRequest(), fields, records.sequence_status_of))
 
@@ -218,7 +218,7 @@ class AsyncPlainCalls:
     async def update_config(
         self, prefix: str, change: options.ConfigChange, **given: Unpack[options.UpdateOptions]
     ) -> records.SequenceConfig:
-        """Creates or changes a definition (operators). What is absent stays as it is."""
+        """Creates or changes a definition (operators). Omitted fields are unchanged."""
         return await self._run(calls.update_config(prefix, change, given, lambda answer: records.sequence_config_of(present(answer, "config"))))
 
     async def reset(
@@ -230,14 +230,14 @@ class AsyncPlainCalls:
     async def delete_sequence(
         self, prefix: str, *, reason: str, **given: Unpack[options.DeleteOptions]
     ) -> records.DeletedSequence:
-        """Deletes a sequence that was created by mistake (operators). What it did stays readable."""
+        """Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable."""
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return await self._run(calls.change("DeleteSequence", wire.DeleteSequenceRequest(), fields, records.deleted_sequence_of))
 
     async def close_period(
         self, prefix: str, period: str, *, mode: str, reason: str, **given: Unpack[options.ClosingOptions]
     ) -> records.ClosedPeriod:
-        """Closes a period, so that its documents take no more numbers, or opens it again (operators)."""
+        """Closes a period to new numbers, or reopens it (operators)."""
         fields: dict[str, object] = {"prefix": prefix, "period": period, "mode": mode, "reason": reason, **given}
         return await self._run(calls.change("ClosePeriod", wire.ClosePeriodRequest(), fields, records.closed_period_of))
 
@@ -263,13 +263,13 @@ class AsyncPlainCalls:
         return await self._run(calls.read("ListClosings", wire.ListClosingsRequest(), fields, lambda answer: tuple(map(records.closing_of, answer.closings))))
 
     async def checkpoints(self, **given: Unpack[options.CheckpointOptions]) -> records.CheckpointPage:
-        """Lists how far the records of each sequence have come, signed, to be kept elsewhere."""
+        """Lists a signed checkpoint of each sequence's records, to store outside the cluster."""
         return await self._run(calls.read("ListCheckpoints", wire.ListCheckpointsRequest(), given, records.checkpoint_page_of))
 
     async def audit(self, **given: Unpack[options.AuditOptions]) -> records.AuditPage:
-        """Lists what happened to a sequence, or to all, a page at a time."""
+        """Lists the audit records of one sequence or of all, a page at a time."""
         return await self._run(calls.read("Audit", wire.AuditRequest(), given, records.audit_page_of))
 
     async def health(self, **given: Unpack[options.CallOptions]) -> records.NodeHealth:
-        """Shows the state of the node that answers."""
+        """Returns the health of the node that serves the call."""
         return await self._run(calls.read("Health", wire.HealthRequest(), given, records.node_health_of))

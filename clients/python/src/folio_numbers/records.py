@@ -20,9 +20,9 @@ class DrawnNumber:
     #: RFC 3339, UTC.
     generated_at: str
     message_id: str
-    #: This is the answer of an earlier call with the same idempotency key.
+    #: This is the response to an earlier call with the same idempotency key.
     replayed: bool
-    #: How many numbers are left; absent while they are more than a tenth of the range.
+    #: How many numbers are left; only present once a tenth of the range or less remains.
     remaining: Optional[int]
     #: This call created the sequence: check the prefix for a typo.
     created: bool = False
@@ -61,7 +61,7 @@ def drawn_range_of(message: wire.NumberRange) -> DrawnRange:
 
 @dataclass(frozen=True)
 class DrawnBatch:
-    #: Complete up to 10 000 numbers, empty above; `ranges` is always complete.
+    #: Every number for batches of up to 10 000, otherwise empty. `ranges` is always complete.
     full_numbers: tuple[str, ...]
     prefix: str
     count: int
@@ -72,7 +72,7 @@ class DrawnBatch:
     generated_at: str
     batch_id: str
     replayed: bool
-    #: As of a single number.
+    #: As in GetNextResponse.
     remaining: Optional[int]
     #: This call created the sequence: check the prefix for a typo.
     created: bool = False
@@ -110,35 +110,36 @@ class SequenceConfig:
     time_zone: str
     #: 1 (January) to 12.
     fiscal_year_start: int
-    #: 1 to 31; the month's last day where it has no such day.
+    #: 1 to 31; the last day of the month if the month is shorter.
     fiscal_year_start_day: int
     #: global, site, partition or document_type.
     scope: str
     is_active: bool
-    #: Documents may be dated years from today.
+    #: Allow document dates that are years from today.
     any_date: bool
-    #: How far ahead of today and how far back documents may be dated.
+    #: How many days in the future and in the past a document date may be.
     days_ahead: int
     days_back: int
-    #: No document is dated earlier than those numbered before it.
+    #: Reject documents dated before the previous one.
     chronological: bool
-    #: The first and the last day that documents may have, YYYY-MM-DD; empty: any.
+    #: The first and the last valid document date, YYYY-MM-DD; empty for no limit.
     valid_from: str
     valid_until: str
-    #: How long a number of the type "suppressed" is held before it is released; 0: until a caller releases it.
+    #: How long a number of the type "suppressed" is held before it is released; 0 to hold it until a caller releases
+    #: it.
     suppressed_seconds: int
-    #: What an authority gave the series when it was reported.
+    #: The code that a tax authority assigned to the series.
     series_code: str
-    #: What becomes of released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
+    #: What happens to released numbers: keep (they stay gaps) or reuse (the lowest is drawn next).
     gap_policy: str
     #: The numbering rules to enforce, such as india; empty for none.
     profile: str
     description: str
-    #: Of an update: the version that it is meant for; refused if another one is in force.
+    #: In an update: the expected version. The update is rejected unless it is the current one.
     version: int
-    #: Draws without a document_ref are refused.
+    #: Reject draws without a document_ref.
     document_required: bool = False
-    #: Each tenant gets its own copy of this definition with its first draw from TENANT:PREFIX.
+    #: Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
     per_tenant: bool = False
 
 
@@ -179,13 +180,13 @@ class SequenceStatus:
     prefix: str
     #: Before the first draw: start - step, which may be below 0.
     current_counter: int
-    #: Absent once the maximum is reached: 0 is a counter, too.
+    #: Absent once the maximum is reached, since 0 is a valid counter.
     next_counter: Optional[int]
-    #: Empty once the maximum is reached, and where the template shows what was not asked for (a site).
+    #: Empty once the maximum is reached, or if the template needs a value that the request didn't give, such as a site.
     next_full_number: Optional[str]
     period: str
     total_generated: int
-    #: Numbers of the series that were released, and those that wait to be confirmed.
+    #: How many numbers of the series are released, and how many are reserved.
     released: int
     reserved: int
     #: Absent before the first draw.
@@ -197,7 +198,7 @@ class SequenceStatus:
     #: Absent while no leader is known.
     leader_id: Optional[int]
     applied_index: int
-    #: Committed entries that the node which answers knows of and has not applied.
+    #: Committed entries that the responding node knows of but has not applied.
     lag: int
     #: How many numbers are left up to the maximum; absent if the maximum is out of reach.
     remaining: Optional[int]
@@ -231,7 +232,7 @@ class Reservation:
     prefix: str
     binding: str
     count: int
-    #: The first of them; absent where they are drawn late.
+    #: The first number; absent with late binding.
     counter: Optional[int]
     full_number: Optional[str]
     full_numbers: tuple[str, ...]
@@ -264,12 +265,11 @@ class SettledNumbers:
     prefix: str
     period: str
     count: int
-    #: The first of them; absent where there are none, as of a reservation that was released before its numbers were
-    #: drawn.
+    #: The first number; absent if there are none, as when a late-binding reservation is released.
     counter: Optional[int]
     full_number: Optional[str]
     full_numbers: tuple[str, ...]
-    #: It had been done before, and nothing changed.
+    #: True if this had already been done, so nothing changed.
     replayed: bool
     #: Why released numbers are not reused, although the gap policy is reuse.
     note: Optional[str] = ""
@@ -298,22 +298,22 @@ class Gap:
     first_counter: int
     last_counter: int
     count: int
-    #: Absent where they were never written.
+    #: Absent if the full number is unknown, as for some skipped numbers.
     first_full_number: Optional[str]
     last_full_number: Optional[str]
     #: RFC 3339, UTC; absent if unknown.
     since: Optional[str]
     reason: str
-    #: The command that made them so.
+    #: The record that caused the gap.
     message_id: str
     principal: str
     client_id: str
     generated_by: str
-    #: Whose they had been.
+    #: The document that had the numbers.
     document_ref: str
-    #: YYYY-MM-DD: until when an authority has to hear that they were not used; empty: it need not.
+    #: The deadline for declaring them unused to an authority, YYYY-MM-DD; empty if there is none.
     declare_by: str
-    #: How often the counter had started again.
+    #: How many times the counter had been restarted.
     epoch: int = 0
 
 
@@ -342,7 +342,7 @@ def gap_of(message: wire.Gap) -> Gap:
 @dataclass(frozen=True)
 class GapPage:
     gaps: tuple[Gap, ...]
-    #: Absent at the end.
+    #: Absent on the last page.
     next: Optional[str]
 
 
@@ -365,7 +365,7 @@ class UnconfirmedNumbers:
     last_full_number: str
     #: RFC 3339, UTC.
     generated_at: str
-    #: Of the draw. Send it with a confirm or release, to make that safe to retry.
+    #: The id of the draw. Send it when you confirm or release the number, so that the call is safe to retry.
     message_id: str
     document_ref: str
     principal: str
@@ -394,7 +394,7 @@ def unconfirmed_numbers_of(message: wire.UnconfirmedNumbers) -> UnconfirmedNumbe
 @dataclass(frozen=True)
 class UnconfirmedPage:
     numbers: tuple[UnconfirmedNumbers, ...]
-    #: Absent at the end.
+    #: Absent on the last page.
     next: Optional[str]
 
 
@@ -407,7 +407,7 @@ def unconfirmed_page_of(message: wire.ListUnconfirmedResponse) -> UnconfirmedPag
 
 @dataclass(frozen=True)
 class SeriesCount:
-    """How many numbers of a series are in which state."""
+    """How many numbers of a series are in each state."""
     prefix: str
     period: str
     scope_key: str
@@ -441,7 +441,7 @@ def series_count_of(message: wire.SeriesCount) -> SeriesCount:
 
 @dataclass(frozen=True)
 class Validation:
-    #: Of the series on this page.
+    #: Whether all series on this page are valid.
     valid: bool
     series: tuple[SeriesCount, ...]
     next: Optional[str]
@@ -473,7 +473,7 @@ def reset_outcome_of(message: wire.ResetCounterResponse) -> ResetOutcome:
 @dataclass(frozen=True)
 class DeletedSequence:
     message: str
-    #: Of the last definition; a later sequence of that name goes on with the next.
+    #: The version of the deleted definition. A later sequence with the same prefix continues with the next version.
     version: int
     #: How many numbers it had issued.
     issued: int
@@ -522,7 +522,7 @@ def closed_period_of(message: wire.ClosePeriodResponse) -> ClosedPeriod:
 
 @dataclass(frozen=True)
 class ExplainedRecords:
-    #: Of the record.
+    #: The id of the new record.
     message_id: str
 
 
@@ -538,9 +538,9 @@ class CorrectedDate:
     #: YYYY-MM-DD.
     old_document_date: str
     document_date: str
-    #: False if the document had that date already.
+    #: False if the document already had that date.
     changed: bool
-    #: Why the new date looks wrong, although it is allowed.
+    #: Reasons why the new date may be a mistake, even though it is allowed.
     warnings: tuple[str, ...] = ()
 
 
@@ -561,7 +561,7 @@ class ImportedSeries:
     first_full_number: str
     last_full_number: str
     count: int
-    #: Of the numbers before and between them that stay gaps.
+    #: How many numbers before and between them remain gaps.
     missing: int
 
 
@@ -578,7 +578,7 @@ def imported_series_of(message: wire.ImportedSeries) -> ImportedSeries:
 
 @dataclass(frozen=True)
 class ImportedNumbers:
-    #: How many numbers are new here, and how many had been taken over before.
+    #: How many numbers were imported, and how many the sequence already had.
     taken_over: int
     repeated: int
     series: tuple[ImportedSeries, ...]
@@ -598,13 +598,13 @@ class Checkpoint:
     prefix: str
     #: The number of the newest record.
     record: int
-    #: SHA-256 over all records up to that one.
+    #: The SHA-256 chain hash of all records up to `record`.
     link: str
     #: RFC 3339, UTC.
     time: str
     #: Ed25519, SubjectPublicKeyInfo in base64.
     public_key: str
-    #: Over the fields up to `time`, in this order, as JSON without blanks.
+    #: Signs the fields up to `time`, in this order, as compact JSON.
     signature: str
 
 
@@ -623,12 +623,13 @@ def checkpoint_of(message: wire.Checkpoint) -> Checkpoint:
 @dataclass(frozen=True)
 class CheckpointPage:
     checkpoints: tuple[Checkpoint, ...]
-    #: Of everything that a backup holds; `record` is the number of an entry. Only on the first page of all sequences.
+    #: A checkpoint of the whole journal, for verifying backups; `record` is a log index. Only on the first page, and
+    #: only without `prefix`.
     journal: Optional[Checkpoint]
-    #: Absent at the end.
+    #: Absent on the last page.
     next: Optional[str]
-    #: For each of the checkpoints, the records of before there were chains: `record` is how many, `link` is over all of
-    #: them.
+    #: For each checkpoint, the records written before the hash chain started: `record` is their count, and `link` their
+    #: hash.
     earlier: tuple[Checkpoint, ...] = ()
 
 
@@ -669,7 +670,7 @@ def event_number_of(message: wire.Number) -> EventNumber:
 
 @dataclass(frozen=True)
 class Event:
-    """What the audit trail tells of a draw, a reset or a change."""
+    """An audit record of a draw, a reset or another change."""
     message_id: str
     #: drawn, reserved, confirmed, released, voided, reset, configured, deleted, periodClosed; later versions have more.
     kind: str
@@ -687,18 +688,17 @@ class Event:
     site: str
     partition: str
     document_type: str
-    #: Of a draw: how many numbers, and which, in the order drawn.
+    #: For a draw: how many numbers, and their ranges in the order drawn.
     count: int
     ranges: tuple[CounterRange, ...]
     first_full_number: str
     last_full_number: str
     document_ref: str
     document_date: str
-    #: What else there is to tell of its kind, by the names that REST has for it: texts as they are, everything else as
-    #: JSON.
+    #: The other fields of this kind of event, by their REST names. Strings are unchanged, and other values are JSON.
     details: Mapping[str, str]
-    #: With `expand`. More than a thousand at once come in parts: events of their own, whose message ids have a third
-    #: number.
+    #: Set with `expand`. Draws of more than 1000 numbers are split into several events, whose message ids have a third
+    #: part.
     numbers: tuple[EventNumber, ...]
     #: In Watch: send it as `after` to resume after this event. Unlike the message id, it detects a restored cluster.
     cursor: str = ""
@@ -736,7 +736,7 @@ def event_of(message: wire.Event) -> Event:
 @dataclass(frozen=True)
 class AuditPage:
     records: tuple[Event, ...]
-    #: Empty at the end.
+    #: Empty on the last page.
     next: Optional[str]
 
 

@@ -4,7 +4,7 @@
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 
-/** What the log and the state store keep of stock (src/shop/domain/inventory). Numbers are safe integers, prices aside. */
+/** The log commands and stored rows for stock (src/shop/domain/inventory). All numbers except prices are safe integers. */
 
 export interface Command {
   author: Author | undefined;
@@ -17,52 +17,58 @@ export interface Command {
     | { $case: "openStore"; value: OpenStore }
     | { $case: "settle"; value: Settle }
     | undefined;
-  /** The history tells these three, from level 5 on. What it was done for, such as `order 17`. */
+  /**
+   * These three fields are shown in the history, from level 5. `reference` says what the change was for, such as `order
+   * 17`.
+   */
   reference?: string | undefined;
   reason?:
     | string
     | undefined;
-  /** On whose behalf. */
+  /** The person on whose behalf the change was made. */
   generatedBy?: string | undefined;
 }
 
-/** Who asked for it. */
+/** The sender of a command. */
 export interface Author {
   principal: string;
   storeId: string;
   requestId: string;
-  /** Which of the keys that the cluster holds it came with; absent: none of them. */
+  /** The id of the cluster key that the request used; absent if it used none. */
   keyId?: string | undefined;
 }
 
-/** Changes of quantities, one after the other, each on its own. */
+/** Independent quantity changes, applied in order. */
 export interface Update {
   changes: Change[];
-  /** How long keys are remembered. From level 4 on those of changes that were made are remembered longer. */
+  /** How long idempotency keys are kept. From level 4, those of successful changes are kept longer. */
   keyRetentionMs: number;
-  /** From level 5 on: an order's, each of another product. All are made, or none; the part of the command before this one tells which order. */
+  /**
+   * From level 5: the changes belong to an order, each is for a different product, and they are applied atomically. The
+   * preceding part of the command identifies the order.
+   */
   ofOrder?: boolean | undefined;
 }
 
 export interface Change {
   productId: string;
   delta: number;
-  /** The product's present one, else nothing is changed. */
+  /** Must be the product's current version, or the change is rejected. */
   version: number;
   idempotencyKey: string;
   /** Skips the version check: an order takes pieces without having read the product. */
   anyVersion?:
     | boolean
     | undefined;
-  /** The prefix from which a number is drawn in the same command. It belongs to what the key stands for. */
+  /** The sequence that the same command draws a number from. It is part of the idempotency key's fingerprint. */
   numberSequence?:
     | string
     | undefined;
-  /** From level 5 on: how many there are. The difference takes the place of `delta`. */
+  /** From level 5: the counted quantity. Its difference from the recorded one replaces `delta`. */
   counted?:
     | number
     | undefined;
-  /** From level 5 on: `delta` pieces go from one place to another. */
+  /** From level 5: moves `delta` pieces between stores or central stock. */
   transfer?:
     | Transfer
     | undefined;
@@ -73,15 +79,15 @@ export interface Change {
 /** Pieces that are still on the shelf, but belong to orders. */
 export interface Held {
   pieces: number;
-  /** The product's version when they were added up. */
+  /** The product's version when the pieces were added up. */
   version: number;
 }
 
-/** Places are stores; empty: what is available to all. */
+/** Both ends are store ids; empty means central stock. */
 export interface Transfer {
   fromStore: string;
   toStore: string;
-  /** From level 6 on a share is only lowered with this, as in Allotment. */
+  /** From level 6, required to lower a share, as in Allotment. */
   force?: boolean | undefined;
 }
 
@@ -94,7 +100,7 @@ export interface NewProduct {
   name: string;
   available: number;
   price: number;
-  /** Of a product that comes from elsewhere; 0: it begins with 1. */
+  /** The initial version of a product copied from elsewhere; 0 means 1. */
   version: number;
   /** From level 5 on. */
   location?: string | undefined;
@@ -113,7 +119,7 @@ export interface ProductChange {
   price?:
     | number
     | undefined;
-  /** From level 4 on: the product's present one, else nothing is changed. Absent: whichever that is. */
+  /** From level 4: must be the product's current version, or the change is rejected. Absent: no check. */
   version?:
     | number
     | undefined;
@@ -135,64 +141,64 @@ export interface Allot {
 export interface Allotment {
   storeId: string;
   productId: string;
-  /** What the store's share is to be. */
+  /** The store's new share. */
   quantity: number;
-  /** Also where it becomes less, though the store may have sold some of it while it was cut off. */
+  /** Allow lowering the share, even though the store may have sold some of it while offline. */
   force: boolean;
 }
 
-/** From now on the store sells its shares with this journal, and no other one does. */
+/** Binds a store to a sales journal. Only that journal can then sell the store's shares. */
 export interface OpenStore {
   storeId: string;
   /** 32 hexadecimal digits. */
   journal: string;
-  /** It sells no more: another one may. */
+  /** Unbinds the journal instead, so that another one can take over. */
   closes: boolean;
 }
 
-/** What a store sold of its shares while it was cut off. */
+/** The sales that a store made from its shares while offline. */
 export interface Settle {
   storeId: string;
   journal: string;
-  /** In the order of their numbers. */
+  /** Sorted by number. */
   sales: Sale[];
   keyRetentionMs: number;
 }
 
 export interface Sale {
-  /** Consecutive in the journal, from 1: each is settled once. */
+  /** Consecutive within the journal, from 1, so that each sale is settled once. */
   number: number;
   productId: string;
   quantity: number;
   idempotencyKey: string;
   /** Milliseconds since the epoch, by the store's clock. */
   time: number;
-  /** As its customer saw the product; absent: an earlier version of the store kept it. */
+  /** The product version that the client saw; absent if an older version of the store recorded the sale. */
   version?: number | undefined;
 }
 
-/** What the journal keeps of a command: one outcome for each of its items, in their order. */
+/** A command's journal record: one outcome for each of its items, in order. */
 export interface Result {
   outcomes: Outcome[];
 }
 
 export interface Outcome {
-  /** Why nothing was changed, by name; empty: it was. */
+  /** The error code; empty on success. */
   refusal: string;
   /** A sentence for the caller. */
   detail: string;
-  /** The product as it stands now; 0: it is not known, or the refusal does not tell. */
+  /** The product's current values; 0 if the product is unknown or the error doesn't include them. */
   quantity: number;
   version: number;
   /** Milliseconds since the epoch. */
   lastUpdated: number;
-  /** What was drawn in the same command. */
+  /** The number that the same command drew. */
   documentNumber: string;
-  /** Of a count: how many more there were than was known. */
+  /** For a count: the difference from the recorded quantity. */
   difference?:
     | number
     | undefined;
-  /** Of a count, from level 6 on: how many of the counted pieces belong to orders. */
+  /** For a count, from level 6: how many of the counted pieces belong to orders. */
   held?: number | undefined;
 }
 
@@ -202,21 +208,21 @@ export interface StoredProduct {
   price: number;
   version: number;
   lastUpdated: number;
-  /** For stores, beside what is available. */
+  /** The quantity allotted to stores, which is not included in `available`. */
   setAside: number;
-  /** Absent: it has none of them. */
+  /** Absent if the product has no optional fields. */
   details?: ProductDetails | undefined;
 }
 
 export interface ProductDetails {
-  /** Where its pieces lie. */
+  /** Where the product is stored. */
   location: string;
   supplier: string;
-  /** An event tells when no more than that are available; 0: none does. */
+  /** The available quantity that triggers a reorder event; 0 for none. */
   reorderLevel: number;
 }
 
-/** Of a product that was deleted, until there is one of its id again. */
+/** A tombstone for a deleted product, kept until the id is used again. */
 export interface StoredDeletion {
   /** Milliseconds since the epoch. */
   time: number;
@@ -228,14 +234,14 @@ export interface StoredEvent {
   product: StoredProduct | undefined;
   time: number;
   documentNumber: string;
-  /** Absent: a level before 5 kept it. */
+  /** Absent in events from before level 5. */
   movement?: Movement | undefined;
 }
 
-/** What a change did to the pieces, and who asked for it. */
+/** How a change affected the quantities, and who made it. */
 export interface Movement {
   kind: string;
-  /** By how many there are more. */
+  /** The change in quantity. */
   available: number;
   setAside: number;
   principal: string;
@@ -247,7 +253,7 @@ export interface Movement {
   moved?: Moved | undefined;
 }
 
-/** Places as in Transfer. */
+/** Store ids are as in Transfer. */
 export interface Moved {
   pieces: number;
   fromStore: string;
@@ -258,36 +264,39 @@ export interface StoredKey {
   outcome:
     | Outcome
     | undefined;
-  /** By the time that never goes back. */
+  /** In steady time, which never goes backwards. */
   expires: number;
-  /** Its place among all keys. */
+  /** The key's position in the expiry queue. */
   place: number;
-  /** Absent: kept before level 4. */
+  /** Absent in keys from before level 4. */
   request: KeyedRequest | undefined;
 }
 
-/** What an idempotency key stands for. */
+/** The fingerprint of the request that an idempotency key was used for. */
 export interface KeyedRequest {
   storeId: string;
   productId: string;
   delta: number;
-  /** Absent: it is not known. */
+  /** Absent if unknown. */
   version?:
     | number
     | undefined;
   /** Empty: no number was drawn. */
   numberSequence: string;
-  /** By the time that never goes back. */
+  /** In steady time, which never goes backwards. */
   time: number;
-  /** `count`, or both places of a transfer; absent: pieces came or left. */
+  /** `count`, or both ends of a transfer; absent for a plain change. */
   movement?: string | undefined;
 }
 
-/** What is counted over all products. */
+/** Counters across all products. */
 export interface StoredCounts {
   products: number;
   events: number;
-  /** Keys are forgotten in the order in which they came: the oldest that is remembered, and the next. */
+  /**
+   * Idempotency keys are evicted in insertion order. These are the queue positions of the oldest key and of the next
+   * one.
+   */
   firstKey: number;
   nextKey: number;
 }
@@ -303,7 +312,7 @@ export interface StoredShare {
 export interface StoredStore {
   /** The journal of the node that sells its shares; empty: none yet. */
   journal: string;
-  /** Of all products. */
+  /** The total across all products. */
   setAside: number;
 }
 

@@ -5,13 +5,13 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 
 /**
- * What the replicated log holds. Raft itself treats a payload as opaque bytes; this is what the
- * replica packs into them.
+ * The contents of the replicated log. Raft treats a payload as opaque bytes; these messages are what the replica puts
+ * in it.
  */
 
 /** The payload of one command entry: everything that arrived while the previous write was in flight. */
 export interface Batch {
-  /** The leader's stamp in milliseconds since the epoch; never less than that of the entry before. */
+  /** The leader's timestamp in milliseconds since the epoch; never less than the previous entry's. */
   time: number;
   /** Each an encoded Group, exactly as its origin encoded it: the leader only joins them. */
   groups: Uint8Array[];
@@ -21,7 +21,7 @@ export interface Batch {
 export interface Group {
   /** 0 only for a registration, which is alone in its entry. */
   session: number;
-  /** Every request of the session below this number is finished at its origin and never acts again. */
+  /** Every request of the session below this number has finished at its origin, and is never applied again. */
   lowWater: number;
   commands: TaggedCommand[];
 }
@@ -31,18 +31,21 @@ export interface TaggedCommand {
   /** Which mounted machine reads the payload; 0 is the session table itself. */
   machine: number;
   payload: Uint8Array;
-  /** A further part of the command before it, whose request it has: all parts act, or none. From level 3 on. */
+  /**
+   * This is another part of the preceding command, with the same request number. All parts are applied, or none. From
+   * level 3.
+   */
   joined?: boolean | undefined;
 }
 
-/** Commands of machine 0: what concerns the replicated state as a whole. */
+/** Commands of machine 0, which concern the replicated state as a whole. */
 export interface SessionCommand {
   body: { $case: "register"; value: RegisterSession } | { $case: "raiseLevel"; value: RaiseLevel } | undefined;
 }
 
 /**
- * From the next command on apply decides by this level (src/raft/state-machine/feature-levels.ts). Proposed by a leader, alone in its
- * group (session 0), once every member has said that it knows the level.
+ * Apply uses this level from the next command on (src/raft/state-machine/feature-levels.ts). A leader proposes it,
+ * alone in its group (session 0), once every member has reported that it supports the level.
  */
 export interface RaiseLevel {
   level: number;
@@ -55,7 +58,7 @@ export interface RegisterSession {
   nonce: string;
 }
 
-/** Who belongs to the cluster; the payload of a configuration entry. */
+/** The cluster's membership; the payload of a configuration entry. */
 export interface Configuration {
   clusterId: string;
   members: Member[];
@@ -63,9 +66,9 @@ export interface Configuration {
   history?: ClusterHistory | undefined;
 }
 
-/** What a cluster remembers beside its current members. */
+/** What a cluster remembers besides its current members. */
 export interface ClusterHistory {
-  /** When its data began, ms since the epoch; 0: before level 9. */
+  /** When the cluster's data was created, in ms since the epoch; 0 before level 9. */
   createdAt: number;
   /** It was created from empty nodes, and not restored or recovered. */
   startedEmpty: boolean;
@@ -76,12 +79,12 @@ export interface ClusterHistory {
   olderClusters: OlderCluster[];
 }
 
-/** An older cluster that was met at this one's addresses. */
+/** An older cluster that was detected at this one's addresses. */
 export interface OlderCluster {
   clusterId: string;
-  /** Of its voter that called, host:port. */
+  /** The host:port of its voter that made contact. */
   address: string;
-  /** An administrator has decided to continue beside it. */
+  /** An administrator has decided to continue despite it. */
   isDismissed: boolean;
 }
 
@@ -108,8 +111,9 @@ export interface JournalBlock {
   /** The entry's own payload, byte for byte (a Batch). */
   payload: Uint8Array;
   /**
-   * One result per command, in the order of the groups and of the commands in them; an empty one
-   * means that the command did not act (repeated, below the mark, or of a closed session, or another part was refused).
+   * One result per command, in the order of the groups and of the commands in them. An empty result means that the
+   * command was not applied: it was a duplicate, below the low-water mark or from a closed session, or another part was
+   * rejected.
    */
   results: Uint8Array[];
   /** The commands whose rules threw. Their results are empty. */
@@ -128,7 +132,7 @@ export interface CommandFailure {
   description: string;
 }
 
-/** What the state store keeps beside the machines' own rows; changes with every checkpoint. */
+/** What the state store keeps besides the machines' rows. It changes with every checkpoint. */
 export interface StateHeader {
   appliedIndex: number;
   appliedTerm: number;
@@ -140,22 +144,22 @@ export interface StateHeader {
   configuration: Configuration | undefined;
   configurationIndex: number;
   sessions: Session[];
-  /** What apply decides by; absent: 1. */
+  /** The current feature level; absent means 1. */
   level: number;
-  /** By how much the time was set back, all in all, in milliseconds. */
+  /** The total amount by which the clock was set back, in milliseconds. */
   setBackMs: number;
   /** SHA-256 over all audit links from level 9 on, in hexadecimal; empty before the first. */
   linksHead: string;
 }
 
-/** Exactly-once: what is known of one session's requests. */
+/** The state of one session's requests, for exactly-once execution. */
 export interface Session {
   id: number;
   nodeId: number;
   storeId: string;
   nonce: string;
   lowWater: number;
-  /** Requests at or above the mark that acted, and where their results stand in the journal. */
+  /** The applied requests at or above the low-water mark, and the positions of their results in the journal. */
   requests: number[];
   indices: number[];
   ordinals: number[];

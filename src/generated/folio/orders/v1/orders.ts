@@ -4,7 +4,10 @@
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 
-/** What the log and the state store keep of users and orders (src/shop/domain/orders). Numbers are safe integers, prices aside. */
+/**
+ * The log commands and stored rows for users and orders (src/shop/domain/orders). All numbers except prices are safe
+ * integers.
+ */
 
 export interface Command {
   author: Author | undefined;
@@ -16,17 +19,17 @@ export interface Command {
     | { $case: "changeOrder"; value: ChangeOrder }
     | { $case: "deleteOrder"; value: DeleteOrder }
     | //
-    /** From level 5 on, as all that has to do with carts, holds, credit notes and who bought from whom. */
+    /** From level 5, like everything about carts, holds, credit notes, sellers and customers. */
     { $case: "restoreUser"; value: RestoreUser }
     | { $case: "creditOrder"; value: CreditOrder }
     | undefined;
 }
 
-/** Who asked for it. */
+/** The sender of a command. */
 export interface Author {
   principal: string;
   requestId: string;
-  /** Which of the keys that the cluster holds it came with; absent: none of them. */
+  /** The id of the cluster key that the request used; absent if it used none. */
   keyId?: string | undefined;
 }
 
@@ -43,7 +46,7 @@ export interface ChangeUser {
   active?:
     | boolean
     | undefined;
-  /** The one that the caller saw; absent: whichever there is. */
+  /** The revision that the caller last read; absent to skip the check. */
   revision?: number | undefined;
 }
 
@@ -61,9 +64,12 @@ export interface CreateOrder {
   productId: string;
   quantity: number;
   totalPrice: number;
-  /** The caller's key or the request's id: the same again is the same order. The invoice's document. */
+  /**
+   * The caller's idempotency key or a generated id: the same reference is the same order. It is also the invoice's
+   * document_ref.
+   */
   reference: string;
-  /** Users live elsewhere: this cluster knows none. */
+  /** Users are stored in an external service, not in this cluster. */
   foreignUser: boolean;
   /** The user service was unreachable, so the user is checked later. */
   uncheckedUser: boolean;
@@ -71,7 +77,7 @@ export interface CreateOrder {
   takesStock: boolean;
   /** The product id as the caller sent it, if stock spells it differently, to recognise a retry. */
   askedProductId: string;
-  /** Absent: one product at any price, as callers of the older dialects order it. */
+  /** Absent for an order of one product at an unchecked price, as in the older dialects. */
   cart?:
     | Cart
     | undefined;
@@ -80,7 +86,7 @@ export interface CreateOrder {
   seller?:
     | string
     | undefined;
-  /** Its pieces are held for so long, and its number is drawn when it is confirmed; absent: at once. */
+  /** How long its pieces are held; the number is drawn on confirmation. Absent: the order is invoiced immediately. */
   holdMs?: number | undefined;
 }
 
@@ -88,21 +94,21 @@ export interface Cart {
   lines: Line[];
   /** ISO 4217. */
   currency: string;
-  /** Else taxes come on top of the prices. */
+  /** If false, taxes are added to the prices. */
   taxesIncluded: boolean;
   billingAddress: string;
-  /** A digest of what the caller wrote: a repeat writes it again. */
+  /** A hash of the caller's request, to recognise a retry. */
   request: string;
 }
 
 /** Amounts are in the currency's smallest unit. */
 export interface Line {
   productId: string;
-  /** As the product was called on that day. */
+  /** The product's name when the order was placed. */
   name: string;
   quantity: number;
   unitPrice: number;
-  /** Off the whole line. */
+  /** The discount on the whole line. */
   discount: number;
   /** In thousandths of a percent. */
   taxRate: number;
@@ -115,12 +121,12 @@ export interface Customer {
   email: string;
 }
 
-/** Some of what was invoiced is paid back, under a number of its own. */
+/** Refunds part or all of an invoice, with a credit note that has its own number. */
 export interface CreditOrder {
   id: number;
   revision: number;
   reason: string;
-  /** The caller's key: the same again is the same note. */
+  /** The caller's idempotency key: the same reference is the same credit note. */
   reference: string;
   lines: CreditedLine[];
   /** Another part of the command puts the pieces back. */
@@ -128,7 +134,7 @@ export interface CreditOrder {
 }
 
 export interface CreditedLine {
-  /** From 1 on. */
+  /** The line number, starting at 1. */
   line: number;
   quantity: number;
 }
@@ -140,27 +146,27 @@ export interface CreditNote {
   reason: string;
   reference: string;
   lines: CreditedLine[];
-  /** Its pieces came back into stock. */
+  /** The pieces were returned to stock. */
   restocks: boolean;
 }
 
 export interface ChangeOrder {
   id: number;
   status: string;
-  /** The one that the caller saw, and chose the command's other parts by. */
+  /** The revision on which the proposer based the command's other parts. */
   revision: number;
   /** Another part of the command puts the pieces back, or takes them again. */
   movesStock: boolean;
-  /** The user service has answered. */
+  /** The user service has responded. */
   userChecked: boolean;
-  /** As stock has it, where the order has another spelling. */
+  /** The product id as stock spells it, if the order has another spelling. */
   productId: string;
-  /** As it now stands, where its pieces are taken again. */
+  /** The updated cart, if its pieces are taken from stock again. */
   cart?: Cart | undefined;
   seller?:
     | string
     | undefined;
-  /** Only if the time for which its pieces are held is over. */
+  /** Apply the change only if the order's hold has expired. */
   endsHold?:
     | boolean
     | undefined;
@@ -183,9 +189,9 @@ export interface DeleteOrder {
   revision?: number | undefined;
 }
 
-/** What the journal keeps of a command, too. */
+/** A command's result, which is also its journal record. */
 export interface Outcome {
-  /** Why nothing was changed, by name; empty: it was. */
+  /** The error code; empty on success. */
   refusal: string;
   /** A sentence for the caller. */
   detail: string;
@@ -202,12 +208,12 @@ export interface User {
   /** Milliseconds since the epoch. */
   createdAt: number;
   updatedAt: number;
-  /** The user is hidden, and the address stays taken. */
+  /** The user is hidden, and the email address can't be reused. */
   deleted: boolean;
-  /** The caller's name at the edge; empty if no login was required. */
+  /** The authenticated caller's name; empty if no login was required. */
   createdBy: string;
   updatedBy: string;
-  /** Each change adds 1; 0: it was last changed below level 4. */
+  /** Increases by 1 with each change; 0 if the user was last changed below level 4. */
   revision: number;
 }
 
@@ -223,49 +229,49 @@ export interface Order {
   updatedAt: number;
   deleted: boolean;
   reference: string;
-  /** 1 or more; each change adds 1. */
+  /** Starts at 1, and increases by 1 with each change. */
   revision: number;
-  /** The last one that it had; void once the order is cancelled. */
+  /** The order's latest invoice number; void once the order is cancelled. */
   invoiceNumber: string;
-  /** Its pieces left the stock; of a cancelled one: and came back. */
+  /** Its pieces were taken from stock (and returned, if the order is cancelled). */
   takesStock: boolean;
   /** The user's existence still has to be checked. */
   uncheckedUser: boolean;
   createdBy: string;
   updatedBy: string;
-  /** What the caller wrote, if that was another spelling. */
+  /** The product id as the caller sent it, if stock spells it differently. */
   askedProductId: string;
-  /** Absent: one product at a price. Else that product is the first of them. */
+  /** Absent for an order of one product. Otherwise `product_id` is that of the first line. */
   cart?:
     | Cart
     | undefined;
-  /** Both as they were when the invoice was made; absent: it was made before level 5, or they weren't given. */
+  /** Customer and seller at the time of the invoice; absent before level 5, or if they weren't given. */
   customer?: Customer | undefined;
   seller?:
     | string
     | undefined;
-  /** Milliseconds since the epoch; absent: before level 5, or not yet. */
+  /** Milliseconds since the epoch; absent before level 5, or if not invoiced yet. */
   invoicedAt?: number | undefined;
   hold?: Hold | undefined;
   creditNotes: CreditNote[];
   cancellation?: Cancellation | undefined;
 }
 
-/** Its pieces are held for it, and it has no number yet. */
+/** The order is holding its pieces, and has no number yet. */
 export interface Hold {
   /** Milliseconds since the epoch. */
   until: number;
-  /** The same by the time that never goes back. */
+  /** The same instant in steady time, which never goes backwards. */
   freeAt: number;
 }
 
-/** The newest ids; 0: there is none. */
+/** The highest ids; 0 if there are none. */
 export interface StoredCounts {
   users: number;
   orders: number;
 }
 
-/** Where an e-mail address or a reference leads. */
+/** The id that an email address or a reference maps to. */
 export interface StoredPlace {
   id: number;
 }

@@ -5,7 +5,7 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Configuration, OlderCluster } from "../../log/v1/log.js";
 
-/** What nodes say to each other, on the peer port only. */
+/** The protocol between nodes, on the peer port only. */
 
 export interface FetchSnapshotRequest {
   /** The snapshot must contain the entry at this index. */
@@ -13,7 +13,7 @@ export interface FetchSnapshotRequest {
 }
 
 export interface SnapshotChunk {
-  /** 256 KiB or so; what it means is between the two hosts. */
+  /** About 256 KiB, opaque to the transport. */
   data: Uint8Array;
 }
 
@@ -27,7 +27,7 @@ export interface ChangeMembersRequest {
     | { $case: "dismiss"; value: DismissCluster }
     | { $case: "trust"; value: TrustMember }
     | undefined;
-  /** The caller that asked; absent if a node asked by itself. */
+  /** The caller that requested the change; absent if a node initiated it. */
   by?: Asker | undefined;
 }
 
@@ -36,16 +36,16 @@ export interface Asker {
   requestId: string;
 }
 
-/** As a learner. */
+/** Adds the node as a learner. */
 export interface AddMember {
   /** 0: the leader chooses one. */
   nodeId: number;
   storeId: string;
   /** host:port of its peer listener. */
   address: string;
-  /** The newest level that it knows; absent: 1. */
+  /** The newest level that the node supports; absent means 1. */
   level: number;
-  /** Where the leader chooses: none below this one; absent: 1. */
+  /** The lowest id that the leader may choose; absent means 1. */
   leastNodeId: number;
   /** If the id belongs to another store that has gone silent, remove that store first. */
   replaces: boolean;
@@ -57,16 +57,16 @@ export interface PromoteMember {
 
 export interface RemoveMember {
   nodeId: number;
-  /** Only while this store is the member; empty: whichever store is. */
+  /** Remove the node only if this store is the member; empty for any store. */
   storeId: string;
 }
 
-/** Removes the node, and keeps its id from rejoining by itself. */
+/** Removes the node, and prevents its id from rejoining automatically. */
 export interface RetireMember {
   nodeId: number;
 }
 
-/** Resumes issuing although this older cluster has called. */
+/** Resumes issuing numbers even though this older cluster has made contact. */
 export interface DismissCluster {
   clusterId: string;
 }
@@ -76,7 +76,7 @@ export interface TransferLeadership {
   nodeId: number;
 }
 
-/** Declares the node's state right where no majority can decide. It goes to that node itself, and not through the log. */
+/** Marks the node's state as correct when there is no majority. It is sent to that node directly, not through the log. */
 export interface TrustMember {
   nodeId: number;
 }
@@ -89,20 +89,20 @@ export interface ChangeMembersReply {
   leaderId: number;
   /** host:port of the leader's peer listener; empty when it is not known. */
   leaderAddress: string;
-  /** The node that the request was about, also where the leader chose its id; 0: none. */
+  /** The node that the request was about, even if the leader chose its id; 0 for none. */
   nodeId: number;
-  /** The membership that the answering node uses; absent before one is in force. */
+  /** The membership that the responding node uses; absent if it has none yet. */
   configuration: Configuration | undefined;
 }
 
 export enum ChangeMembersReply_Outcome {
   OUTCOME_UNSPECIFIED = 0,
-  /** OUTCOME_DONE - It has committed, or was so already. */
+  /** OUTCOME_DONE - The change has committed, or was already in effect. */
   OUTCOME_DONE = 1,
   /** OUTCOME_NOT_LEADER - Ask the leader. */
   OUTCOME_NOT_LEADER = 2,
   OUTCOME_REFUSED = 3,
-  /** OUTCOME_UNKNOWN - It may still happen. */
+  /** OUTCOME_UNKNOWN - The change may still be applied. */
   OUTCOME_UNKNOWN = 4,
   UNRECOGNIZED = -1,
 }
@@ -122,11 +122,11 @@ export interface Description {
   configuration:
     | Configuration
     | undefined;
-  /** The newest level that it knows; absent: 1. */
+  /** The newest level that the node supports; absent means 1. */
   level: number;
 }
 
-/** Everything one node had to say to another in one turn of its loop. */
+/** Everything that one node sends to another in one iteration of its loop. */
 export interface Frame {
   messages: Message[];
   /** The sender's wall clock, milliseconds since the epoch. */
@@ -158,31 +158,31 @@ export interface NodeStore {
 export interface Hello {
   nodeId: number;
   storeId: string;
-  /** As it stands in a configuration that has committed; empty before. */
+  /** From a committed configuration; empty until there is one. */
   clusterId: string;
   /** The sender has neither voted nor stored anything. */
   empty: boolean;
-  /** While founding: the stores that the sender has heard of, its own included. */
+  /** During bootstrap: the stores that the sender knows of, including its own. */
   seen: NodeStore[];
-  /** The membership that the sender uses; absent before one is in force. */
+  /** The membership that the sender uses; absent if it has none yet. */
   configuration: Configuration | undefined;
   address: string;
-  /** Of the software, for mixed-version diagnosis. */
+  /** The software version, for diagnosing mixed-version clusters. */
   version: string;
-  /** The newest level that the sender knows (src/machine/levels.ts); absent: 1. */
+  /** The newest level that the sender supports (src/raft/state-machine/feature-levels.ts); absent means 1. */
   level: number;
   /**
-   * While founding: says which sequences the sender begins with (SEQUENCES_FILE); empty: none. Versions that do not know of
-   * it leave it out.
+   * During bootstrap: a hash of the sender's initial sequences (SEQUENCES_FILE); empty if it has none. Older versions
+   * omit it.
    */
   sequencesHash?:
     | string
     | undefined;
-  /** The level that the sender wants the cluster to stay at, though it knows a newer one; absent: none. */
+  /** The level that the sender wants the cluster to stay at, even though it supports a newer one; absent for no limit. */
   heldAt?:
     | number
     | undefined;
-  /** An older cluster that the sender has met, and that its configuration doesn't record yet. */
+  /** An older cluster that the sender has detected, and that its configuration doesn't record yet. */
   olderCluster?: OlderCluster | undefined;
 }
 
@@ -191,7 +191,7 @@ export interface VoteRequest {
   preVote: boolean;
   lastLogIndex: number;
   lastLogTerm: number;
-  /** The candidate was asked by the leader to stand (dissertation 3.10): stickiness does not apply. */
+  /** The leader asked the candidate to campaign (dissertation 3.10), so leader stickiness does not apply. */
   leadershipTransfer: boolean;
 }
 
@@ -235,14 +235,14 @@ export interface AppendReply {
     { $case: "matchIndex"; value: number }
     | { $case: "conflict"; value: Conflict }
     | //
-    /** The sender fetches a snapshot; always true. */
+    /** The sender is fetching a snapshot; always true. */
     { $case: "installing"; value: boolean }
     | undefined;
 }
 
 /**
- * The receiver needs entries that the leader's log does not have any more: it should fetch a snapshot from the
- * sender that reaches at least this far.
+ * The receiver needs entries that the leader has already compacted. It should fetch a snapshot from the sender that
+ * covers at least this index.
  */
 export interface InstallSnapshot {
   term: number;
@@ -253,7 +253,7 @@ export interface InstallSnapshot {
 }
 
 export interface Conflict {
-  /** The prev_log_index that was refused. */
+  /** The prev_log_index that was rejected. */
   rejectedIndex: number;
   /** Where the leader should try next: see src/raft/README.md. */
   hintIndex: number;
@@ -275,7 +275,7 @@ export interface ReadReply {
   readIndex: number;
 }
 
-/** Tagged commands on their way to the leader. */
+/** Tagged commands that are forwarded to the leader. */
 export interface Forward {
   forwardId: number;
   /** An encoded folio.log.v1.Group. */
@@ -284,7 +284,7 @@ export interface Forward {
   commandCount: number;
 }
 
-/** The whole forward was certainly not proposed. */
+/** None of the forwarded commands was proposed. */
 export interface ForwardRejected {
   forwardId: number;
   reason: ForwardRejected_Reason;
@@ -300,7 +300,7 @@ export enum ForwardRejected_Reason {
   UNRECOGNIZED = -1,
 }
 
-/** How a node is doing: sent to every peer now and then, so that each node can show the whole cluster. */
+/** A node's status, sent to every peer periodically so that each node can report on the whole cluster. */
 export interface NodeStatus {
   role: NodeStatus_Role;
   term: number;
@@ -313,11 +313,11 @@ export interface NodeStatus {
   restAddress: string;
   grpcAddress: string;
   ready: boolean;
-  /** Over everything that the node had applied at the newest multiple of 64; absent before. */
+  /** A digest of everything that the node had applied at the latest multiple of 64; absent until then. */
   stateDigest:
     | StateDigest
     | undefined;
-  /** Over the rows of the state, at the newest index at which every node takes one; absent before. */
+  /** A digest of the state's rows, at the latest index at which all nodes compute one; absent until then. */
   rowsDigest:
     | StateDigest
     | undefined;
@@ -349,9 +349,9 @@ export interface StateReport {
 }
 
 export interface Confirmation {
-  /** Up to here a majority has the same digest, or an operator trusted it. */
+  /** Up to this index, a majority has the same digest or an operator marked the state as trusted. */
   confirmedIndex: number;
-  /** Counts the operators' decisions, so that a later one beats an earlier one. */
+  /** Counts the operators' decisions, so that a later one overrides an earlier one. */
   ruling: number;
 }
 

@@ -4,7 +4,7 @@
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 
-/** Commands, results and stored records of the domain of numbers. */
+/** Commands, results and stored records of the numbering state machine. */
 
 export interface Command {
   provenance: Provenance | undefined;
@@ -31,7 +31,10 @@ export interface Command {
     | undefined;
 }
 
-/** Who asked, as the journal keeps it. Never part of a decision, save for whom a softly closed period is open. */
+/**
+ * The sender of a command, for the journal. It never affects a result, except that administrators can draw in a
+ * soft-closed period.
+ */
 export interface Provenance {
   principal: string;
   clientId: string;
@@ -46,7 +49,7 @@ export interface Provenance {
   traceparent?:
     | string
     | undefined;
-  /** Which of the keys that the state holds the call came with: an ended one changes nothing. */
+  /** The id of the cluster key that the call used. If that key has expired or was revoked, the command changes nothing. */
   keyId?: string | undefined;
 }
 
@@ -74,7 +77,7 @@ export interface Draw {
   decomposed:
     | Texts
     | undefined;
-  /** By which the caller was known before, where it has an idempotency key: what was drawn under one of them is its own. */
+  /** The caller's former names, if it sent an idempotency key. Draws made under those names count as its own. */
   earlierPrincipals: string[];
 }
 
@@ -93,7 +96,7 @@ export interface Reset {
   expectedVersion?: number | undefined;
   scope: Scope | undefined;
   period: string;
-  /** What is passed over may carry numbers that are not known here: it counts as issued. */
+  /** The skipped range may contain numbers that were issued but are unknown here, so it counts as issued. */
   mayBeIssued: boolean;
   /** As in a draw. */
   composed: Texts | undefined;
@@ -101,7 +104,7 @@ export interface Reset {
 }
 
 export interface ZoneTransition {
-  /** Milliseconds since the epoch from which the offset holds. */
+  /** When the offset takes effect, in milliseconds since the epoch. */
   from: number;
   offsetSeconds: number;
 }
@@ -138,7 +141,7 @@ export interface Configure {
   chronological?:
     | boolean
     | undefined;
-  /** YYYY-MM-DD; empty: without an end. */
+  /** YYYY-MM-DD; empty for no limit. */
   validFrom?: string | undefined;
   validUntil?: string | undefined;
   suppressedSeconds?: number | undefined;
@@ -155,7 +158,7 @@ export interface Configure {
   formatChanges?: number | undefined;
 }
 
-/** The environment's seeds of replicated settings; only the first one ever applied counts. */
+/** Initial values of replicated settings, from the environment. Only the first such command takes effect. */
 export interface SeedSettings {
   autoCreate: boolean;
   idempotencyRetentionMs: number;
@@ -172,12 +175,12 @@ export interface Delete {
   expectedVersion?: number | undefined;
 }
 
-/** An operator or a node asked the leader to change the membership or hand over. */
+/** Records that an operator or a node asked the leader to change the membership or transfer leadership. */
 export interface NoteMember {
-  /** add, promote, remove or transfer. Field 1 is a prefix wherever there is one. */
+  /** add, promote, remove or transfer. Field 1 is reserved for a prefix in all commands. */
   action: string;
   nodeId: number;
-  /** Of one that is added. */
+  /** The address of an added node. */
   address: string;
 }
 
@@ -185,24 +188,24 @@ export interface NoteMember {
 export interface Explain {
   prefix: string;
   reason: string;
-  /** Empty: it is about the sequence. */
+  /** Empty if it concerns the whole sequence. */
   documentRef: string;
 }
 
-/** A backup was made, and found whole. */
+/** Records that a backup was taken and verified. */
 export interface NoteBackup {
-  /** Field 1 is a prefix wherever there is one. The newest log entry that the backup holds. */
+  /** The last log entry in the backup. Field 1 is reserved for a prefix in all commands. */
   index: number;
   bytes: number;
 }
 
-/** The cluster's time, which was ahead, becomes what the leader's clock says. */
+/** Sets the cluster's time back to the leader's clock, after it ran ahead. */
 export interface SetClockBack {
-  /** Field 1 is a prefix wherever there is one. */
+  /** Field 1 is reserved for a prefix in all commands. */
   reason: string;
 }
 
-/** Numbers for a while: confirmed in time, or back. */
+/** Reserves numbers, which are released unless they are confirmed in time. */
 export interface Reserve {
   prefix: string;
   count: number;
@@ -225,7 +228,7 @@ export interface Confirm {
   scopeKey: string;
   counter?: number | undefined;
   fullNumber: string;
-  /** The draw that the number must belong to still; empty: whichever it does. */
+  /** The draw that the number must still belong to; empty to skip the check. */
   messageId: string;
   documentRef: string;
   composed: Texts | undefined;
@@ -281,7 +284,7 @@ export interface CorrectDate {
   counter: number;
   fullNumber: string;
   messageId: string;
-  /** The number's document date so far, and the correct one, YYYY-MM-DD. */
+  /** The number's current document date and the correct one, YYYY-MM-DD. */
   date?: string | undefined;
   documentDate: string;
   reason: string;
@@ -289,14 +292,14 @@ export interface CorrectDate {
   epoch?: number | undefined;
 }
 
-/** Documents of a year, quarter, month, week or day take no more numbers, or do so again. */
+/** Closes a year, quarter, month, week or day to new numbers, or reopens it. */
 export interface ClosePeriod {
   prefix: string;
   period: string;
-  /** soft: save for administrators; hard: for good; open. */
+  /** soft (only administrators can draw), hard (permanent) or open. */
   mode: string;
   reason: string;
-  /** The days that an earlier close of this name had. Ignored below level 7. */
+  /** The days that an earlier close of the same period covered. Ignored below level 7. */
   days?: DayRange | undefined;
 }
 
@@ -306,7 +309,7 @@ export interface DayRange {
   last: number;
 }
 
-/** Numbers that another system issued before. */
+/** Imports numbers that another system issued. */
 export interface TakeOver {
   prefix: string;
   first: number;
@@ -320,31 +323,31 @@ export interface TakeOver {
   composed: Texts | undefined;
   decomposed: Texts | undefined;
   reason: string;
-  /** Of the definition that the numbers were read by. */
+  /** The version of the definition that was used to parse the numbers. */
   expectedVersion: number;
-  /** The number of the same series that goes before: without it these would leave a gap for good. */
+  /** The preceding number of the same series. It must be imported first, or these would leave a permanent gap. */
   behind?:
     | number
     | undefined;
-  /** The documents' dates are unknown: the date is merely one that fits the numbers. */
+  /** The documents' dates are unknown, so the date is just one that matches the numbers. */
   isDateAssumed: boolean;
 }
 
-/** API keys of a caller. */
+/** Changes a caller's API keys. */
 export interface ChangeKey {
-  /** make, rotate, change or end. Field 1 is a prefix wherever there is one. */
+  /** make, rotate, change or end. Field 1 is reserved for a prefix in all commands. */
   action: string;
   name: string;
-  /** Of a new key: SHA-256, in hexadecimal. */
+  /** The SHA-256 of a new key, in hexadecimal. */
   digest: string;
-  /** How long the keys before a new one go on working. */
+  /** How long the previous keys stay valid after a rotation. */
   overlapMs: number;
   newName?: string | undefined;
   role?: string | undefined;
   limits?: LimitChanges | undefined;
 }
 
-/** Absent: as it was. */
+/** Absent fields are unchanged. */
 export interface LimitChanges {
   prefixes?: Names | undefined;
   sites?: Names | undefined;
@@ -356,15 +359,15 @@ export interface Names {
 }
 
 export interface KeyLimits {
-  /** Of sequences that it may change; none: of all. */
+  /** The sequences that the key may change; empty for all. */
   prefixes: string[];
-  /** For which it may do so; none: for all, and where there are none. */
+  /** The sites whose numbers the key may change; empty for all numbers, with or without a site. */
   sites: string[];
-  /** Of each node; 0: as many as others may. */
+  /** The rate limit on each node; 0 for no limit specific to this key. */
   callsPerMinute: number;
 }
 
-/** What the journal keeps of a command's outcome. */
+/** A command's result, as the journal stores it. */
 export interface Result {
   body:
     | { $case: "drawn"; value: Drawn }
@@ -400,27 +403,27 @@ export interface Drawn {
   period: string;
   epoch: number;
   ranges: Range[];
-  /** Of the definition that renders the numbers. */
+  /** The version of the definition that formats the numbers. */
   definitionVersion: number;
   /** Set on an idempotent replay: the message id of the draw that is repeated. */
   replayOf: string;
   replayTime: number;
   /** The draw created the sequence. */
   created: boolean;
-  /** As the series names it. */
+  /** The scope key of the series. */
   scopeKey: string;
-  /** YYYY-MM-DD, and the scope: where they are others than the command names. */
+  /** The date (YYYY-MM-DD) and the scope, if they differ from the command's. */
   date: string;
   scope:
     | Scope
     | undefined;
-  /** Of numbers that had been drawn before. */
+  /** The previous change of each reused number. */
   reused: LastChange[];
   /** The safety distance that a series skipped at its first draw after a restore. */
   skipped: Range | undefined;
 }
 
-/** Slots, and which command had changed them last; index 0: nothing but their first draw had. */
+/** A range of slots and the command that last changed them; index 0 if that was their first draw. */
 export interface LastChange {
   first: number;
   last: number;
@@ -434,7 +437,7 @@ export interface TakenOver {
   range: Range | undefined;
   definitionVersion: number;
   scopeKey: string;
-  /** It had been done before, and nothing changed. */
+  /** It had already been done, so nothing changed. */
   repeated: boolean;
   /** Slots that the other system has no number for. */
   skipped: Range | undefined;
@@ -450,7 +453,7 @@ export interface TakenOver {
 export interface Reserved {
   period: string;
   epoch: number;
-  /** None yet where they are drawn later. */
+  /** Empty with late binding. */
   ranges: Range[];
   definitionVersion: number;
   created: boolean;
@@ -466,7 +469,7 @@ export interface Reserved {
   skipped: Range | undefined;
 }
 
-/** Numbers that were confirmed, released or declared void. */
+/** Numbers that were confirmed, released or voided. */
 export interface Settled {
   prefix: string;
   period: string;
@@ -474,15 +477,15 @@ export interface Settled {
   scopeKey: string;
   ranges: Range[];
   earlier: LastChange[];
-  /** Of a reservation: how its numbers are written. 0 and empty otherwise. */
+  /** For a reservation: what is needed to format its numbers. 0 and empty otherwise. */
   definitionVersion: number;
   date: string;
   scope:
     | Scope
     | undefined;
-  /** It had been done before, and nothing changed. */
+  /** It had already been done, so nothing changed. */
   repeated: boolean;
-  /** They were drawn by this very command. */
+  /** This command also drew the numbers. */
   drawn: boolean;
   /** They would be reused, but their period is closed. */
   isClosed: boolean;
@@ -503,7 +506,7 @@ export interface KeyChanged {
 }
 
 export interface ResetDone {
-  /** Before the first number possibly below 0. */
+  /** May be negative before the first draw. */
   oldValue: number;
   newValue: number;
   epoch: number;
@@ -514,7 +517,7 @@ export interface ResetDone {
   skipped:
     | Range
     | undefined;
-  /** The day that they count for, if a hard close moved it; YYYY-MM-DD. */
+  /** The date that the skipped slots belong to, if a hard close moved it; YYYY-MM-DD. */
   documentDate?:
     | string
     | undefined;
@@ -525,7 +528,7 @@ export interface ResetDone {
 export interface Configured {
   version: number;
   created: boolean;
-  /** Nothing changed and no version was made. */
+  /** Nothing changed, so no new version was created. */
   unchanged: boolean;
 }
 
@@ -533,7 +536,7 @@ export interface Seeded {
 }
 
 export interface Deleted {
-  /** Of the last definition. */
+  /** The version of the deleted definition. */
   version: number;
   issued: number;
 }
@@ -557,9 +560,9 @@ export interface PeriodClosed {
   /** YYYY-MM-DD */
   firstDay: string;
   lastDay: string;
-  /** false: it was so already. */
+  /** False if the period was already in that mode. */
   changed: boolean;
-  /** The day of a hard close that came before the period's end. Later days are closed softly. */
+  /** The date of a hard close that came before the period's end. Later days are soft-closed. */
   hardUntil?: string | undefined;
 }
 
@@ -589,7 +592,7 @@ export interface SkippedDay {
   day: number;
 }
 
-/** The days whose documents take no more numbers of a sequence, ascending. */
+/** The closed date ranges of a sequence, ascending. */
 export interface StoredClosings {
   closings: ClosedDays[];
 }
@@ -598,7 +601,7 @@ export interface StoredClosings {
 export interface ClosedDays {
   first: number;
   last: number;
-  /** For good. */
+  /** Closed permanently. */
   hard: boolean;
 }
 
@@ -624,7 +627,7 @@ export interface StoredDefinition {
   createdAt: number;
   updatedAt: number;
   anyDate: boolean;
-  /** Absent: the initial value, as in rows from before there was the setting. */
+  /** Absent means the default, as in rows written before the setting existed. */
   fiscalYearStartDay?: number | undefined;
   daysAhead?: number | undefined;
   daysBack?: number | undefined;
@@ -632,7 +635,7 @@ export interface StoredDefinition {
   hasChosenZone: boolean;
   validFrom: string;
   validUntil: string;
-  /** Absent: the initial value. */
+  /** Absent means the default. */
   suppressedSeconds?: number | undefined;
   seriesCode: string;
   datedYears: number;
@@ -640,7 +643,7 @@ export interface StoredDefinition {
   perTenant: boolean;
 }
 
-/** What all series of one sequence have used together. */
+/** The running state that all series of one sequence share. */
 export interface StoredLedger {
   issued: number;
   /** -1: nothing was issued. */
@@ -697,21 +700,21 @@ export interface StoredSeries {
   lastGenerated?: number | undefined;
   floorGeneration: number;
   lastIndex: number;
-  /** As the series names it: the row's key has no more than a hash of a long one. */
+  /** The full scope key. The row's key only has a hash of a long one. */
   scopeKey: string;
-  /** It counts on behind those that were kept apart under other spellings of its scope. */
+  /** The counter continues after those of the series that used other spellings of its scope. */
   hasEqualText: boolean;
   /** How many ranges its pool has. */
   pooled: number;
   /** Released numbers that stay gaps. */
   gaps: number;
-  /** The newest entry that ended what documents and keys answer for some of its numbers. */
+  /** The latest entry after which documents and idempotency keys no longer replay some of its numbers. */
   endedIndex: number;
   /** The date of the last draw, in days since 1970-01-01. */
   lastDay?:
     | number
     | undefined;
-  /** The last number that was taken over from another system. */
+  /** The last number that was imported from another system. */
   takenUntil?:
     | number
     | undefined;
@@ -733,7 +736,7 @@ export interface StoredFills {
   runs: Segment[];
 }
 
-/** Numbers of a series that may be drawn again, now or once a reservation runs out. */
+/** Numbers of a series that may be reused, now or once a reservation expires. */
 export interface StoredPool {
   ranges: PoolRange[];
 }
@@ -742,7 +745,7 @@ export interface PoolRange {
   first: number;
   last: number;
   step: number;
-  /** By the time that never goes back, ms; 0: at once. */
+  /** In steady time (which never goes backwards), ms; 0 if they are already free. */
   freeAt: number;
   /** They stay a gap once they are free. */
   stays: boolean;
@@ -750,25 +753,25 @@ export interface PoolRange {
   day?: number | undefined;
 }
 
-/** What became of slots, where it is more than their first draw. */
+/** The state of slots that changed after their first draw. */
 export interface StoredMarks {
   marks: SlotMark[];
-  /** Between two slots of their run. */
+  /** The distance between two slots of their run. */
   step: number;
 }
 
 export interface SlotMark {
   first: number;
   last: number;
-  /** Its place in MARKED_STATES (slot-states.ts). */
+  /** The state's index in MARKED_STATES (slot-states.ts). */
   state: number;
-  /** The command that drew them for whom they belong to; index 0: their first draw. */
+  /** The command that drew them for their current owner; index 0 for their first draw. */
   lifeIndex: number;
   lifeOrdinal: number;
   /** The command that changed them last. */
   index: number;
   ordinal: number;
-  /** Of reserved ones, by the time that never goes back, ms. */
+  /** When reserved slots expire, in steady time, ms. */
   freeAt: number;
 }
 
@@ -776,11 +779,11 @@ export interface StoredReservation {
   prefix: string;
   count: number;
   late: boolean;
-  /** By the time that never goes back, ms. */
+  /** In steady time, ms. */
   freeAt: number;
   scope: Scope | undefined;
   documentDate: string;
-  /** Absent before there are any. */
+  /** Absent until the numbers are drawn. */
   drawn:
     | ReservedNumbers
     | undefined;
@@ -804,7 +807,7 @@ export interface ReservedNumbers {
 }
 
 export interface SettledReservation {
-  /** Released otherwise. */
+  /** False if it was released. */
   confirmed: boolean;
   ranges: Range[];
   documentRef: string;
@@ -816,7 +819,7 @@ export interface Segment {
   step: number;
 }
 
-/** What a draw that may be repeated has to answer again. */
+/** The stored result of a draw, to replay for a retry. */
 export interface StoredMemo {
   fingerprint: string;
   /** Absent: never. */
@@ -827,15 +830,18 @@ export interface StoredMemo {
   definitionVersion: number;
   epoch: number;
   ranges: Range[];
-  /** Of a document whose numbers were reserved before: the entry that confirmed them for it. 0: they were drawn for it. */
+  /**
+   * For a document whose numbers were reserved first: the entry that confirmed them. 0 if they were drawn for it
+   * directly.
+   */
   confirmedIndex: number;
-  /** Under a key: what was called, and for which sequence. */
+  /** For an idempotency key: the operation and its sequence. */
   call: string;
   /** Only in the row of a lane. */
   newest?: LaneTurn | undefined;
 }
 
-/** The call that a lane carried last. */
+/** The latest request of a lane. */
 export interface LaneTurn {
   turn: number;
   nonce: string;
@@ -870,7 +876,7 @@ export interface KeyHolder {
 export interface HeldKey {
   digest: string;
   madeAt: number;
-  /** By the time that never goes back; absent: it does not end by itself. */
+  /** In steady time; absent if the key doesn't expire. */
   endsAt?: number | undefined;
 }
 
@@ -879,11 +885,11 @@ export interface StoredKeyUsage {
   hours: number[];
   counts: number[];
   hour: number;
-  /** By when all keys have expired that belonged to one sequence, ms. */
+  /** When the last idempotency key that is scoped to one sequence expires, ms. */
   olderKeysEnd?:
     | number
     | undefined;
-  /** By when all keys from before level 6 have expired, ms. */
+  /** When the last idempotency key from before level 6 expires, ms. */
   lanelessKeysEnd?: number | undefined;
 }
 
@@ -891,12 +897,12 @@ export interface StoredSlotIndex {
   index: number;
 }
 
-/** What an entry adds to the chain of a prefix (src/sequence/machine/audit-chain.ts). */
+/** What an entry adds to the hash chain of a prefix (src/sequence/machine/audit/chain.ts). */
 export interface StoredAuditLink {
   link: Uint8Array;
-  /** The level in force, which decides the form of the records. */
+  /** The level at the time, which decides the format of the records. */
   level: number;
-  /** How many the chain has with those of the entry. */
+  /** The number of records in the chain, including this entry's. */
   records: number;
   /** From level 7 on: the entry only continues the run of draws that the previous one ended with. */
   continuesRun: boolean;
@@ -913,7 +919,7 @@ export interface StoredAuditHead {
   run: string;
 }
 
-/** The last backup that was found whole. */
+/** The last verified backup. */
 export interface StoredBackup {
   /** Milliseconds since the epoch. */
   time: number;
@@ -923,11 +929,11 @@ export interface StoredBackup {
 }
 
 export interface StoredClock {
-  /** The newest entry that set it back: the times of later entries ascend. */
+  /** The latest entry that set the clock back. The times of later entries ascend. */
   setBackIndex: number;
 }
 
-/** All of it is in the command. */
+/** The explanation itself is in the command. */
 export interface Explained {
   /** The date of the document that it is about, from level 7 on; YYYY-MM-DD. */
   documentDate?: string | undefined;
@@ -953,7 +959,7 @@ export interface StoredFormat {
 
 /** Follows the resets of a restore or recovery. */
 export interface NoteRestore {
-  /** Field 1 is a prefix wherever there is one. The ids of the clusters that this one continues. */
+  /** The ids of the clusters that this one continues. Field 1 is reserved for a prefix in all commands. */
   predecessors: string[];
   distance: number;
   extras: ExtraDistance[];

@@ -169,44 +169,44 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def StreamNext(self, request_iterator, context):
-        """Many draws under way at once, for callers that want the most numbers a second: each goes and is answered as a GetNext of its
-        own, as soon as it is done. When the stream ends, what has no answer was not looked at if the status is OK or names NOT_EXECUTED;
-        after any other end its outcome is not known.
+        """Pipelines many draws over one stream, for the highest throughput. Each draw runs as its own GetNext, and its
+        response is sent as soon as it completes. If the stream ends with OK or NOT_EXECUTED, draws without a response were
+        not executed. After any other status their outcome is unknown.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Reserve(self, request, context):
-        """Holds numbers for a while: confirm them in time, or they are released.
+        """Reserves numbers. They are released unless they are confirmed in time.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Confirm(self, request, context):
-        """Confirms that numbers are in use: those of a reservation, one of them, or any number that was drawn.
+        """Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Release(self, request, context):
-        """Releases unused numbers: they are drawn again, or stay gaps with a reason.
+        """Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Void(self, request, context):
-        """Makes a number a gap for good.
+        """Voids a number, which leaves a permanent gap.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListGaps(self, request, context):
-        """Lists numbers that no document has: who released them, when and why.
+        """Lists the numbers that no document uses, with who caused each gap, when and why.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -227,7 +227,7 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def Validate(self, request, context):
-        """Checks that every number from first to last is accounted for, of one sequence or of all.
+        """Checks that every number is accounted for, in one sequence or in all of them.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -241,21 +241,21 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def GetStatus(self, request, context):
-        """Shows where a sequence stands. NOT_FOUND if the prefix was never used.
+        """Returns the status of a sequence. NOT_FOUND if the prefix was never used.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Health(self, request, context):
-        """Shows the state of the node that answers.
+        """Returns the health of the node that serves the call.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def HealthCheck(self, request, context):
-        """The same call as Health under its second name.
+        """An alias of Health.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -269,21 +269,21 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def UpdateConfig(self, request, context):
-        """Creates or changes a definition (operators). What is absent stays as it is.
+        """Creates or changes a definition (operators). Omitted fields are unchanged.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DeleteSequence(self, request, context):
-        """Deletes a sequence that was created by mistake (operators). What it did stays readable.
+        """Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ClosePeriod(self, request, context):
-        """Closes a period, so that its documents take no more numbers, or opens it again (operators).
+        """Closes a period to new numbers, or reopens it (operators).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -311,37 +311,38 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ImportNumbers(self, request, context):
-        """Takes over numbers that another system issued (operators); their series count on behind them. To send them again
-        changes nothing.
+        """Imports numbers that another system issued (operators). Each series continues after them. Repeating it changes
+        nothing.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ExportRecords(self, request, context):
-        """Every record of a sequence up to now, as its chain proves them. When the stream breaks off, the last `next` goes on at any node.
+        """Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
+        resume on any node from the last `next`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListCheckpoints(self, request, context):
-        """Lists how far the records of each sequence have come, signed, to be kept elsewhere.
+        """Lists a signed checkpoint of each sequence's records, to store outside the cluster.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Audit(self, request, context):
-        """Lists what happened to a sequence, or to all, a page at a time.
+        """Lists the audit records of one sequence or of all, a page at a time.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Watch(self, request, context):
-        """What happened after an event, and then whatever happens, for as long as the caller likes. When the stream breaks off, the
-        last `next` goes on at any node: no event is missed, and none comes twice.
+        """Streams the events after a cursor, and then new ones until the caller cancels. If the stream is interrupted, resume
+        on any node from the last `next`: no event is missed or repeated.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
