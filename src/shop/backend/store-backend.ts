@@ -181,7 +181,7 @@ export class StoreBackend implements StorePort {
     return this.#options.journal.unsettled(this.#settled);
   }
 
-  standing(): StoreStatus {
+  syncStatus(): StoreStatus {
     const { storeId, replica, clock } = this.#options;
     // The state is also at least as new as its newest entry.
     const asOf = Math.max(this.#contact.asOf, replica.appliedTime);

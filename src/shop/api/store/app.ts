@@ -44,7 +44,7 @@ export async function buildStoreApp(options: StoreServerOptions): Promise<RestAp
     "/health",
     { schema: { summary: "Health check: whether the store is connected to the cluster" } },
     async (_request, reply) => {
-      const { storeId, isConnected } = store.standing();
+      const { storeId, isConnected } = store.syncStatus();
       const status = isConnected ? "healthy" : "unhealthy";
       const service = `store-${storeId}-api`;
       return JSON_LINE.send(reply.code(isConnected ? 200 : 503), {

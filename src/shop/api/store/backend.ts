@@ -31,7 +31,7 @@ export interface SaleAuthor {
 
 /** The API's interface to a store. Reads use the node's own state, so they work offline. */
 export interface StorePort {
-  standing(): StoreStatus;
+  syncStatus(): StoreStatus;
   /** The size of the node's data on disk, in bytes. */
   storedBytes(): Promise<number>;
   /** Catches up with the cluster. @returns whether it responded */

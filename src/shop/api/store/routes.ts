@@ -55,7 +55,7 @@ function readEndpoints(store: StorePort): readonly DialectEndpoint[] {
       query: pageQuery,
       responses: RESPONSES.page,
       handler: ({ query }, reply) => {
-        reply.header("age", store.standing().ageSeconds);
+        reply.header("age", store.syncStatus().ageSeconds);
         return readPage(query, (page) => store.products(page));
       },
     }),
@@ -71,7 +71,7 @@ function readEndpoints(store: StorePort): readonly DialectEndpoint[] {
           const older = { code: "product_not_found", details: { productId } };
           throw new Problem("NOT_FOUND", `product not found: ${productId}`, { older });
         }
-        reply.header("age", store.standing().ageSeconds);
+        reply.header("age", store.syncStatus().ageSeconds);
         return productResponse(product);
       },
     }),
@@ -166,7 +166,7 @@ function statusEndpoints(store: StorePort): readonly DialectEndpoint[] {
       access: "reader",
       summary: "Get the store's sync status",
       responses: { 200: syncStatusSchema },
-      handler: async () => syncStatusJson(store.standing()),
+      handler: async () => syncStatusJson(store.syncStatus()),
     }),
     defineEndpoint({
       route: "POST /sync/force",
@@ -174,7 +174,7 @@ function statusEndpoints(store: StorePort): readonly DialectEndpoint[] {
       summary: "Sync with the cluster now",
       handler: async () => {
         if (await store.refresh())
-          return { message: "the store is up to date", status: syncStatusJson(store.standing()) };
+          return { message: "the store is up to date", status: syncStatusJson(store.syncStatus()) };
         throw new Problem("NOT_EXECUTED", CUT_OFF, { older: { status: 500, code: "sync_failed" } });
       },
     }),
@@ -183,7 +183,7 @@ function statusEndpoints(store: StorePort): readonly DialectEndpoint[] {
       access: "reader",
       summary: "Get statistics about the store's local copy",
       handler: async () => {
-        const { products: productCount, asOf, startedAt } = store.standing();
+        const { products: productCount, asOf, startedAt } = store.syncStatus();
         const { heapUsed, external } = process.memoryUsage();
         return {
           productCount,
