@@ -3,13 +3,13 @@ import { readFileSync } from "node:fs";
 import { exitCode } from "../admin/exit-code.js";
 import { WORKER_MARKER } from "../node/workers/messages.js";
 import { ignoreHangup, ignoreStopSignals } from "./base/signals.js";
-import { exitOnClosedOutput } from "./output/broken-pipe.js";
+import { exitOnBrokenPipe } from "./output/broken-pipe.js";
 
 /** package.json is three folders above dist/src/cli, and above dist/bin/folio. */
 const packagePath = new URL("../../../package.json", import.meta.url);
 const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly version: string };
 
-exitOnClosedOutput();
+exitOnBrokenPipe();
 if (process.env[WORKER_MARKER] === undefined) ignoreHangup();
 else ignoreStopSignals();
 const args = process.argv.slice(2);

@@ -2,7 +2,7 @@ import { options } from "preact";
 import { escapeInvisible } from "../lib/escape-invisible.js";
 
 /** All rendered text passes through here, so that direction marks in user input can't reorder the page. */
-export function showHiddenCharacters(): void {
+export function escapeInvisibleText(): void {
   const before = options.vnode;
   options.vnode = (vnode) => {
     // A text node has no type, and keeps its text in `props`.

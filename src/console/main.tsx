@@ -8,7 +8,7 @@ import "./style/report.css";
 import { render } from "preact";
 import { Connection, isLocal } from "./api/connection.js";
 import { App } from "./app.js";
-import { showHiddenCharacters } from "./escape-invisible.js";
+import { escapeInvisibleText } from "./escape-invisible.js";
 
 /** Clusters behind one proxy share an origin, and must not get each other's keys. */
 const ITEM = `folio-key ${location.pathname}`;
@@ -36,7 +36,7 @@ function takeKeyFromLink(connection: Connection): void {
   if (isLocal()) connection.setKey(key);
 }
 
-showHiddenCharacters();
+escapeInvisibleText();
 // The page is at …/console/ and the API is next to it, under whatever path a proxy mounts the node.
 const connection = new Connection(new URL("..", location.href).href);
 keepKeyForTab(connection);

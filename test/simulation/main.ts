@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { exitOnClosedOutput } from "../../src/cli/output/broken-pipe.js";
+import { exitOnBrokenPipe } from "../../src/cli/output/broken-pipe.js";
 import { commitName } from "./commit.js";
 import { runModel } from "./model-runs.js";
 import { MUTANTS } from "./mutants/catalogue.js";
@@ -18,7 +18,7 @@ const COMMIT = commitName();
 /** The parts of a run's outcome that are printed. */
 type Printed = Omit<RunOutcome, "trace">;
 
-exitOnClosedOutput();
+exitOnBrokenPipe();
 await simulateCommand(async (options) => {
   process.exitCode = await simulate(options);
 }).parseAsync();

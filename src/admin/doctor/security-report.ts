@@ -1,7 +1,7 @@
 import { hasCluster, type NodeReport } from "./node-report.js";
 
 /** A security warning that one or more nodes report. */
-export interface SafetyLine {
+export interface SecurityWarning {
   /** The ids of the nodes that report it; "" if all do. */
   readonly nodes: string;
   readonly problem: string;
@@ -10,10 +10,10 @@ export interface SafetyLine {
 }
 
 /** Merges the nodes' security warnings. @returns undefined if all nodes are too old to report any */
-export function safetyLines(reports: readonly NodeReport[]): readonly SafetyLine[] | undefined {
+export function securityReport(reports: readonly NodeReport[]): readonly SecurityWarning[] | undefined {
   const reporting = reports.filter(hasCluster).filter(({ cluster }) => Array.isArray(cluster.safety));
   if (reporting.length === 0) return undefined;
-  const lines = new Map<string, SafetyLine & { readonly ids: string[] }>();
+  const lines = new Map<string, SecurityWarning & { readonly ids: string[] }>();
   for (const { cluster } of reporting) {
     for (const note of cluster.safety ?? []) {
       // The findings already cover missing and old backups.
@@ -30,7 +30,7 @@ export function safetyLines(reports: readonly NodeReport[]): readonly SafetyLine
 }
 
 /** Formats the answer to "Is this cluster safe?". */
-export function safetyText(lines: readonly SafetyLine[]): string {
+export function formatSecurityReport(lines: readonly SecurityWarning[]): string {
   const isExposed = lines.some((line) => line.is_exposed);
   const verdict = isExposed
     ? "No:"

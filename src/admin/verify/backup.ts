@@ -14,7 +14,7 @@ export interface JournalReport {
 const FAULTS_MAX = 100;
 
 /** Checks the rows of a backup: each journal entry holds the hash of the previous one. */
-export class JournalCheck {
+export class BackupCheck {
   readonly #checkpoints: readonly SignedCheckpoint[];
   readonly #compared = new Set<SignedCheckpoint>();
   readonly #faults: string[] = [];

@@ -26,7 +26,7 @@ interface Series {
 }
 
 /** Tracks a sequence's counters through an export to find missing numbers. */
-export class NumberAccounts {
+export class CompletenessCheck {
   readonly #series = new Map<string, Series>();
   #changes = 0;
 

@@ -1,7 +1,7 @@
 import { EarlierRecords, type Links, nextLink, withoutLinks } from "../../sequence/machine/audit/hash-link.js";
 import type { ExportedRecord } from "../../sequence/report/records.js";
 import type { SignedCheckpoint } from "./checkpoint.js";
-import { type Account, NumberAccounts } from "./completeness.js";
+import { type Account, CompletenessCheck } from "./completeness.js";
 
 export interface Fault {
   readonly kind: "altered" | "missing" | "inserted" | "moved" | "checkpoint" | "figure";
@@ -42,7 +42,7 @@ export class ExportCheck {
   readonly #checkpoints: readonly SignedCheckpoint[];
   readonly #isPart: boolean;
   readonly #faults: Fault[] = [];
-  readonly #accounts = new NumberAccounts();
+  readonly #accounts = new CompletenessCheck();
   /** Records that were missing at their position, and may still appear later. */
   readonly #missing: { readonly first: number; readonly last: number; fault: Fault | undefined }[] = [];
   readonly #compared = new Set<SignedCheckpoint>();

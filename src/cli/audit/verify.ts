@@ -6,7 +6,7 @@ import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { countCells, fingerprint, type PeriodReport, periodName } from "../../admin/period-report.js";
 import { verifyAuditorFile } from "../../admin/verify/auditor-file.js";
-import { JournalCheck } from "../../admin/verify/backup.js";
+import { BackupCheck } from "../../admin/verify/backup.js";
 import { CheckpointFault, readCheckpoints, type SignedCheckpoint } from "../../admin/verify/checkpoint.js";
 import { ExportCheck, type ExportReport, type Fault } from "../../admin/verify/export.js";
 import { isReport, ReportCheck, type SavedReport } from "../../admin/verify/report.js";
@@ -165,7 +165,7 @@ async function readReport(path: string): Promise<{ text: string; body: SavedRepo
 
 /** A backup holds the records of all sequences, including those from before each had its own chain. */
 async function verifyBackup(path: string, checkpoints: readonly SignedCheckpoint[], output: OutputFormat) {
-  const found = new JournalCheck(checkpoints);
+  const found = new BackupCheck(checkpoints);
   try {
     for await (const part of readSnapshotFile(createReadStream(path))) {
       if (part.kind === "rows") for (const row of part.rows) found.read(row);

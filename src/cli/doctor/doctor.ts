@@ -2,7 +2,7 @@ import { readdir, stat, statfs } from "node:fs/promises";
 import { Command } from "commander";
 import { get } from "../../admin/audit-reader.js";
 import { diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
-import { safetyLines, safetyText } from "../../admin/doctor/security-report.js";
+import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
@@ -51,10 +51,10 @@ export function doctorCommand(): Command {
         : [];
       const findings = [...diagnose(reports, Date.now()), ...numberFindings, ...folderFindings];
       const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
-      const safety = safetyLines(reports);
+      const safety = securityReport(reports);
       writeListing(options.output, { answered, findings, safety }, FINDINGS, () => {
         writeFindings(answered, findings);
-        if (safety !== undefined) writeLine(safetyText(safety));
+        if (safety !== undefined) writeLine(formatSecurityReport(safety));
       });
       const isWrong = findings.length > 0 || safety?.some((line) => line.is_exposed) === true;
       if (isWrong) process.exitCode = answered.length === 0 ? exitCode.notExecuted : exitCode.unexpected;

@@ -2,7 +2,7 @@ import runbook from "../../../docs/operations/alerts.md";
 import type { Reader } from "../../admin/audit-reader.js";
 import { diagnose } from "../../admin/doctor/diagnose.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
-import { safetyLines } from "../../admin/doctor/security-report.js";
+import { securityReport } from "../../admin/doctor/security-report.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import type { Status } from "../../admin/responses.js";
 import type { Connection } from "../api/connection.js";
@@ -36,7 +36,7 @@ export async function loadFindings(connection: Connection): Promise<Findings> {
   const findings = [...diagnose(reports, Date.now()), ...overlaps].map(({ alert, ...finding }) => {
     return { ...finding, isUrgent: true, steps: runbookSteps(alert) };
   });
-  const safety = (safetyLines(reports) ?? []).map(({ nodes, problem, remedy, is_exposed: isUrgent }) => {
+  const safety = (securityReport(reports) ?? []).map(({ nodes, problem, remedy, is_exposed: isUrgent }) => {
     return { about: nodes === "" ? "" : `node ${nodes}`, problem, remedy, isUrgent, steps: [] };
   });
   return {

@@ -88,7 +88,7 @@ function startOfDay(text: string, daysLater: number): string {
 }
 
 /** Shows the audit trail, filtered by the route's query. */
-export function Trail({ query }: { readonly query: URLSearchParams }) {
+export function AuditTrail({ query }: { readonly query: URLSearchParams }) {
   const { connection } = useShared();
   const given = (name: string) => query.get(name) ?? "";
   const prefix = given("prefix");

@@ -6,7 +6,7 @@ import { Records } from "../components/records.js";
 import { callerName, capitalised, instant, pluralize } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
-import { Trail } from "./audit-trail.js";
+import { AuditTrail } from "./audit-trail.js";
 import { CorrectDate, Explain, NumberAction } from "./number-actions.js";
 
 type Found = FoundNumbers["numbers"][number];
@@ -45,7 +45,7 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
         </button>
       </form>
       {term !== "" && <NumberHistories key={term} term={term} prefix={query.get("prefix") ?? ""} />}
-      <Trail query={query} />
+      <AuditTrail query={query} />
     </>
   );
 }

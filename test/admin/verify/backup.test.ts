@@ -1,5 +1,5 @@
 import t from "tap";
-import { JournalCheck } from "../../../src/admin/verify/backup.js";
+import { BackupCheck } from "../../../src/admin/verify/backup.js";
 import { linksOfBlock } from "../../../src/raft/state-machine/journal.js";
 import { draw, World } from "../../sequence/world.js";
 
@@ -11,7 +11,7 @@ t.test("verify detects an altered, removed, added or moved journal entry", async
   const { index, link } = linksOfBlock(rows[4]?.value ?? new Uint8Array(0));
   const checkpoint = { clusterId: "", prefix: "", record: index, link, time: "", publicKey: "" };
   const check = (changed: readonly Row[]) => {
-    const found = new JournalCheck([checkpoint]);
+    const found = new BackupCheck([checkpoint]);
     for (const row of changed) found.read(row);
     return found.end();
   };

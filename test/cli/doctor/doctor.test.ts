@@ -4,7 +4,7 @@ import { strFromU8, unzipSync } from "fflate";
 import t from "tap";
 import { diagnose, parseSamples } from "../../../src/admin/doctor/diagnose.js";
 import type { NodeReport } from "../../../src/admin/doctor/node-report.js";
-import { safetyLines, safetyText } from "../../../src/admin/doctor/security-report.js";
+import { formatSecurityReport, securityReport } from "../../../src/admin/doctor/security-report.js";
 import type { ClusterView, MemberView } from "../../../src/api/backend.js";
 import { redactor } from "../../../src/cli/doctor/debug.js";
 import { variableNames } from "../../../src/node/config/config.js";
@@ -128,14 +128,16 @@ t.test("doctor prints one line for each open security issue", (t) => {
   const open = { problem: "anyone can draw", remedy: "set API_KEYS", is_exposed: false };
   const peers = { problem: "the peer port is plain", remedy: "set PEER_TLS_DIR", is_exposed: true };
   const text = (...notes: readonly object[][]) =>
-    safetyText(safetyLines(notes.map((safety, place) => look({ ...well, node_id: place + 1, safety }))) ?? []);
+    formatSecurityReport(
+      securityReport(notes.map((safety, place) => look({ ...well, node_id: place + 1, safety }))) ?? [],
+    );
   t.equal(text([], []), "Is this cluster safe? Yes: every request needs an API key that you created.");
   t.match(
     text([open], [open]),
     /It is only reachable from this machine\. Before you expose it:\n {2}- anyone can draw\. .*set API_KEYS\.$/,
   );
   t.match(text([open], [open, peers]), /safe\? No:\n {2}- anyone can draw.*\n {2}- node 2: the peer port is plain/);
-  t.equal(safetyLines([look(well)]), undefined, "nodes of earlier versions do not tell");
+  t.equal(securityReport([look(well)]), undefined, "nodes of earlier versions do not tell");
   t.end();
 });
 

@@ -93,7 +93,7 @@ t.test("backup overwrites an existing file only with --force", async (t) => {
   writeFileSync(file, "precious");
   const refused = await folio(["backup", file], env);
   t.equal(refused.code, 4);
-  t.match(refused.stderr, /folio\.backup exists: choose another name, or replace it with --force/);
+  t.match(refused.stderr, /folio\.backup already exists: choose another name, or replace it with --force/);
   t.equal(readFileSync(file, "utf8"), "precious");
   const forced = await folio(["backup", file, "--force"], env);
   t.equal(forced.code, 0, forced.stderr);
@@ -133,7 +133,7 @@ t.test("a rejected or unauthorized backup is reported like any other call", asyn
   };
   const busy = await folio(["backup", file, "--deadline", "500"], env);
   t.equal(busy.code, 6);
-  t.match(busy.stderr, /2 backups are read/);
+  t.match(busy.stderr, /already sending 2 backups/);
   t.notOk(existsSync(file));
 });
 

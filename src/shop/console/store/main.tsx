@@ -1,9 +1,9 @@
 import { render } from "preact";
-import { showHiddenCharacters } from "../../../console/escape-invisible.js";
+import { escapeInvisibleText } from "../../../console/escape-invisible.js";
 import { StoreCalls } from "./calls.js";
 import { StoreApp } from "./store-app.js";
 import "../../../console/style/base.css";
 import "./store.css";
 
-showHiddenCharacters();
+escapeInvisibleText();
 render(<StoreApp calls={new StoreCalls(new URL("api/", location.href).href)} />, document.body);
