@@ -128,7 +128,7 @@ for (const role of ["follower", "leader"]) {
     t.match(JSON.stringify(node.propose("refused")), /NOT_EXECUTED/);
     node.syncMs = syncMs;
     cluster.time.until(() => node.isReady, 30_000);
-    const notices = node.notices.filter((notice) => notice.includes("node's disk"));
+    const notices = node.notices.filter((notice) => notice.includes("The node's disk"));
     t.match([notices.length, ...notices], [2, /has not finished/, /is responding again/]);
   });
 }

@@ -145,7 +145,9 @@ t.test("at most two snapshots are sent at once, and further requests wait", asyn
   t.same(load.failed, []);
   t.ok(
     joiners.some(({ snapshots }) =>
-      snapshots.some(({ failure }) => /snapshots are (read|being sent)/.test(failure ?? "")),
+      snapshots.some(({ failure }) =>
+        /already sending \d+ snapshots|snapshots are already being sent/.test(failure ?? ""),
+      ),
     ),
   );
   t.equal(load.violation(), undefined);
