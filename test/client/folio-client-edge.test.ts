@@ -135,7 +135,7 @@ t.test("errors keep their code, field, sentence and request id across the wire",
   const { folio, backend } = await clientOf(t);
   const invalid = await failureOf(folio.next("a b", { requestId: "r-2" }));
   t.match(invalid, { code: "VALIDATION_ERROR", field: "prefix", requestId: "r-2" });
-  t.match(invalid.message, /^prefix must be 1 to 50 characters/);
+  t.match(invalid.message, /^prefix must be 1 to 50 of/);
   t.match(invalid.cause, { code: status.INVALID_ARGUMENT });
   backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "there is no leader", 2000));
   t.match(await failureOf(folio.reset("SG", 1, { reason: "r" })), {

@@ -48,7 +48,7 @@ async function surfacesOf(test: Test): Promise<{ readonly sell: Sell; readonly v
     return new Promise((resolve, reject) => {
       client.changeStock(wanted, (error: Error | null, answer?: ChangeStockResponse) => {
         if (answer !== undefined) resolve(Number(answer.version));
-        else if (error?.message.includes("take a new key") === true) resolve(undefined);
+        else if (error?.message.includes("use a new key") === true) resolve(undefined);
         else reject(error ?? new Error("no answer"));
       });
     });

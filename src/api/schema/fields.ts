@@ -55,7 +55,7 @@ export function word(values: readonly string[]) {
 
 const MESSAGE_ID_SYNTAX = "[0-9]{1,16}-[0-9]{1,9}";
 const PREFIX_EXPECTED =
-  "1 to 50 characters (A-Z a-z 0-9 . _ -), not starting with a dot, optionally preceded by a tenant and a colon";
+  "1 to 50 of the characters A-Z a-z 0-9 . _ -, not starting with a dot, optionally preceded by a tenant and a colon";
 
 export const prefixField = Type.String({
   pattern: `^${NAME_SYNTAX}$|^${TENANT_SYNTAX}:${NAME_SYNTAX}$`,

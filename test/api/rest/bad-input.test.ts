@@ -206,15 +206,15 @@ t.test("validation errors say what was expected", async (t) => {
   const { body } = await call(app, post(NEXT, { prefix: "S G" }));
   t.equal(
     body["detail"],
-    "prefix must be 1 to 50 characters (A-Z a-z 0-9 . _ -), not starting with a dot, optionally preceded by a tenant and a colon",
+    "prefix must be 1 to 50 of the characters A-Z a-z 0-9 . _ -, not starting with a dot, optionally preceded by a tenant and a colon",
   );
   t.same(body.errors, [
     {
       field: "prefix",
       expected:
-        "1 to 50 characters (A-Z a-z 0-9 . _ -), not starting with a dot, optionally preceded by a tenant and a colon",
+        "1 to 50 of the characters A-Z a-z 0-9 . _ -, not starting with a dot, optionally preceded by a tenant and a colon",
       message:
-        "prefix must be 1 to 50 characters (A-Z a-z 0-9 . _ -), not starting with a dot, optionally preceded by a tenant and a colon",
+        "prefix must be 1 to 50 of the characters A-Z a-z 0-9 . _ -, not starting with a dot, optionally preceded by a tenant and a colon",
     },
   ]);
 });

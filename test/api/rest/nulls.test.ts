@@ -101,7 +101,7 @@ t.test("the error for a wrong type names the expected type", async (t) => {
     [
       "next",
       '{"prefix":5}',
-      "prefix must be a string: 1 to 50 characters (A-Z a-z 0-9 . _ -), not starting with a dot, optionally preceded by a tenant and a colon",
+      "prefix must be a string: 1 to 50 of the characters A-Z a-z 0-9 . _ -, not starting with a dot, optionally preceded by a tenant and a colon",
     ],
     ["next", '{"prefix":"SG","site":true}', "site must be a string: at most 200 printable characters"],
     ["next", '{"prefix":"SG","site":["a"]}', "site must be a string: at most 200 printable characters"],

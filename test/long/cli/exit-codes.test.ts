@@ -182,7 +182,7 @@ t.test("a prefix that the server rejects is a usage error", async (t) => {
   const { url } = await restNode(t);
   const outcome = await folio(["next", "a b", "--server", url]);
   t.equal(outcome.code, 2);
-  t.match(outcome.stderr, /VALIDATION_ERROR: prefix must be 1 to 50 characters/);
+  t.match(outcome.stderr, /VALIDATION_ERROR: prefix must be 1 to 50 of/);
   const slash = await folio(["status", "a/b", "--server", url]);
   t.equal(slash.code, 2, slash.stderr);
 });

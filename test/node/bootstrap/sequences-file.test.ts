@@ -101,7 +101,7 @@ const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> 
   ],
   "a template that is a map": [
     "sequences:\n  INV:\n    format_template: {SEQ}\n",
-    /^line 3: INV: format_template must be text.*put values that begin with .* in quotes/,
+    /^line 3: INV: format_template must be a string.*put values that begin with .* in quotes/,
   ],
   tabs: ["sequences:\n\tINV:\n", /^line 2: lines must be indented with spaces, not tabs/],
   "a duplicate sequence": ["sequences:\n  INV: {}\n  INV: {}\n", /^line 3: duplicate key/],
