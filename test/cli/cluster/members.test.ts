@@ -87,6 +87,6 @@ t.test("invalid node ids and addresses are rejected before any request is sent",
   }
   const address = await folio("members add 4 nowhere", env);
   t.equal(address.code, 2);
-  t.match(address.stderr, /address must be host:port/);
+  t.match(address.stderr, /address must be the host:port/);
   t.same(administration.changes, []);
 });

@@ -112,7 +112,7 @@ t.test(
     };
     await needs(
       open,
-      "client calls need no API key (API_KEYS is empty); administrator calls are refused (ADMIN_API_KEYS is empty)",
+      "client calls need no API key (API_KEYS is empty); administrator calls are disabled (ADMIN_API_KEYS is empty)",
     );
     t.match(
       open.lastLines().filter((line) => line.includes('"level":"warn"')),
