@@ -3,6 +3,8 @@ version: v2
 inputs:
   - directory: proto
     paths: [proto/folio]
+  # The details of a gRPC error.
+  - directory: clients/proto
 plugins:
   - local: node_modules/.bin/protoc-gen-ts_proto
     out: src/generated

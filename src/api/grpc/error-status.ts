@@ -1,5 +1,5 @@
-import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { Metadata, type StatusObject, status } from "@grpc/grpc-js";
+import { ErrorInfo, RetryInfo, Status } from "../../generated/folio_client/status_details.js";
 import type { StreamedFailure } from "../../generated/sequentialid/sequential_id.js";
 import type { Problem } from "../schema/problem.js";
 
@@ -10,31 +10,15 @@ const DETAIL_LENGTH_MAX = 1000;
 export function toGrpcStatus(problem: Problem, requestId: string): StatusObject {
   const { status: code, message, field, retryAfterSeconds } = toStreamedFailure(problem);
   const entries = Object.entries({ field, request_id: requestId }).filter(([, value]) => value !== "");
-  const errorInfo = encode(
-    problem.code,
-    "folio",
-    entries.map((entry) => encode(...entry)),
-  );
-  const details = [encode("type.googleapis.com/google.rpc.ErrorInfo", errorInfo)];
-  // RetryInfo { Duration retry_delay = 1 }, Duration { int64 seconds = 1 }.
-  if (retryAfterSeconds > 0)
-    details.push(encode("type.googleapis.com/google.rpc.RetryInfo", encode(encode(retryAfterSeconds))));
-  const metadata = new Metadata();
-  metadata.set("grpc-status-details-bin", Buffer.from(encode(code, message, details)));
-  return { code, details: message, metadata };
-}
-
-/** Encodes a protobuf message whose fields are numbered from 1, in order. An array is a repeated field. */
-function encode(...fields: readonly (number | string | Uint8Array | readonly Uint8Array[])[]): Uint8Array {
-  const writer = new BinaryWriter();
-  for (const [index, field] of fields.entries()) {
-    for (const value of [field].flat()) {
-      if (typeof value === "number") writer.tag(index + 1, WireType.Varint).int64(value);
-      else
-        writer.tag(index + 1, WireType.LengthDelimited).bytes(typeof value === "string" ? Buffer.from(value) : value);
-    }
+  const info = { reason: problem.code, domain: "folio", metadata: Object.fromEntries(entries) };
+  const details = [{ typeUrl: "type.googleapis.com/google.rpc.ErrorInfo", value: ErrorInfo.encode(info).finish() }];
+  if (retryAfterSeconds > 0) {
+    const value = RetryInfo.encode({ retryDelay: { seconds: retryAfterSeconds, nanos: 0 } }).finish();
+    details.push({ typeUrl: "type.googleapis.com/google.rpc.RetryInfo", value });
   }
-  return writer.finish();
+  const metadata = new Metadata();
+  metadata.set("grpc-status-details-bin", Buffer.from(Status.encode({ code, message, details }).finish()));
+  return { code, details: message, metadata };
 }
 
 /** Converts a problem to the failure of one draw on a stream. */
