@@ -185,8 +185,16 @@ export class OrdersBackend implements OrdersPort {
       if ("refusal" in parts) return parts;
       const { productId = seen.productId, cart, cancellation } = parts;
       const value = {
-        ...{ id, status, revision, movesStock: parts.stock !== undefined, userChecked, customer, cart, cancellation },
-        ...{ productId: productId === seen.productId ? "" : productId, seller: this.#options.seller },
+        id,
+        status,
+        revision,
+        movesStock: parts.stock !== undefined,
+        userChecked,
+        customer,
+        cart,
+        cancellation,
+        productId: productId === seen.productId ? "" : productId,
+        seller: this.#options.seller,
       };
       const order = orderPart({ $case: "changeOrder", value }, author);
       return this.#jointly([parts.number, order, parts.stock]);

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import { seeded } from "../../../bench/random.js";
 import { MemoryNetwork, type NetworkEvent } from "../../../src/raft/transport/memory/transport.js";
 import type { PeerCallFailure } from "../../../src/raft/transport/transport.js";
 import { Basket, CountingSource, chunkOf, offers } from "./snapshot-ends.js";
@@ -179,12 +180,9 @@ t.test("under any loss, cancellation or stop, a source is closed once and a sink
 
 t.test("the same delays and faults give the same run", async (t) => {
   const course = (): string => {
-    let seed = 7;
-    const world = new VirtualWorld(() => {
-      seed = (seed * 48_271) % 2_147_483_647;
-      return seed % 17;
-    });
-    world.loses = () => seed % 97 === 0;
+    const random = seeded(7);
+    const world = new VirtualWorld(() => Math.floor(random() * 17));
+    world.loses = () => random() < 0.01;
     const log: string[] = [];
     const [one, two] = [world.start(1), world.start(2)];
     for (let round = 0; round < 20; round += 1) {

@@ -1,19 +1,16 @@
-/** Deterministic: the same seed gives the same run. xorshift32, apart from the core's own generator. */
+import { seeded } from "../../../../bench/random.js";
+
+/** Random choices that repeat for the same seed. */
 export class Dice {
-  #state: number;
+  readonly #random: () => number;
 
   constructor(seed: number) {
-    this.#state = (Math.imul(seed, 0x9e3779b1) ^ 0x5bd1e995) >>> 0 || 1;
-    for (let round = 0; round < 8; round++) this.below(2);
+    // The cores use the same generator, with seeds close to this one.
+    this.#random = seeded(~seed);
   }
 
   below(limit: number): number {
-    let state = this.#state;
-    state ^= state << 13;
-    state ^= state >>> 17;
-    state ^= state << 5;
-    this.#state = state >>> 0;
-    return this.#state % limit;
+    return Math.floor(this.#random() * limit);
   }
 
   chance(perThousand: number): boolean {

@@ -1,4 +1,5 @@
 import t from "tap";
+import { seeded } from "../../../../bench/random.js";
 import { Bootstrap } from "../../../../src/raft/replica/membership/bootstrap.js";
 import { Identities } from "../../../../src/raft/replica/membership/identities.js";
 import type { LogStore } from "../../../../src/raft/storage/log-store.js";
@@ -83,11 +84,16 @@ class Founding {
   /** Configurations that a majority of live stores held at some time, and how many wipes there were by then. */
   readonly #able = new Map<string, number>();
   #wipes = 0;
-  #random: number;
+  readonly #random: () => number;
 
   constructor(seed: number) {
-    this.#random = seed;
-    const newId = () => Array.from({ length: 4 }, () => this.#draw().toString(16).padStart(8, "0")).join("");
+    this.#random = seeded(seed);
+    const newId = () =>
+      Array.from({ length: 4 }, () =>
+        this.#below(2 ** 32)
+          .toString(16)
+          .padStart(8, "0"),
+      ).join("");
     this.#founders = IDS.map((id) => new Founder(id, newId, (from) => this.#tellAll(from)));
     for (const founder of this.#founders) founder.open();
     for (const founder of this.#founders) this.#connect(founder);
@@ -97,13 +103,8 @@ class Founding {
     return (founder: Founder) => this.#founders.filter((other) => other !== founder);
   }
 
-  #draw(): number {
-    this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) >>> 0;
-    return this.#random;
-  }
-
   #below(limit: number): number {
-    return Math.floor((this.#draw() / 2 ** 32) * limit);
+    return Math.floor(this.#random() * limit);
   }
 
   #send(from: Founder, to: Founder): void {
