@@ -5,9 +5,6 @@ import { fileURLToPath } from "node:url";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 
-/** The first commit whose callers and data every later version keeps. */
-export const FIRST_FORMAT = "a36ec03";
-
 /** The release that fixed each level's rules. `npm run freeze` adds the next one. */
 export const RELEASED_LEVELS: readonly { readonly level: number; readonly commit: string }[] = JSON.parse(
   readFileSync(join(ROOT, "test/released/releases.json"), "utf8"),
