@@ -1,3 +1,5 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { RequestMetrics } from "../../src/api/observability/request-metrics.js";
@@ -43,6 +45,20 @@ t.test("concurrent draws share a stream, and each gets its own number", async (t
   t.equal(await answered("StreamNext"), 492);
   t.equal((await client.next("SG")).counter, 501);
   t.equal(await answered("GetNext"), 9, "a single one is a unary call");
+});
+
+t.test("a program exits by itself while its stream is open, but not during a draw", async (t) => {
+  const { edge, answered } = await countedNode(t);
+  const program = `
+    const { FolioClient } = await import(${JSON.stringify(new URL("../../src/client/folio-client.js", import.meta.url))});
+    const { ClientDuplexStreamImpl } = await import("@grpc/grpc-js/build/src/call.js");
+    ClientDuplexStreamImpl.prototype.end = () => console.log("the stream was ended");
+    const client = new FolioClient({ addresses: ["${edge.address}"], deadlineMs: Infinity });
+    for (let count = 0; count < 5; count++) console.log((await client.next("SG")).counter);
+    console.log((await client.status("SG")).totalGenerated);`;
+  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", program]);
+  t.equal(stdout, "1\n2\n3\n4\n5\n5\n");
+  t.ok(await answered("StreamNext"));
 });
 
 t.test("the client falls back to unary calls for an older node", async (t) => {

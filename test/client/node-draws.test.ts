@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { type Client, Metadata } from "@grpc/grpc-js";
 import t from "tap";
-import { NodeDraws } from "../../src/client/grpc/draw-stream.js";
+import { DrawRouter } from "../../src/client/grpc/draw-stream.js";
 import {
   GetNextRequest,
   GetNextResponse,
@@ -29,16 +29,23 @@ class FakeStream extends EventEmitter {
   cancel(): void {}
 }
 
-/** So many are under way that the next ones share a stream. */
-function busyNode() {
+function fakeNode(hasCustomCredentials = false) {
   const stream = new FakeStream();
   const channel = { makeBidiStreamRequest: () => stream } as unknown as Client;
-  const node = new NodeDraws("node", channel, () => new Metadata());
+  const options = { address: "node", metadata: () => new Metadata(), hasCustomCredentials };
+  return { stream, node: new DrawRouter({ channel, reconnect: () => undefined }, options) };
+}
+
+/** Has so many draws in flight that the next ones share a stream. */
+function busyNode() {
+  const { stream, node } = fakeNode();
   const never = new Promise<GetNextResponse>(() => undefined);
   const request = GetNextRequest.create({ prefix: "SG" });
-  for (let call = 0; call < 8; call++) void node.draw({ request, requestId: "", timeoutMs: 1 }, () => never);
-  const alone = async () => GetNextResponse.create({ fullNumber: "by a unary call" });
-  const draw = (requestId: string, timeoutMs: number) => node.draw({ request, requestId, timeoutMs }, alone);
+  for (let call = 0; call < 8; call++)
+    void node.draw({ request, requestId: "", timeoutMs: 1, isIdempotent: true }, () => never);
+  const unary = async () => GetNextResponse.create({ fullNumber: "by a unary call" });
+  const draw = (requestId: string, timeoutMs: number) =>
+    node.draw({ request, requestId, timeoutMs, isIdempotent: true }, unary);
   return { stream, draw };
 }
 
@@ -54,31 +61,31 @@ t.test("a late response never reaches another draw, whatever request ids callers
   t.same(stream.sent, ["other", "same"]);
 });
 
-t.test("a lone caller uses a stream after 64 calls in a row, until it pauses or its client is closed", async (t) => {
+/** Draws one number after the other, and returns "u" for each unary call and "s" for each streamed draw. */
+async function routesTaken({ stream, node }: ReturnType<typeof fakeNode>, count: number): Promise<string> {
+  const attempt = { request: GetNextRequest.create(), requestId: "id", timeoutMs: 10_000, isIdempotent: true };
+  let routes = "";
+  while (routes.length < count) {
+    const drawn = node.draw(attempt, async () => GetNextResponse.create({ fullNumber: "u" }));
+    stream.answer("id", "s");
+    routes += (await drawn).fullNumber;
+  }
+  return routes;
+}
+
+t.test("sparse draws use a stream after two unary calls, until a long pause", async (t) => {
   let now = 0;
   t.capture(performance, "now", () => now);
-  const stream = new FakeStream();
-  const node = new NodeDraws(
-    "node",
-    { makeBidiStreamRequest: () => stream } as unknown as Client,
-    () => new Metadata(),
-  );
-  const attempt = { request: GetNextRequest.create(), requestId: "id", timeoutMs: 10_000 };
-  const ways = async (count: number) => {
-    let taken = "";
-    while (taken.length < count) {
-      const drawn = node.draw(attempt, async () => GetNextResponse.create({ fullNumber: "c" }));
-      stream.answer("id", "s");
-      taken += (await drawn).fullNumber;
-    }
-    return taken;
-  };
-  t.match(await ways(66), /^c{64}ss$/);
-  now += 101;
-  t.match(await ways(65), /^c{64}s$/);
-  node.close();
-  t.equal(await ways(1), "c");
-  stream.emit("end");
+  const fake = fakeNode();
+  t.equal(await routesTaken(fake, 4), "uuss");
+  now += 10_000;
+  t.equal(await routesTaken(fake, 1), "s");
+  now += 10_001;
+  t.equal(await routesTaken(fake, 3), "uus");
+});
+
+t.test("with custom credentials, which may add a fresh token to each call, sparse draws stay unary", async (t) => {
+  t.equal(await routesTaken(fakeNode(true), 4), "uuuu");
 });
 
 t.test("a draw can wait indefinitely", async (t) => {

@@ -1,9 +1,12 @@
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Metadata } from "@grpc/grpc-js";
 import { Registry } from "prom-client";
 import type { Test } from "tap";
 import { ApiKeys } from "../../src/api/auth/api-keys.js";
 import type { Backend } from "../../src/api/backend.js";
 import { RequestMetrics } from "../../src/api/observability/request-metrics.js";
+import { FolioClient } from "../../src/client/folio-client.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/grpc.js";
@@ -12,6 +15,7 @@ import { faultyProxyTo, type IdleFault, type ProxyOptions } from "./faulty-proxy
 import { firewallTo } from "./firewall.js";
 import type { Driver, Fields } from "./language.js";
 
+const STREAMS_MAX = 4;
 const KEY = "test-client";
 /** No test waits this long, so a draw that only recovers through its timeout fails the test. */
 const DEADLINE_MS = 3_600_000;
@@ -36,7 +40,13 @@ async function createFixture(t: Test, driver: Driver) {
   const authorise = keys.authorise.bind(keys);
   keys.authorise = (key, ...rest) => authorise(node.isKeyRevoked ? "revoked" : key, ...rest);
   const requestMetrics = new RequestMetrics(registry);
-  const { address, server } = await startTestServer(t, { backend, access: keys, requestMetrics, drainMs: DEADLINE_MS });
+  const { address, server, client } = await startTestServer(t, {
+    backend,
+    access: keys,
+    requestMetrics,
+    drainMs: DEADLINE_MS,
+    connectionsMax: 2 * STREAMS_MAX,
+  });
   let counter = 0;
   const next = (fields: Fields = {}) => driver.run("next", { prefix: "SG", ...fields });
   const expectNext = async (fields: Fields = {}, expected: Fields = {}) =>
@@ -69,7 +79,18 @@ async function createFixture(t: Test, driver: Driver) {
     await connect(firewall.address);
     return firewall;
   };
-  return { node, server, address, next, expectNext, served, connect, connectThroughProxy, connectThroughFirewall };
+  return {
+    node,
+    server,
+    client,
+    address,
+    next,
+    expectNext,
+    served,
+    connect,
+    connectThroughProxy,
+    connectThroughFirewall,
+  };
 }
 
 type Case = (t: Test, fixture: Awaited<ReturnType<typeof createFixture>>) => Promise<void>;
@@ -153,6 +174,20 @@ const CASES: Readonly<Record<string, Case>> = {
     const proxy = await connectThroughProxy({ streams: "hang" });
     await expectNext();
     t.equal(proxy.asked(), 5, "four draws and one stream");
+  },
+
+  "a client keeps drawing when the node ends its stream to make room": async (t, fixture) => {
+    await fixture.connect();
+    const withKey = new Metadata();
+    withKey.set("x-api-key", KEY);
+    const idle = once(fixture.client.streamNext(withKey).resume(), "status");
+    for (let count = 0; count < 3 * STREAMS_MAX; count++) {
+      const other = new FolioClient({ addresses: [fixture.address], apiKey: KEY });
+      t.teardown(() => other.close());
+      for (let draws = 0; draws < 3; draws++) await other.next("DN");
+    }
+    t.match(await idle, [{ code: 0 }], "the node has ended a younger stream than the client's");
+    await fixture.expectNext();
   },
 
   "a slow node draws once, and the number is not marked as a replay": async (_, { node, connect, expectNext }) => {

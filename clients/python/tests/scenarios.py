@@ -1,15 +1,19 @@
 """Uses the client as servers do, and prints what happened. Parameters: the scenario and a node's address."""
 
 import asyncio
+import functools
+import gc
+import multiprocessing
 import os
 import signal
+import subprocess
 import sys
 from datetime import date, datetime
 from importlib.metadata import version
 from uuid import UUID
 
 scenario, address = sys.argv[1:]
-if scenario == "gevent":
+if scenario.startswith("gevent"):
     from gevent import monkey
 
     monkey.patch_all()
@@ -17,9 +21,12 @@ if scenario == "fork_connected" and version("grpcio").startswith("1.51."):
     # As the README advises: this grpcio's own fork handler can deadlock the parent.
     os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
 
-from folio_numbers import AsyncFolioClient, FolioClient, FolioError  # noqa: E402
+import grpc  # noqa: E402
+
+from folio_numbers import AsyncFolioClient, FolioClient, FolioError, draws  # noqa: E402
 
 folio = FolioClient([address])
+async_folio = AsyncFolioClient([address])
 
 
 def draw_in_child() -> None:
@@ -34,20 +41,83 @@ def draw_in_child() -> None:
     os.wait()
 
 
+def open_stream(client: FolioClient = folio) -> None:
+    for _ in range(4):
+        client.next("OPEN")
+    assert draws._streams, "a stream is open"
+
+
 def fork_unused() -> None:
     draw_in_child()
 
 
 def fork_closed() -> None:
     with folio:
-        folio.health()
+        open_stream()
     draw_in_child()
 
 
 def fork_connected() -> None:
-    folio.health()
+    open_stream()
     draw_in_child()
     print(folio.next("FORK").prefix)
+
+
+def fork_dropped() -> None:
+    open_stream(FolioClient([address]))
+    gc.collect()
+    draw_in_child()
+
+
+def run_subprocess() -> None:
+    open_stream()
+    subprocess.run(["true"], check=True)
+    print(folio.next("FORK").prefix)
+
+
+def draw_in_worker(_: int) -> int:
+    open_stream()
+    return folio.next("POOL").counter
+
+
+def pool() -> None:
+    with multiprocessing.get_context("fork").Pool(2) as workers:
+        print(len(set(workers.map(draw_in_worker, range(6)))))
+        workers.close()
+        workers.join()
+
+
+def exit_unclosed() -> None:
+    open_stream()
+    print("done")
+
+
+gevent_exit_unclosed = exit_unclosed
+
+
+async def open_async_stream() -> None:
+    for _ in range(4):
+        await async_folio.next("OPEN")
+    assert len(asyncio.all_tasks()) > 1, "a stream is open"
+
+
+def exit_asyncio_run() -> None:
+    asyncio.run(open_async_stream())
+    print("done")
+
+
+def exit_stopped_loop() -> None:
+    loop = asyncio.new_event_loop()
+    loop.run_until_complete(open_async_stream())
+    loop.close()
+    print("done")
+
+
+def instrumented() -> None:
+    grpc.insecure_channel = functools.wraps(grpc.insecure_channel)(functools.partial(grpc.insecure_channel))
+    for _ in range(4):
+        folio.next("OPEN")
+    print(len(draws._streams), "streams")
 
 
 def loops() -> None:
@@ -65,9 +135,9 @@ def gevent() -> None:
 
     # The event that one greenlet waits for comes only if the others keep running.
     waiting = spawn(lambda: next(folio.events(prefix="GREEN")).kind)
-    draws = [spawn_later(0.2, folio.next, "GREEN") for _ in range(20)]
-    joinall([waiting, *draws], raise_error=True)
-    print(waiting.value, len({draw.value.counter for draw in draws}))
+    greenlets = [spawn_later(0.2, folio.next, "GREEN") for _ in range(20)]
+    joinall([waiting, *greenlets], raise_error=True)
+    print(waiting.value, len({draw.value.counter for draw in greenlets}))
 
 
 def types() -> None:

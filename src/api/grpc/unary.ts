@@ -33,6 +33,8 @@ export interface ServerContext extends Gate {
   readonly logger: Logger;
   readonly requestLog: RequestLog;
   readonly newRequestId: () => string;
+  /** The connection limit of the port, if it has one. */
+  readonly connectionsMax?: number;
   /** Ends the process after an invariant was violated during a call. */
   readonly crash: (violation: InvariantViolation) => void;
 }

@@ -43,6 +43,11 @@ const DRAWS_PER_MESSAGE_MAX = 1000;
 const IN_FLIGHT_MAX = 4096;
 /** An aged connection is destroyed after a minute of grace (api/grpc/server.ts). Streams must end cleanly before then. */
 const LIFETIME_MS = 45_000;
+/**
+ * Beyond this many streams, idle ones are ended. Each takes one of a connection's 1024 concurrent calls, which clients
+ * behind a proxy share, and keeps its connection from being evicted at the connection limit.
+ */
+const STREAMS_MAX = 500;
 
 const readEnvelope = requestReader({ request_id: requestIdField, timeout_ms: counterField });
 
@@ -53,12 +58,23 @@ export function drawStream(
   rpc: DrawStreamRpc,
   server: ServerContext,
 ): handleBidiStreamingCall<StreamNextRequest | Malformed, StreamNextResponse> {
+  const streams = new Set<DrawStream>();
+  const streamsMax = Math.min(STREAMS_MAX, (server.connectionsMax ?? Number.POSITIVE_INFINITY) / 2);
+  const stopIfShuttingDown = () => {
+    for (const stream of streams) stream.stopIfShuttingDown();
+  };
+  rpc.leaving.addEventListener("abort", stopIfShuttingDown);
+  rpc.closing.addEventListener("abort", stopIfShuttingDown);
   const open = (call: Call, bearer?: Bearer): void => {
     try {
       const authorisation = authoriseCall(call, server, rpc.access, bearer);
       // Normally each draw counts against the rate limit. A rejected stream has none, so it counts here.
       if (!authorisation.ok) admitAs(authorisation, call, server);
-      new DrawStream({ call, rpc, server, bearer }).read();
+      for (const oldest of streams) {
+        if (streams.size < streamsMax) break;
+        oldest.stopIfIdle();
+      }
+      new DrawStream({ call, rpc, server, bearer, streams }).read();
     } catch (error) {
       abort(call, server, error);
     }
@@ -79,6 +95,8 @@ interface StreamOptions {
   readonly rpc: DrawStreamRpc;
   readonly server: ServerContext;
   readonly bearer: Bearer | undefined;
+  /** The open streams of this server, oldest first. */
+  readonly streams: Set<DrawStream>;
 }
 
 /** Runs each draw of a stream as its own GetNext, which doesn't wait for the others in its message. */
@@ -87,9 +105,6 @@ class DrawStream {
   /** Responses from the same log entry are sent together. */
   readonly #responses = new Batcher<StreamedAnswer>((responses) => this.#send(responses));
   readonly #lifetime = setTimeout(() => this.#stop(), LIFETIME_MS);
-  readonly #onClosing = () =>
-    this.#stop(new Problem("NOT_EXECUTED", "The node is shutting down. Retry on another node."));
-  readonly #onLeaving = () => this.#stop();
   /** Draws that have started and whose response hasn't been sent. */
   #inFlight = 0;
   /** Runs while the client isn't reading. */
@@ -102,11 +117,9 @@ class DrawStream {
   }
 
   read(): void {
-    const { call, rpc } = this.#options;
-    if (rpc.leaving.aborted) this.#onLeaving();
-    rpc.leaving.addEventListener("abort", this.#onLeaving);
-    if (rpc.closing.aborted) this.#onClosing();
-    rpc.closing.addEventListener("abort", this.#onClosing);
+    const { call, streams } = this.#options;
+    streams.add(this);
+    this.stopIfShuttingDown();
     call.once("cancelled", () => this.#cleanUp());
     call.once("end", () => this.#stop());
     call.on("drain", () => {
@@ -115,6 +128,18 @@ class DrawStream {
       this.#updateFlow();
     });
     call.on("data", (message: StreamNextRequest | Malformed) => this.#receive(message));
+  }
+
+  stopIfShuttingDown(): void {
+    const { leaving, closing } = this.#options.rpc;
+    if (leaving.aborted) this.#stop();
+    else if (closing.aborted)
+      this.#stop(new Problem("NOT_EXECUTED", "The node is shutting down. Retry on another node."));
+  }
+
+  /** Ends the stream with OK, so a draw that is already on its way is known not to have happened. */
+  stopIfIdle(): void {
+    if (this.#inFlight === 0) this.#stop();
   }
 
   #receive(message: StreamNextRequest | Malformed): void {
@@ -204,7 +229,6 @@ class DrawStream {
   #cleanUp(): void {
     clearTimeout(this.#lifetime);
     clearTimeout(this.#stallTimer);
-    this.#options.rpc.leaving.removeEventListener("abort", this.#onLeaving);
-    this.#options.rpc.closing.removeEventListener("abort", this.#onClosing);
+    this.#options.streams.delete(this);
   }
 }

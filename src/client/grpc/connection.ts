@@ -1,27 +1,23 @@
-import { type ChannelCredentials, Client, connectivityState, type Metadata } from "@grpc/grpc-js";
+import { type ChannelCredentials, Client, connectivityState } from "@grpc/grpc-js";
 import { FolioError } from "../error.js";
-import { NodeDraws } from "./draw-stream.js";
+import { DrawRouter, type DrawRouterOptions } from "./draw-stream.js";
 
 /** A response may hold 10 000 numbers of a long template. */
-const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 
 const OPTIONS = {
   // Only this client knows which calls are safe to retry.
   "grpc.enable_retries": 0,
   "grpc.service_config_disable_resolution": 1,
-  "grpc.max_receive_message_length": ANSWER_BYTES_MAX,
+  "grpc.max_receive_message_length": RESPONSE_BYTES_MAX,
   "grpc.initial_reconnect_backoff_ms": 100,
   "grpc.max_reconnect_backoff_ms": 2000,
   "grpc.keepalive_time_ms": 30_000,
   "grpc.keepalive_timeout_ms": 5000,
 };
 
-export interface NodeConnectionOptions {
-  /** host:port */
-  readonly address: string;
+export interface NodeConnectionOptions extends DrawRouterOptions {
   readonly credentials: ChannelCredentials;
-  /** Creates the headers of a draw stream. */
-  readonly metadata: () => Metadata;
   /** Called when the connection is replaced because nothing has arrived on it since the given time. */
   readonly onSilence?: (since: number) => void;
 }
@@ -31,9 +27,9 @@ export interface NodeConnectionOptions {
  * silent is replaced.
  */
 export class NodeConnection {
+  readonly draws: DrawRouter;
   readonly #options: NodeConnectionOptions;
   #channel: Client;
-  #draws: NodeDraws;
   /** When an attempt last got a response, including a rejection. */
   #heardAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
@@ -41,7 +37,7 @@ export class NodeConnection {
   constructor(options: NodeConnectionOptions) {
     this.#options = options;
     this.#channel = new Client(options.address, options.credentials, OPTIONS);
-    this.#draws = new NodeDraws(options.address, this.#channel, options.metadata);
+    this.draws = new DrawRouter(this, options);
   }
 
   get address(): string {
@@ -50,10 +46,6 @@ export class NodeConnection {
 
   get channel(): Client {
     return this.#channel;
-  }
-
-  get draws(): NodeDraws {
-    return this.#draws;
   }
 
   /**
@@ -72,7 +64,7 @@ export class NodeConnection {
       if (!(error instanceof FolioError) || error.isUnreached) throw error;
       if (!error.isUnanswered) this.#heardAt = performance.now();
       else if (wasConnected && channel === this.#channel && this.#heardAt < began) {
-        this.#reconnect();
+        this.reconnect();
         this.#options.onSilence?.(began);
       }
       throw error;
@@ -80,7 +72,7 @@ export class NodeConnection {
   }
 
   reconnectIfSilent(since: number): void {
-    if (this.#heardAt < since && this.#isConnected()) this.#reconnect();
+    if (this.#heardAt < since && this.#isConnected()) this.reconnect();
   }
 
   #isConnected(): boolean {
@@ -90,16 +82,16 @@ export class NodeConnection {
   /** Calls in flight still get their response. */
   close(): void {
     this.#isClosed = true;
-    this.#draws.close();
+    this.draws.endStream();
     this.#channel.close();
   }
 
-  #reconnect(): void {
+  reconnect(): void {
     if (this.#isClosed) return;
-    const { address, credentials, metadata } = this.#options;
+    const { address, credentials } = this.#options;
+    this.draws.endStream();
     this.#channel.close();
     // Otherwise grpc-js would reuse the existing connection.
     this.#channel = new Client(address, credentials, { ...OPTIONS, "grpc.use_local_subchannel_pool": 1 });
-    this.#draws = new NodeDraws(address, this.#channel, metadata);
   }
 }

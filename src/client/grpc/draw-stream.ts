@@ -10,25 +10,33 @@ import {
   type StreamNextRequest,
   type StreamNextResponse,
 } from "../../generated/sequentialid/sequential_id.js";
-import { FolioError, isFolioErrorCode } from "../error.js";
+import { FolioError, isFolioErrorCode, isLateTurn } from "../error.js";
 import { folioErrorOf } from "./errors.js";
 
-/** With more draws than this in flight at a node, they share a stream: a unary call costs more than the draw itself. */
-const CALLS_MAX = 8;
-/** Draws also share a stream after this many unary calls without a pause. A pause ends the stream. */
-const CALLS_IN_A_ROW_MAX = 64;
-const PAUSE_MS = 100;
+// clients/README.md#streams explains these rules.
+/** With more draws than this in flight at a node, the client is busy and they share a stream. */
+const UNARY_IN_FLIGHT_MAX = 8;
+/** Draws also use a stream after this many have succeeded one after the other, without a long pause. */
+const DRAWS_BEFORE_STREAM = 2;
+const LONG_PAUSE_MS = 10_000;
+/** A stream that has been quiet for this long may have been dropped by a proxy. */
+const IDLE_MS = 100;
+/** If such a stream doesn't respond within this time, the draw is resent on a new connection. */
+const RESEND_MS = 250;
 /** This many draws, each with at most TEXTS_LENGTH_MAX characters, fit in a message that a node accepts. */
 const DRAWS_PER_MESSAGE_MAX = 64;
 const TEXTS_LENGTH_MAX = 4096;
 /** Nodes end streams after 45 s. */
-const LIFE_MS = 30_000;
+const LIFETIME_MS = 30_000;
 /** If streams don't seem to work (an older node, a proxy), draws use unary calls for this long. */
-const AVOIDED_MS = 60_000;
+const BACKOFF_MS = 60_000;
 /** The longest delay that setTimeout supports. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 /** A stream's status says nothing about the draws on it, unless it has Folio's error details. */
 const NO_CODES = new Map<status, never>();
+
+/** Captured at load time, so that a test's fake timers don't stop draws. */
+const { setImmediate, setTimeout, clearTimeout } = globalThis;
 
 type Call = ClientDuplexStream<StreamNextRequest, StreamNextResponse>;
 
@@ -36,65 +44,94 @@ export interface DrawAttempt {
   readonly request: GetNextRequest;
   readonly requestId: string;
   readonly timeoutMs: number;
+  /** Whether a key or a document makes it safe to send the request twice. */
+  readonly isIdempotent: boolean;
 }
 
-interface Waiting {
-  /** undefined: it was not sent, the node did not read it, or the node has no StreamNext. */
-  readonly resolve: (response: GetNextResponse | undefined) => void;
-  readonly reject: (error: FolioError) => void;
-  readonly timeout: NodeJS.Timeout;
+type UnaryDraw = (timeoutMs: number) => Promise<GetNextResponse>;
+
+/** Has neither a number nor an error if the node certainly didn't read the draw. */
+interface DrawResult {
+  readonly number?: GetNextResponse;
+  readonly error?: FolioError;
+  /** The stream broke, and the node may have read the draw. */
+  readonly isLost?: boolean;
 }
 
-/** Sends single draws to one node: as unary calls, or on a shared stream while the client is busy. */
-export class NodeDraws {
-  readonly #address: string;
-  readonly #channel: Client;
-  readonly #metadata: () => Metadata;
+export interface DrawRouterOptions {
+  readonly address: string;
+  /** Creates the headers of a stream. */
+  readonly metadata: () => Metadata;
+  /** Each call may get its own metadata, such as a fresh token, so only a busy client uses streams. */
+  readonly hasCustomCredentials?: boolean;
+}
+
+interface Connection {
+  readonly channel: Client;
+  /** Replaces the channel. */
+  reconnect(): void;
+}
+
+/** Sends single draws to one node, on a stream or as unary calls. */
+export class DrawRouter {
+  readonly #connection: Connection;
+  readonly #options: DrawRouterOptions;
   #inFlight = 0;
-  #callsInARow = 0;
-  #lastDrawAt = Number.NEGATIVE_INFINITY;
-  #isClosed = false;
+  #recentDraws = 0;
+  #countedAt = Number.NEGATIVE_INFINITY;
+  #lastSuccessAt = Number.NEGATIVE_INFINITY;
   #stream: DrawStream | undefined;
-  #avoidedUntil = Number.NEGATIVE_INFINITY;
+  /** Until when draws avoid streams: all draws, and those of a client that isn't busy. */
+  readonly #backoff = { all: Number.NEGATIVE_INFINITY, sparse: Number.NEGATIVE_INFINITY };
 
-  /** @param metadata creates the headers of a stream */
-  constructor(address: string, channel: Client, metadata: () => Metadata) {
-    this.#address = address;
-    this.#channel = channel;
-    this.#metadata = metadata;
+  constructor(connection: Connection, options: DrawRouterOptions) {
+    this.#connection = connection;
+    this.#options = options;
   }
 
-  /** @param call sends the attempt as a unary call */
-  async draw(attempt: DrawAttempt, call: () => Promise<GetNextResponse>): Promise<GetNextResponse> {
-    this.#inFlight += 1;
+  async draw(attempt: DrawAttempt, unary: UnaryDraw): Promise<GetNextResponse> {
+    const began = performance.now();
+    const isBusy = ++this.#inFlight > UNARY_IN_FLIGHT_MAX;
     try {
-      return (this.#choosesStream() ? await this.#openStream()?.draw(attempt) : undefined) ?? (await call());
+      const stream = this.#chooseStream(began, isBusy, attempt.isIdempotent);
+      let result: DrawResult = {};
+      if (stream?.accepts(attempt) === true) {
+        const streamed = stream.draw(attempt, isBusy);
+        // No proxy drops a busy stream as idle, and copies of its draws would add to the load.
+        const mayResend = attempt.isIdempotent && (!isBusy || stream.isIdle);
+        result = await (mayResend ? this.#resendIfLost(stream, streamed, attempt, unary) : streamed);
+      }
+      if (result.error !== undefined) throw result.error;
+      const number = result.number ?? (await unary(timeLeftMs(attempt, began)));
+      this.#recordSuccess(began);
+      return number;
     } finally {
       this.#inFlight -= 1;
     }
   }
 
-  /** A stream outlives its channel: no more draws may join it. */
-  close(): void {
-    this.#isClosed = true;
+  /** Call this when the channel is closed, because a stream outlives it. Draws in flight still get their response. */
+  endStream(): void {
+    this.#stream?.end();
   }
 
-  #choosesStream(): boolean {
-    const now = performance.now();
-    if (now - this.#lastDrawAt > PAUSE_MS) this.#callsInARow = 0;
-    this.#lastDrawAt = now;
-    const isBusy = this.#inFlight > CALLS_MAX || this.#callsInARow >= CALLS_IN_A_ROW_MAX;
-    if (!isBusy) this.#callsInARow += 1;
-    return isBusy && now >= this.#avoidedUntil && !this.#isClosed;
-  }
-
-  #openStream(): DrawStream | undefined {
+  /** @returns undefined if the draw should be a unary call */
+  #chooseStream(now: number, isBusy: boolean, isIdempotent: boolean): DrawStream | undefined {
+    if (now < this.#backoff.all || !(isBusy || (isIdempotent && this.#isSteady(now)))) return undefined;
+    // This draw couldn't be resent if a proxy has dropped the stream.
+    if (!isIdempotent && this.#stream?.isIdle === true) this.endStream();
     if (this.#stream?.isOpen === true) return this.#stream;
     const { path, requestSerialize, responseDeserialize } = SequentialIDServiceService.streamNext;
+    const { address, metadata } = this.#options;
     try {
-      const call = this.#channel.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.#metadata());
-      this.#stream = new DrawStream(call, this.#address, () => {
-        this.#avoidedUntil = performance.now() + AVOIDED_MS;
+      const call = this.#connection.channel.makeBidiStreamRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        metadata(),
+      );
+      this.#stream = new DrawStream(call, address, () => {
+        this.#backoff.all = performance.now() + BACKOFF_MS;
       });
       return this.#stream;
     } catch {
@@ -102,25 +139,96 @@ export class NodeDraws {
       return undefined;
     }
   }
+
+  #isSteady(now: number): boolean {
+    if (this.#options.hasCustomCredentials === true || now < this.#backoff.sparse) return false;
+    return this.#recentDraws >= DRAWS_BEFORE_STREAM && now - this.#lastSuccessAt <= LONG_PAUSE_MS;
+  }
+
+  #recordSuccess(began: number): void {
+    const now = performance.now();
+    if (now - this.#lastSuccessAt > LONG_PAUSE_MS) this.#recentDraws = 0;
+    this.#lastSuccessAt = now;
+    // A burst counts once: it doesn't show that more draws will follow.
+    if (began < this.#countedAt) return;
+    this.#recentDraws += 1;
+    this.#countedAt = now;
+  }
+
+  /** Waits for a streamed draw, and resends it if a proxy may have dropped the idle stream. */
+  async #resendIfLost(
+    stream: DrawStream,
+    streamed: Promise<DrawResult>,
+    attempt: DrawAttempt,
+    unary: UnaryDraw,
+  ): Promise<DrawResult> {
+    const began = performance.now();
+    const { channel } = this.#connection;
+    const delayMs = Math.min(RESEND_MS, attempt.timeoutMs / 3);
+    const early = await within(streamed, delayMs);
+    const seemsLost = early === undefined ? !stream.hasRespondedSince(began) : early.isLost === true;
+    if (!seemsLost) return streamed;
+    this.#backoff.sparse = performance.now() + BACKOFF_MS;
+    if (this.#connection.channel === channel) this.#connection.reconnect();
+    try {
+      const number = await unary(timeLeftMs(attempt, began));
+      // If the node was only slow, the stream has the original response, which isn't marked as a replay.
+      const first = number.replayed ? await within(streamed, delayMs) : undefined;
+      stream.abandon(attempt.requestId);
+      return { number: first?.number ?? number };
+    } catch (error) {
+      // The failure of the second copy says nothing about the first.
+      const first = await streamed;
+      if (first.number !== undefined || mayHaveDrawn(first.error)) return first;
+      throw error;
+    }
+  }
+}
+
+function timeLeftMs({ timeoutMs }: DrawAttempt, began: number): number {
+  return Math.max(1, timeoutMs - (performance.now() - began));
+}
+
+function mayHaveDrawn(error: FolioError | undefined): boolean {
+  return error?.code === "INTERNAL_ERROR" || (error?.code === "OUTCOME_UNKNOWN" && !isLateTurn(error));
 }
 
 /**
- * One StreamNext call. It ends soon after its last response, so it keeps neither a stopping node nor this process
- * waiting.
+ * Resolves to undefined after `delayMs`. The event loop gets a turn to write before the delay and one to read after it,
+ * so a program that blocks it doesn't make the node look silent.
  */
+function within(result: Promise<DrawResult>, delayMs: number): Promise<DrawResult | undefined> {
+  return new Promise((resolve) => {
+    void result.then(resolve);
+    setImmediate(() => {
+      const timer = setTimeout(() => setImmediate(() => resolve(undefined)), delayMs);
+      void result.then(() => clearTimeout(timer));
+    });
+  });
+}
+
+interface PendingDraw {
+  readonly resolve: (result: DrawResult) => void;
+  /** Also keeps the process alive. */
+  readonly timeout: NodeJS.Timeout;
+}
+
+/** One StreamNext call. It keeps the process alive only while a draw is waiting. */
 class DrawStream {
   readonly #call: Call;
   readonly #address: string;
   readonly #avoidStreams: () => void;
-  readonly #endsAt = performance.now() + LIFE_MS;
-  readonly #waiting = new Map<string, Waiting>();
-  /** Request ids that timed out. Their responses may still arrive, so no other draw on this stream may use them. */
+  readonly #endsAt = performance.now() + LIFETIME_MS;
+  readonly #expiry = setTimeout(() => this.end(), LIFETIME_MS).unref();
+  readonly #waiting = new Map<string, PendingDraw>();
+  /** Responses to these request ids may still arrive, so no other draw on this stream may use them. */
   readonly #abandoned = new Set<string>();
-  readonly #idle = setTimeout(() => this.#endIfIdle(), PAUSE_MS).unref();
   #unsent: StreamedDraw[] = [];
   #isFull = false;
   #isEnded = false;
-  #hasAnswered = false;
+  #respondedAt: number | undefined;
+  /** True from the first draw after a quiet period until the next response. */
+  #wasIdle = false;
   #status: StatusObject | undefined;
 
   /** @param avoidStreams called if the stream ends, or a draw times out, before any response has arrived */
@@ -129,9 +237,11 @@ class DrawStream {
     this.#address = address;
     this.#avoidStreams = avoidStreams;
     call.on("data", ({ answers }: StreamNextResponse) => {
-      this.#hasAnswered = true;
-      for (const answer of answers) this.#answered(answer);
-      if (this.#waiting.size === 0) this.#idle.refresh();
+      // A stream that would keep the process alive ends after a moment instead.
+      if (this.#respondedAt === undefined && !unrefCall(call)) setTimeout(() => this.end(), IDLE_MS);
+      this.#respondedAt = performance.now();
+      this.#wasIdle = false;
+      for (const response of answers) this.#deliver(response);
     });
     call.on("drain", () => {
       this.#isFull = false;
@@ -140,9 +250,9 @@ class DrawStream {
     call.on("status", (ended: StatusObject) => {
       this.#status = ended;
     });
-    // The status says the same, and an error without a listener would end the process.
+    // The status has the same information, and an error without a listener would crash the process.
     call.on("error", () => undefined);
-    call.on("end", () => this.#ended());
+    call.on("end", () => this.#onEnd());
   }
 
   /** Whether the stream accepts more draws. */
@@ -150,95 +260,121 @@ class DrawStream {
     return !this.#isEnded && performance.now() < this.#endsAt;
   }
 
-  draw({ request, requestId, timeoutMs }: DrawAttempt): Promise<GetNextResponse | undefined> {
+  /** Whether the stream has been quiet for so long that a proxy may have dropped it. */
+  get isIdle(): boolean {
+    if (this.#wasIdle || this.#waiting.size > 0 || this.#respondedAt === undefined) return this.#wasIdle;
+    return performance.now() - this.#respondedAt > IDLE_MS;
+  }
+
+  hasRespondedSince(time: number): boolean {
+    return this.#respondedAt !== undefined && this.#respondedAt > time;
+  }
+
+  accepts({ request, requestId }: DrawAttempt): boolean {
     // Responses are matched by request id, and callers may choose the same one twice.
     const isTaken = this.#waiting.has(requestId) || this.#abandoned.has(requestId);
-    if (isTaken || lengthOf(request) > TEXTS_LENGTH_MAX) return Promise.resolve(undefined);
+    return !isTaken && textLength(request) <= TEXTS_LENGTH_MAX;
+  }
+
+  draw({ request, requestId, timeoutMs }: DrawAttempt, isBusy: boolean): Promise<DrawResult> {
+    this.#wasIdle = this.isIdle || (!isBusy && this.#respondedAt === undefined && this.#waiting.size === 0);
     const waitMs = Math.min(Math.ceil(timeoutMs), TIMEOUT_MS_MAX);
-    return new Promise((resolve, reject) => {
-      const timeout = setTimeout(() => this.#late(requestId), waitMs);
-      this.#waiting.set(requestId, { resolve, reject, timeout });
+    return new Promise((resolve) => {
+      this.#waiting.set(requestId, { resolve, timeout: setTimeout(() => this.#onTimeout(requestId), waitMs) });
       const draw = { requestId, request, timeoutMs: BigInt(waitMs) };
       // Draws from one turn of the event loop share a message.
       if (this.#unsent.push(draw) === 1) setImmediate(() => this.#send());
     });
   }
 
-  #send(): void {
-    while (this.#unsent.length > 0 && !this.#isFull && !this.#isEnded) {
-      this.#isFull = !this.#call.write({ draws: this.#unsent.splice(0, DRAWS_PER_MESSAGE_MAX) });
-    }
-  }
-
-  #take(requestId: string): Waiting | undefined {
-    const waiting = this.#waiting.get(requestId);
-    this.#waiting.delete(requestId);
-    clearTimeout(waiting?.timeout);
-    return waiting;
-  }
-
-  #answered({ requestId, number, failure }: StreamedAnswer): void {
-    const waiting = this.#take(requestId);
-    if (number !== undefined) waiting?.resolve(number);
-    else waiting?.reject(errorOf(failure, this.#address, requestId));
-  }
-
-  #late(requestId: string): void {
-    if (!this.#hasAnswered) this.#avoidStreams();
-    const waiting = this.#take(requestId);
-    const unsent = this.#unsent.findIndex((draw) => draw.requestId === requestId);
-    if (unsent === -1) {
-      this.#abandoned.add(requestId);
-      const message = `${this.#address}: nothing was answered in time`;
-      waiting?.reject(new FolioError("OUTCOME_UNKNOWN", message, { requestId, isUnanswered: true }));
-    } else {
-      this.#unsent.splice(unsent, 1);
-      const message = `${this.#address}: it took nothing more in time`;
-      waiting?.reject(new FolioError("NOT_EXECUTED", message, { requestId, isUnanswered: true }));
-    }
+  /** Stops waiting for a draw, and cancels the stream if that was the last one. */
+  abandon(requestId: string): void {
+    if (!this.#waiting.has(requestId)) return;
+    const unsentIndex = this.#unsent.findIndex((draw) => draw.requestId === requestId);
+    const isSent = unsentIndex === -1;
+    if (isSent) this.#abandoned.add(requestId);
+    else this.#unsent.splice(unsentIndex, 1);
+    const code = isSent ? "OUTCOME_UNKNOWN" : "NOT_EXECUTED";
+    const message = `${this.#address}: timed out ${isSent ? "waiting for a response" : "before the draw could be sent"}`;
+    this.#settle(requestId, { error: new FolioError(code, message, { requestId, isUnanswered: true }) });
     if (this.#waiting.size > 0) return;
     this.#isEnded = true;
     this.#call.cancel();
   }
 
-  #endIfIdle(): void {
-    if (this.#isEnded || this.#waiting.size > 0) return;
+  /** Accepts no more draws. The node responds to those that it has, and then ends the stream. */
+  end(): void {
+    if (this.#isEnded) return;
     this.#isEnded = true;
-    this.#call.end();
+    this.#send();
+  }
+
+  #send(): void {
+    while (this.#unsent.length > 0 && !this.#isFull) {
+      this.#isFull = !this.#call.write({ draws: this.#unsent.splice(0, DRAWS_PER_MESSAGE_MAX) });
+    }
+    if (this.#isEnded && this.#unsent.length === 0 && !this.#call.writableEnded) this.#call.end();
+  }
+
+  #settle(requestId: string, result: DrawResult): void {
+    const pending = this.#waiting.get(requestId);
+    this.#waiting.delete(requestId);
+    clearTimeout(pending?.timeout);
+    pending?.resolve(result);
+  }
+
+  #deliver({ requestId, number, failure }: StreamedAnswer): void {
+    this.#settle(requestId, number === undefined ? { error: toError(failure, this.#address, requestId) } : { number });
+  }
+
+  #onTimeout(requestId: string): void {
+    if (this.#respondedAt === undefined) this.#avoidStreams();
+    this.abandon(requestId);
   }
 
   /** Settles the waiting draws after the node or a lost connection ended the stream. */
-  #ended(): void {
+  #onEnd(): void {
     this.#isEnded = true;
-    clearTimeout(this.#idle);
+    clearTimeout(this.#expiry);
+    const unsent = new Set(this.#unsent.splice(0).map(({ requestId }) => requestId));
     const ended = this.#status;
+    const errorFor = (requestId: string) =>
+      ended === undefined || ended.code === status.OK
+        ? undefined
+        : folioErrorOf(ended, this.#address, requestId, NO_CODES);
     // A node that is down says nothing about streams, and may come back as the leader.
-    if (this.#waiting.size > 0 && !this.#hasAnswered && !this.#unanswered(ended, "").isUnreached) this.#avoidStreams();
+    const isUnsupported = this.#respondedAt === undefined && errorFor("")?.isUnreached !== true;
+    if (isUnsupported && this.#waiting.size > 0) this.#avoidStreams();
     for (const requestId of [...this.#waiting.keys()]) {
-      const waiting = this.#take(requestId);
-      // The node hasn't read the draw. The client chose the stream, so this must not cost the caller an attempt.
-      if (ended?.code === status.UNIMPLEMENTED || ended?.code === status.OK) waiting?.resolve(undefined);
-      else waiting?.reject(this.#unanswered(ended, requestId));
+      // A node responds to every draw that it has read before it ends a stream with OK. The client chose the stream, so
+      // a draw that wasn't read must not cost the caller an attempt.
+      const error = unsent.has(requestId) || ended?.code === status.UNIMPLEMENTED ? undefined : errorFor(requestId);
+      this.#settle(requestId, error === undefined ? {} : { error, isLost: mayHaveDrawn(error) });
     }
-  }
-
-  #unanswered(ended: StatusObject | undefined, requestId: string): FolioError {
-    if (ended !== undefined && ended.code !== status.OK) {
-      return folioErrorOf(ended, this.#address, requestId, NO_CODES);
-    }
-    // A node responds to every draw that it has read before it ends a stream.
-    return new FolioError("NOT_EXECUTED", `${this.#address}: the stream ended before the draw`, { requestId });
   }
 }
 
-function errorOf(failure: StreamedFailure | undefined, address: string, requestId: string): FolioError {
-  const { code = "", message = "an answer that says nothing", field = "", retryAfterSeconds = 0 } = failure ?? {};
+/**
+ * Lets the process exit while a call is open. grpc-js has no API for that, so this removes the call from those that
+ * make its transport ref the socket.
+ * @returns false if this version of grpc-js is built differently
+ */
+function unrefCall(call: Call): boolean {
+  const subchannelCall = Object(call.call).call?.child?.underlyingCalls?.at(-1)?.call?.child;
+  if (typeof subchannelCall?.transport?.removeActiveCall !== "function") return false;
+  subchannelCall.transport.removeActiveCall(subchannelCall);
+  return true;
+}
+
+function toError(failure: StreamedFailure | undefined, address: string, requestId: string): FolioError {
+  const { code = "", field = "", retryAfterSeconds = 0 } = failure ?? {};
+  const message = failure?.message ?? "the response has neither a number nor an error";
   if (!isFolioErrorCode(code)) return new FolioError("OUTCOME_UNKNOWN", `${address}: ${message}`, { requestId });
   const retry = retryAfterSeconds === 0 ? {} : { retryAfterMs: retryAfterSeconds * 1000 };
   return new FolioError(code, message, { field, requestId, ...retry });
 }
 
-function lengthOf(request: GetNextRequest): number {
+function textLength(request: GetNextRequest): number {
   let length = 0;
   for (const text of Object.values(request) as readonly string[]) length += text.length;
   return length;

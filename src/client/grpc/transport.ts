@@ -31,7 +31,7 @@ export interface FolioClientOptions {
   readonly retry?: Partial<Omit<RetryLimits, "deadlineMs">>;
   /** true: TLS with the authorities that Node trusts. Default: plain text. */
   readonly tls?: boolean | TlsOptions;
-  /** Credentials that `tls` can't express. They override it. */
+  /** Credentials that `tls` can't express. They override it, and each draw stays a unary call unless the client is busy. */
   readonly channelCredentials?: ChannelCredentials;
 }
 
@@ -40,7 +40,7 @@ type Attempt<Request, Response> = (
   rpc: Rpc<Request, Response>,
   request: Request,
   metadata: Metadata,
-  at: { readonly timeoutMs: number; readonly requestId: string },
+  at: { readonly timeoutMs: number; readonly requestId: string; readonly isIdempotent: boolean },
 ) => Promise<Response>;
 
 /** Decodes as a message with the defaults of all its fields. */
@@ -66,7 +66,10 @@ export class GrpcTransport implements Transport {
     const onSilence = (since: number) => {
       for (const node of this.#nodes) node.reconnectIfSilent(since);
     };
-    this.#nodes = options.addresses.map((address) => new NodeConnection({ address, credentials, metadata, onSilence }));
+    const hasCustomCredentials = options.channelCredentials !== undefined;
+    this.#nodes = options.addresses.map(
+      (address) => new NodeConnection({ address, credentials, hasCustomCredentials, metadata, onSilence }),
+    );
     this.#balancer = new LoadBalancer(this.#nodes, (message) =>
       explainUnreached(options.addresses, credentials._isSecure(), message),
     );
@@ -84,9 +87,10 @@ export class GrpcTransport implements Transport {
     const attempt = name === "getNext" ? (drawAt as unknown as Attempt<RequestOf<Name>, ResponseOf<Name>>) : invoke;
     requireUnicode(request);
     const { metadata, requestId, deadlineMs } = this.#prepare(call.options);
+    const isIdempotent = call.repeatability !== "once";
     return this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
       withFailover(this.#balancer, this.#limitsFor(leftMs), call, (node, timeoutMs) =>
-        node.attempt(() => attempt(node, rpc, keyed, metadata, { timeoutMs, requestId })),
+        node.attempt(() => attempt(node, rpc, keyed, metadata, { timeoutMs, requestId, isIdempotent })),
       ),
     );
   }
@@ -139,9 +143,9 @@ function setText(metadata: Metadata, name: string, value: string): void {
   metadata.set(name, value);
 }
 
-/** Sends a single draw, on the node's shared stream if the client is busy. */
+/** Sends a single draw, on the node's stream or as a unary call. */
 function drawAt(...[node, rpc, request, metadata, at]: Parameters<Attempt<GetNextRequest, GetNextResponse>>) {
-  return node.draws.draw({ request, ...at }, () => invoke(node, rpc, request, metadata, at));
+  return node.draws.draw({ request, ...at }, (timeoutMs) => invoke(node, rpc, request, metadata, { ...at, timeoutMs }));
 }
 
 function invoke<Request, Response>(

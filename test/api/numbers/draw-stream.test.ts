@@ -192,3 +192,28 @@ t.test("a malformed or oversized message ends the stream", async (t) => {
   t.equal(code, status.INVALID_ARGUMENT);
   t.equal(server.backend.commands.length, 0);
 });
+
+t.test("with too many streams, the oldest idle one ends with OK", async (t) => {
+  const warnings = t.capture(process, "emitWarning");
+  const server = await startTestServer(t, { connectionsMax: 40 });
+  const open = async () => {
+    const stream = server.client.streamNext();
+    const outcome = outcomeOf(stream);
+    send(stream, drawOf("first", "bad prefix"));
+    await once(stream, "data");
+    return { stream, outcome };
+  };
+  const [busy, idle] = [await open(), await open()];
+  const respond = held(server);
+  send(busy.stream, drawOf("held"));
+  const others: (typeof idle)[] = [];
+  while (others.length < 19) others.push(await open());
+  t.match(await idle.outcome, { code: status.OK });
+  respond[0]?.();
+  for (const { stream, outcome } of [busy, ...others]) {
+    send(stream, drawOf("last", "bad prefix"));
+    stream.end();
+    t.ok((await outcome).answers.some(({ requestId }) => requestId === "last"));
+  }
+  t.same(warnings(), [], "many streams cause no warning about listeners");
+});

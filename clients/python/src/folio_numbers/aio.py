@@ -12,7 +12,7 @@ import grpc.aio
 
 from . import calls, options, records
 from .base import BaseClient, Invocation
-from .draws import AsyncDraws
+from .draws import AsyncDrawRouter
 from .errors import FolioError
 from .importing import Importing
 from .plain_calls import AsyncPlainCalls
@@ -31,7 +31,7 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
     """
 
     _transport = grpc.aio
-    _draws = AsyncDraws
+    _router = AsyncDrawRouter
 
     async def import_numbers(
         self, prefix: str, numbers: Sequence[options.OldNumber], *, reason: str, **given: Unpack[options.ImportOptions]
@@ -65,7 +65,7 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
     async def close(self) -> None:
         """Closes the connections. Calls in flight fail."""
         connections = self._connections.close()
-        await asyncio.gather(*(connection.stub.GetNext.close() for connection in connections))
+        await asyncio.gather(*(connection.router.close() for connection in connections))
         for connection in connections:
             await connection.channel.close()
 
@@ -106,7 +106,7 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
         while (connection := self._connections.acquire(invocation.address)) is not None:
             began, timeout_seconds = time.monotonic(), invocation.timeout_seconds()
             try:
-                answered = await _settled(ask(invocation, connection.stub))
+                answered = await _settled(ask(invocation, connection))
             finally:
                 for unused in self._connections.release(connection, began, timeout_seconds):
                     await unused.channel.close()
@@ -136,9 +136,9 @@ async def _settled(call: Any) -> asyncio.Future[Any]:
     return answered
 
 
-async def _opened(invocation: Invocation[Any], stub: Any) -> Any:
+async def _opened(invocation: Invocation[Any], connection: Any) -> Any:
     """A stream and its first response, which comes at once where a node can serve."""
-    stream = invocation.open(stub)
+    stream = invocation.open(connection)
     try:
         # gRPC's deadline would limit the whole stream, not its first response.
         return stream, await asyncio.wait_for(stream.read(), invocation.timeout_seconds())

@@ -3,26 +3,26 @@
 from __future__ import annotations
 
 import re
+from functools import partial
 from typing import Any, ClassVar, Generic, Optional, Sequence, Type, Union
 
 import grpc
 
 from .calls import Call, Result
 from .connections import Connection, Connections, require_usable_grpc
-from .draws import BaseDraws
+from .draws import Attempt, BaseDrawRouter
 from .errors import FolioError, FolioErrorCode
 from .failover import Attempts, RetryLimits, is_about_node, is_late_turn, require_deadline
 from .grpc_failure import explain_unreached, folio_error_of
 from .lanes import Lane, Lanes
 from .balancer import Balancer
-from .stubs.sequentialid.sequential_id_pb2_grpc import SequentialIDServiceStub
 from .tls import TlsOptions, credentials_of
 
 
 class BaseClient:
     #: grpc or grpc.aio.
     _transport: ClassVar[Any]
-    _draws: ClassVar[Type[BaseDraws]]
+    _router: ClassVar[Type[BaseDrawRouter]]
 
     def __init__(
         self,
@@ -40,7 +40,8 @@ class BaseClient:
                 all fail over.
             deadline_ms: how long a call may take with all its attempts
             tls: True: with the authorities that gRPC trusts. Default: plain text.
-            channel_credentials: credentials that `tls` can't express; they override it
+            channel_credentials: credentials that `tls` can't express; they override it, and each draw stays a unary
+                call unless the client is busy
         """
         if isinstance(addresses, str):
             raise TypeError('addresses must be a list of "host:port"')
@@ -56,13 +57,13 @@ class BaseClient:
         self._retry = retry
         credentials = channel_credentials or credentials_of(tls)
         self._uses_tls = credentials is not None
-        self._connections = Connections(self._transport, self._draws, credentials)
+        self._connections = Connections(self._transport, self._router, credentials, channel_credentials is not None)
 
     def _begin(self, call: Call[Result]) -> Invocation[Result]:
         require_usable_grpc()
         deadline_ms = self._deadline_ms if call.deadline_ms is None else call.deadline_ms
         attempts = Attempts(self._retry, deadline_ms, call.repeatability, len(self._balancer.addresses))
-        return Invocation(call, self._api_key, attempts, self._balancer, self._lanes, self._uses_tls)
+        return Invocation(call, self._api_key, attempts, self._balancer, self._connections, self._lanes, self._uses_tls)
 
 
 def _require_address(address: str) -> None:
@@ -81,6 +82,7 @@ class Invocation(Generic[Result]):
         api_key: Optional[str],
         attempts: Attempts,
         balancer: Balancer,
+        connections: Connections,
         lanes: Lanes,
         uses_tls: bool,
     ) -> None:
@@ -89,6 +91,7 @@ class Invocation(Generic[Result]):
         self._metadata = call.metadata(api_key)
         self._attempts = attempts
         self._balancer = balancer
+        self._connections = connections
         self._lanes = lanes
         #: Never released if the caller gives up.
         self._lane = self._enter(lanes.take()) if call.needs_lane() else None
@@ -100,14 +103,17 @@ class Invocation(Generic[Result]):
         self._call.request.idempotency_key = lane.new_key()
         return lane
 
-    def send(self, stub: SequentialIDServiceStub) -> Any:
+    def send(self, connection: Connection) -> Any:
         """Returns the response, or with grpc.aio an awaitable."""
-        rpc = getattr(stub, self._call.rpc)
-        return rpc(self._call.request, timeout=self.timeout_seconds(), metadata=self._metadata)
+        call, timeout = self._call, self.timeout_seconds()
+        if call.rpc != "GetNext":
+            return getattr(connection.stub, call.rpc)(call.request, timeout=timeout, metadata=self._metadata)
+        reconnect = partial(self._connections.reconnect, self.address, connection)
+        return connection.router(Attempt(call.request, timeout, self._metadata, call.repeatability == "keyed", reconnect))
 
-    def open(self, stub: SequentialIDServiceStub) -> Any:
+    def open(self, connection: Connection) -> Any:
         """Opens a server stream, without a deadline."""
-        return getattr(stub, self._call.rpc)(self._call.request, metadata=self._metadata)
+        return getattr(connection.stub, self._call.rpc)(self._call.request, metadata=self._metadata)
 
     def timeout_seconds(self) -> Optional[float]:
         """The timeout for the response, or a stream's first one; None if there is none."""

@@ -11,7 +11,7 @@ import grpc
 
 from . import calls, options, records
 from .base import BaseClient, Invocation
-from .draws import Draws
+from .draws import DrawRouter
 from .errors import FolioError
 from .importing import Importing
 from .plain_calls import PlainCalls
@@ -30,7 +30,7 @@ class FolioClient(PlainCalls, BaseClient):
     """
 
     _transport = grpc
-    _draws = Draws
+    _router = DrawRouter
 
     def import_numbers(
         self, prefix: str, numbers: Sequence[options.OldNumber], *, reason: str, **given: Unpack[options.ImportOptions]
@@ -99,7 +99,7 @@ class FolioClient(PlainCalls, BaseClient):
         while (connection := self._connections.acquire(invocation.address)) is not None:
             began, timeout_seconds = time.monotonic(), invocation.timeout_seconds()
             try:
-                answer = ask(invocation, connection.stub)
+                answer = ask(invocation, connection)
             except grpc.RpcError as failure:
                 pause_seconds = invocation.failed(failure, connection)
             except ValueError:
@@ -117,9 +117,9 @@ class FolioClient(PlainCalls, BaseClient):
         raise invocation.closed()
 
 
-def _opened(invocation: Invocation[Any], stub: Any) -> Any:
+def _opened(invocation: Invocation[Any], connection: Any) -> Any:
     """A stream and its first response, which comes at once where a node can serve."""
-    stream = invocation.open(stub)
+    stream = invocation.open(connection)
     # gRPC's deadline would limit the whole stream, not its first response.
     silence = threading.Timer(invocation.timeout_seconds() or threading.TIMEOUT_MAX, stream.cancel)
     silence.daemon = True

@@ -11,12 +11,14 @@ import sys
 import threading
 import time
 import weakref
-from typing import Any, Optional, Type
+from contextlib import contextmanager
+from typing import Any, Iterator, Optional, Type
 
 import grpc
 
-from .draws import BaseDraws
+from .draws import BaseDrawRouter, close_idle_streams
 from .errors import FolioError
+from .grpc_failure import FailedDraw
 from .stubs.sequentialid.sequential_id_pb2_grpc import SequentialIDServiceStub
 
 CHANNEL_OPTIONS = (
@@ -46,13 +48,13 @@ RECONNECT_SECONDS = 0.1
 
 class Connection:
     def __init__(
-        self, channel: Any, address: str, draws: Type[BaseDraws], loop: Any, replaces: Optional[Connection]
+        self, channel: Any, stub: SequentialIDServiceStub, router: BaseDrawRouter, loop: Any, replaces: Optional[Connection]
     ) -> None:
         self.channel = channel
-        self.stub = SequentialIDServiceStub(channel)
-        self.stub.GetNext = draws(address, self.stub)
+        self.stub = stub
+        self.router: Any = router
         if replaces is not None:
-            self.stub.GetNext.avoided_until = replaces.stub.GetNext.avoided_until
+            router.backoff.update(replaces.router.backoff)
         self.loop = loop
         self.is_replacement = replaces is not None
         self.opened_at = time.monotonic()
@@ -76,14 +78,21 @@ class Connection:
 class Connections:
     """One connection per address and event loop, opened on first use. Threads may share it."""
 
-    def __init__(self, transport: Any, draws: Type[BaseDraws], credentials: Optional[grpc.ChannelCredentials]) -> None:
+    def __init__(
+        self,
+        transport: Any,
+        router: Type[BaseDrawRouter],
+        credentials: Optional[grpc.ChannelCredentials],
+        has_custom_credentials: bool,
+    ) -> None:
         """
         Args:
             transport: grpc or grpc.aio
         """
         self._transport = transport
-        self._draws = draws
+        self._router = router
         self._credentials = credentials
+        self._has_custom_credentials = has_custom_credentials
         self._lock = threading.Lock()
         self._current: dict[tuple[Any, str], Connection] = {}
         self._open: set[Connection] = set()
@@ -102,6 +111,20 @@ class Connections:
                 connection = self._connect(address, loop, connection)
             connection.attempts_running += 1
             return connection
+
+    @contextmanager
+    def reconnect(self, address: str, suspect: Connection) -> Iterator[Any]:
+        """Replaces a connection during an attempt, and lends the new one's router to that attempt."""
+        suspect.is_retired = True
+        connection = self.acquire(address)
+        if connection is None:
+            raise FailedDraw(FolioError("NOT_EXECUTED", "the client is closed"))
+        try:
+            yield connection.router
+            connection.heard_at = time.monotonic()
+        finally:
+            with self._lock:
+                connection.attempts_running -= 1
 
     def release(self, connection: Connection, began: float, timeout_seconds: Optional[float]) -> list[Connection]:
         """Ends an attempt, and returns the connections that the caller must close."""
@@ -154,10 +177,16 @@ class Connections:
             self._open = {one for one in self._open if not one.loop.is_closed()}
         options = CHANNEL_OPTIONS + (() if replaces is None else REPLACEMENT_OPTIONS)
         if self._credentials is None:
-            channel = self._transport.insecure_channel(address, options)
+            open_channel = self._transport.insecure_channel
+            channel = open_channel(address, options)
         else:
-            channel = self._transport.secure_channel(address, self._credentials, options)
-        connection = self._current[loop, address] = Connection(channel, address, self._draws, loop, replaces)
+            open_channel = self._transport.secure_channel
+            channel = open_channel(address, self._credentials, options)
+        # OpenTelemetry and similar libraries wrap these functions to add a trace to each call.
+        is_instrumented = hasattr(open_channel, "__wrapped__")
+        stub = SequentialIDServiceStub(channel)
+        router = self._router(address, stub, self._has_custom_credentials or is_instrumented)
+        connection = self._current[loop, address] = Connection(channel, stub, router, loop, replaces)
         self._open.add(connection)
         _fork.connections.add(connection)
         _fork.has_connected = True
@@ -189,6 +218,7 @@ class _ForkGuard:
         self._inherited: list[Connection] = []
 
     def before_fork(self) -> None:
+        close_idle_streams()
         # gRPC keeps running until its closed channels are freed, and reference cycles hold on to them.
         if self.has_connected and all(connection.is_retired for connection in self.connections):
             gc.collect()
