@@ -76,13 +76,6 @@ export class Others {
     }));
   }
 
-  /** The systems that draw a number with one unary gRPC call. */
-  get overGrpc() {
-    return this.#running.flatMap(({ system, running: { grpc } }) =>
-      grpc === undefined ? [] : { system: system.name, ...grpc },
-    );
-  }
-
   async stop(): Promise<void> {
     await Promise.all(this.#running.map(({ running }) => running.stop()));
     for (const folder of this.#folders) rmSync(folder, { recursive: true, force: true });

@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { runProgram } from "./child.js";
-import type { Guard, LoadOutcome } from "./load.js";
+import type { ArrivalOutcome, ArrivalPlan, Guard, LoadOutcome } from "./load.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const FOLDER = join(ROOT, "dist/bench-go");
@@ -35,8 +35,16 @@ async function etcdSources(): Promise<string> {
   return join(folder, DEBIAN_GO);
 }
 
-/** Builds a program of go/: goroutines that share one client, which knows all nodes. @throws Error with the reason */
-export async function goLoad(system: "folio" | "etcd", addresses: readonly string[], guard: Guard): Promise<Draws> {
+export type GoSystem = "folio" | "etcd";
+
+/** A program of go/: goroutines that share one client, which knows all nodes. */
+export interface GoClient {
+  inLoop(addresses: readonly string[]): Draws;
+  atRandom(addresses: readonly string[], counter: string, plan: ArrivalPlan): Promise<ArrivalOutcome>;
+}
+
+/** @throws Error with the reason why it can't be built */
+export async function buildGoClient(system: GoSystem, guard: Guard): Promise<GoClient> {
   const sources = join(FOLDER, "src/folio-numbers");
   rmSync(sources, { recursive: true, force: true });
   cpSync(join(ROOT, "clients/go"), join(sources, "folio"), { recursive: true });
@@ -45,15 +53,14 @@ export async function goLoad(system: "folio" | "etcd", addresses: readonly strin
   const env = { ...process.env, GO111MODULE: "off", GOFLAGS: "", GOPATH };
   const program = join(FOLDER, system);
   await runProgram("go", ["build", "-o", program, `folio-numbers/bench/${system}`], BUILD_MS, { env });
-  return async (counter, callers, seconds) => {
-    const flags = {
-      addresses: addresses.join(","),
-      counter,
-      callers,
-      duration: `${seconds}s`,
-      documents: guard === "document",
-    };
+  const run = async (addresses: readonly string[], counter: string, seconds: number, load: object) => {
+    const flags = { ...load, addresses, counter, duration: `${seconds}s`, documents: guard === "document" };
     const parameters = Object.entries(flags).map(([name, value]) => `-${name}=${value}`);
-    return JSON.parse(await runProgram(program, parameters, seconds * 1000 + GRACE_MS)) as LoadOutcome;
+    return JSON.parse(await runProgram(program, parameters, seconds * 1000 + GRACE_MS)) as ArrivalOutcome;
+  };
+  return {
+    inLoop: (addresses) => (counter, callers, seconds) => run(addresses, counter, seconds, { callers }),
+    atRandom: (addresses, counter, { ratePerSecond, seconds }) =>
+      run(addresses, counter, seconds, { rate: ratePerSecond }),
   };
 }

@@ -13,14 +13,15 @@ export function frameOf(message: Uint8Array): Buffer {
 }
 
 /** Stands in an encoded request where each draw's document goes. It is as long as a UUID. */
-const DOCUMENT_PLACEHOLDER = "#".repeat(36);
+export const DOCUMENT_PLACEHOLDER = "#".repeat(36);
 
 /** Copies an encoded request and fills in a new document, which costs the generator less than encoding it again. */
 export function withNewDocument(template: Buffer): Buffer {
-  const at = template.indexOf(DOCUMENT_PLACEHOLDER);
+  let at = template.indexOf(DOCUMENT_PLACEHOLDER);
   if (at < 0) return template;
   const request = Buffer.from(template);
-  request.write(randomUUID(), at, "latin1");
+  const document = randomUUID();
+  for (; at >= 0; at = request.indexOf(DOCUMENT_PLACEHOLDER, at)) request.write(document, at, "latin1");
   return request;
 }
 

@@ -54,6 +54,16 @@ export interface LoadOutcome {
   readonly latencyMs: Percentiles;
 }
 
+/** An open-loop load: calls start at random times, whether or not earlier ones have returned. */
+export interface ArrivalPlan {
+  readonly ratePerSecond: number;
+  readonly seconds: number;
+}
+
+export interface ArrivalOutcome extends LoadOutcome {
+  readonly latencyMs: Percentiles & { readonly p999: number };
+}
+
 /** "stream": many draws on one gRPC stream. */
 export const PROTOCOLS = ["rest", "grpc", "stream"] as const;
 export type Protocol = (typeof PROTOCOLS)[number];
@@ -63,6 +73,11 @@ export interface LoadGenerator {
   readonly name: string;
   readonly protocol: Protocol;
   run(plan: LoadPlan): Promise<LoadOutcome>;
+}
+
+export interface LoadStyle {
+  readonly generator: LoadGenerator;
+  readonly guard: Guard;
 }
 
 export const clientId = "bench";
@@ -79,7 +94,7 @@ export function rate({ acknowledged, seconds }: LoadOutcome): number {
 export function medianRun<Run extends { readonly outcome: LoadOutcome; readonly disagreement: string }>(
   runs: readonly Run[],
 ): Run {
-  const sorted = runs.toSorted((one, other) => rate(one.outcome) - rate(other.outcome));
+  const sorted = runs.toSorted((a, b) => rate(a.outcome) - rate(b.outcome));
   return runs.find((run) => run.disagreement !== "") ?? (sorted[(runs.length - 1) >> 1] as Run);
 }
 

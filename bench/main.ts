@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "../cluster/free-ports.js";
@@ -7,34 +7,33 @@ import { LocalCluster } from "../src/cli/launcher/launcher.js";
 import { autocannonLoad } from "./autocannon-load.js";
 import { isInstalled } from "./child.js";
 import { type Compared, type Contender, compare, Others } from "./comparison.js";
-import { goLoad } from "./go-load.js";
+import { buildGoClient, type GoClient, type GoSystem } from "./go-load.js";
 import { getNext } from "./grpc-frame.js";
 import { h2loadLoad } from "./h2load-load.js";
 import { http2Load } from "./http2-load.js";
 import { type Kill, killLeader } from "./leader-kills.js";
-import { type Guard, type LoadGenerator, medianRun, type Protocol } from "./load.js";
+import { type LoadGenerator, medianRun, type Protocol } from "./load.js";
 import { drawFromMany, type Spread } from "./many-sequences.js";
 import { measure } from "./measure.js";
 import { generatedAt, leaderOf, pidsOf } from "./measured-cluster.js";
 import { type BenchOptions, help, parseOptions, type SystemName, UsageError } from "./options.js";
 import { pageOf } from "./page.js";
+import { type FreshSystem, measureArrivals } from "./random-arrivals.js";
 import {
   asCompared,
   asJson,
-  ETCD_BY_H2LOAD,
+  ETCD_PLAIN_PUT,
   formatTables,
   GUARANTEE,
   type Results,
   type Row,
-  type Steady,
   type StockChanges,
   withGoClient,
 } from "./report.js";
 import { measureServer } from "./running-cluster.js";
-import { steadyLoad } from "./steady-load.js";
 import { changeStock, STOCK_KEY } from "./stock-changes.js";
 import { streamLoad } from "./stream-load.js";
-import { ETCD, etcd } from "./systems/etcd.js";
+import { ETCD, etcd, PUT_GUARANTEE } from "./systems/etcd.js";
 import type { OtherSystem } from "./systems/other-system.js";
 import { postgresql } from "./systems/postgresql.js";
 import { redis } from "./systems/redis.js";
@@ -55,9 +54,13 @@ function say(text: string): void {
 /** The first warm-up is longer, because no system's code has been optimised yet. */
 const FIRST_WARM_UP_SECONDS = 5;
 
+function etcdFor(options: BenchOptions) {
+  return etcd({ generator: generatorFor("grpc", options), guard: options.guard });
+}
+
 /** The requested systems that are installed. */
 function installedSystems(options: BenchOptions): OtherSystem[] {
-  const systems: Record<SystemName, OtherSystem> = { etcd: etcd(generatorFor("grpc", options)), redis, postgresql };
+  const systems: Record<SystemName, OtherSystem> = { etcd: etcdFor(options), redis, postgresql };
   return options.against.flatMap((name) => {
     const system = systems[name];
     if (system.isInstalled()) return system;
@@ -66,53 +69,60 @@ function installedSystems(options: BenchOptions): OtherSystem[] {
   });
 }
 
-function folioGoLoad(cluster: LocalCluster, guard: Guard) {
-  return goLoad(
-    "folio",
-    cluster.ids.map((id) => cluster.grpc(id)),
-    guard,
-  );
-}
+type GoClients = ReadonlyMap<GoSystem, GoClient>;
 
-/** The systems whose Go client can be built here. */
-async function goContenders(cluster: LocalCluster, others: Others, guard: Guard): Promise<Contender[]> {
-  const built: Contender[] = [];
+/** The Go clients that can be built here. */
+async function buildGoClients(systems: readonly OtherSystem[], options: BenchOptions): Promise<GoClients> {
+  const built = new Map<GoSystem, GoClient>();
+  if (!options.goClients) return built;
   try {
     say("building the Go clients ...");
-    const draw = await folioGoLoad(cluster, guard);
-    const count = (prefix: string) => generatedAt(cluster.rest(1), prefix);
-    built.push({ system: withGoClient("Folio"), guarantee: GUARANTEE, pids: () => pidsOf(cluster), draw, count });
-    for (const { goClient, ...other } of others.contenders) {
-      if (goClient === undefined) continue;
-      const { program, addresses } = goClient;
-      built.push({ ...other, system: withGoClient(program), draw: await goLoad(program, addresses, guard) });
-    }
+    built.set("folio", await buildGoClient("folio", options.guard));
+    if (systems.some(({ name }) => name === ETCD)) built.set("etcd", await buildGoClient("etcd", options.guard));
   } catch (error) {
     say(`a Go client could not be built and is not compared (bench/README.md lists what it needs): ${error}`);
   }
   return built;
 }
 
-/** etcd under h2load, if its usual generator is written in JavaScript: that would flatter Folio's REST under wrk. */
-function rivalsOfWrk(others: Others, generators: readonly LoadGenerator[], options: BenchOptions): Contender[] {
-  if (!generators.includes(wrkLoad) || generatorFor("grpc", options) === h2loadLoad || !isInstalled("h2load"))
-    return [];
+function grpcAddresses(cluster: LocalCluster): string[] {
+  return cluster.ids.map((id) => cluster.grpc(id));
+}
+
+function goContenders(cluster: LocalCluster, others: Others, clients: GoClients): Contender[] {
+  const folio = {
+    guarantee: GUARANTEE,
+    pids: () => pidsOf(cluster),
+    count: (prefix: string) => generatedAt(cluster.rest(1), prefix),
+    goClient: { program: "folio", addresses: grpcAddresses(cluster) } as const,
+  };
+  return [folio, ...others.contenders].flatMap(({ goClient, ...contender }) => {
+    const client = goClient && clients.get(goClient.program);
+    if (goClient === undefined || client === undefined) return [];
+    const system = withGoClient(goClient.program === "folio" ? "Folio" : "etcd");
+    return { ...contender, system, draw: client.inLoop(goClient.addresses) };
+  });
+}
+
+/** etcd's plain `put`, which only counts. h2load can send that, and costs as little as wrk does for Folio's REST. */
+function plainPut(others: Others, options: BenchOptions): Contender[] {
+  const style = { generator: generatorFor("grpc", { ...options, guard: "none" }), guard: "none" } as const;
   return others.contenders
-    .filter(({ system }) => system === ETCD)
-    .map((one) => ({
-      ...one,
-      system: ETCD_BY_H2LOAD,
-      draw: (counter, inFlight, seconds) => one.draw(counter, inFlight, seconds, h2loadLoad),
+    .filter(({ system }) => system === ETCD && options.guard === "document")
+    .map((contender) => ({
+      ...contender,
+      system: ETCD_PLAIN_PUT,
+      guarantee: PUT_GUARANTEE,
+      draw: (counter, inFlight, seconds) => contender.draw(counter, inFlight, seconds, style),
     }));
 }
 
 /** The systems take turns under each load, run by run: the machine's own speed changes within minutes. */
-async function measureLoads(cluster: LocalCluster, others: Others, options: BenchOptions) {
+async function measureLoads(cluster: LocalCluster, others: Others, goClients: GoClients, options: BenchOptions) {
   const generators = options.protocols.map((protocol) => generatorFor(protocol, options));
   const contenders = [
-    ...(options.goClients ? await goContenders(cluster, others, options.guard) : []),
-    ...(generators.length > 0 ? others.contenders : []),
-    ...rivalsOfWrk(others, generators, options),
+    ...goContenders(cluster, others, goClients),
+    ...(generators.length > 0 ? [...others.contenders, ...plainPut(others, options)] : []),
   ];
   const rows: Row[] = [];
   const compared: Compared[] = [];
@@ -138,13 +148,13 @@ async function measureLoads(cluster: LocalCluster, others: Others, options: Benc
       if (row !== undefined) rows.push(row);
     }
   }
-  rows.sort((one, other) => options.protocols.indexOf(one.protocol) - options.protocols.indexOf(other.protocol));
+  rows.sort((a, b) => options.protocols.indexOf(a.protocol) - options.protocols.indexOf(b.protocol));
   return { rows, compared };
 }
 
 async function measureKills(cluster: LocalCluster, { kills: count, guard }: BenchOptions): Promise<Kill[]> {
   if (count === 0) return [];
-  const draw = await folioGoLoad(cluster, guard);
+  const draw = (await buildGoClient("folio", guard)).inLoop(grpcAddresses(cluster));
   const kills: Kill[] = [];
   for (let kill = 1; kill <= count; kill++) {
     say(`killing the leader, ${kill} of ${count} ...`);
@@ -153,18 +163,8 @@ async function measureKills(cluster: LocalCluster, { kills: count, guard }: Benc
   return kills;
 }
 
-async function measureAll(cluster: LocalCluster, others: Others, options: BenchOptions): Promise<Results> {
-  const loads = await measureLoads(cluster, others, options);
-  const steady: Steady[] = [];
-  const [host = "", port] = cluster.grpc(await leaderOf(cluster)).split(":");
-  const folio = { system: "Folio", host, port: Number(port), call: getNext("BENCH-STEADY", options.guard) };
-  for (const ratePerSecond of options.rates) {
-    for (const { system, call, ...at } of [folio, ...others.overGrpc]) {
-      say(`${system}, ${ratePerSecond} calls a second ...`);
-      const { seconds } = options;
-      steady.push({ system, ...(await steadyLoad(at, call, { ratePerSecond, seconds })) });
-    }
-  }
+async function measureWarm(cluster: LocalCluster, others: Others, goClients: GoClients, options: BenchOptions) {
+  const loads = await measureLoads(cluster, others, goClients, options);
   const spread: Spread[] = [];
   for (const sequences of options.sequences) {
     say(`draws from ${sequences} sequences ...`);
@@ -175,7 +175,7 @@ async function measureAll(cluster: LocalCluster, others: Others, options: BenchO
     say("changes of stock ...");
     stock.push(await changeStock(cluster, options));
   }
-  return { ...loads, steady, spread, stock, kills: await measureKills(cluster, options) };
+  return { ...loads, spread, stock, kills: await measureKills(cluster, options) };
 }
 
 function show(results: Results, { json, page, ...run }: BenchOptions): void {
@@ -185,25 +185,64 @@ function show(results: Results, { json, page, ...run }: BenchOptions): void {
   if (json !== undefined) writeFileSync(json, asJson(results, run));
 }
 
-async function measureOwnCluster(options: BenchOptions): Promise<Results> {
-  const dataDir = mkdtempSync(join(tmpdir(), "folio-bench-"));
+/** Starts a cluster that archives to a folder, as the one in docker-compose.yml does. */
+async function startFolio(folder: string, { nodes }: BenchOptions): Promise<LocalCluster> {
+  const archive = join(folder, "archive");
+  mkdirSync(archive);
   const cluster = new LocalCluster({
-    nodes: options.nodes,
-    dataDir,
-    ports: await freePorts(options.nodes, host),
-    env: { LOG_LEVEL: "warn", ADMIN_API_KEYS: STOCK_KEY },
+    nodes,
+    dataDir: join(folder, "data"),
+    ports: await freePorts(nodes, host),
+    env: { LOG_LEVEL: "warn", ADMIN_API_KEYS: STOCK_KEY, BACKUP_TO: archive },
   });
+  await cluster.start().catch(async (error: unknown) => {
+    await cluster.stop();
+    throw error;
+  });
+  return cluster;
+}
+
+function freshSystems(
+  newFolder: () => string,
+  installed: readonly OtherSystem[],
+  options: BenchOptions,
+): FreshSystem[] {
+  const folio: FreshSystem = {
+    name: "Folio",
+    async start() {
+      const cluster = await startFolio(newFolder(), options);
+      const [, port] = cluster.grpc(await leaderOf(cluster)).split(":");
+      return {
+        grpc: { host, port: Number(port), call: getNext },
+        goClient: { program: "folio", addresses: grpcAddresses(cluster) },
+        count: (prefix) => generatedAt(cluster.rest(1), prefix),
+        stop: () => cluster.stop(),
+      };
+    },
+  };
+  if (!installed.some(({ name }) => name === ETCD)) return [folio];
+  return [folio, { name: "etcd", start: () => etcdFor(options).start(newFolder()) }];
+}
+
+async function measureOwnCluster(options: BenchOptions): Promise<Results> {
+  const top = mkdtempSync(join(tmpdir(), "folio-bench-"));
+  const newFolder = () => mkdtempSync(join(top, "cluster-"));
   // Ctrl-C ends this process, and with it the nodes.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
   const others = new Others();
+  let cluster: LocalCluster | undefined;
   try {
-    await cluster.start();
-    await others.start(installedSystems(options));
-    return await measureAll(cluster, others, options);
+    const installed = installedSystems(options);
+    const goClients = await buildGoClients(installed, options);
+    const fresh = freshSystems(newFolder, installed, options);
+    const steady = await measureArrivals(fresh, { ...options, seconds: options.arrivalSeconds, goClients, say });
+    cluster = await startFolio(newFolder(), options);
+    await others.start(installed);
+    return { steady, ...(await measureWarm(cluster, others, goClients, options)) };
   } finally {
     await others.stop();
-    await cluster.stop();
-    rmSync(dataDir, { recursive: true, force: true });
+    await cluster?.stop();
+    rmSync(top, { recursive: true, force: true });
   }
 }
 
@@ -221,7 +260,8 @@ async function bench(options: BenchOptions): Promise<number> {
   show(results, options);
   const counted = [...results.compared, ...results.stock, ...results.kills];
   const isRight = counted.every((row) => row.disagreement === "" && row.outcome.acknowledged > 0);
-  return isRight && results.compared.length > 0 ? 0 : 1;
+  const areArrivalsRight = results.steady.every((row) => row.disagreement === "" && row.answered > 0);
+  return isRight && areArrivalsRight && results.compared.length > 0 ? 0 : 1;
 }
 
 try {

@@ -4,6 +4,8 @@ import { PROTOCOLS, type Protocol } from "./load.js";
 export interface BenchOptions {
   /** Seconds of each measurement, after a shorter run to warm up. */
   readonly seconds: number;
+  /** Seconds of each run with calls at random times. It is longer, because a p99 needs hundreds of calls. */
+  readonly arrivalSeconds: number;
   readonly warmUpSeconds: number;
   /** How often each load is measured; the median is reported. */
   readonly runs: number;
@@ -22,7 +24,7 @@ export interface BenchOptions {
   readonly builtIn: boolean;
   /** Names of the systems to compare with, where they are installed. */
   readonly against: readonly SystemName[];
-  /** Calls a second, each for a measurement of latency at that rate. */
+  /** Average calls a second, each for a measurement of latency on a new cluster. */
   readonly rates: readonly number[];
   /** How many sequences to draw from at random, each a measurement. */
   readonly sequences: readonly number[];
@@ -47,16 +49,16 @@ const LOADS = [...PROTOCOLS, "go"] as const;
 
 export const help = `Usage: npm run bench [-- OPTIONS]
 
-Starts a cluster of its own on free loopback ports, draws numbers through REST and gRPC, and compares with a bare
-fastify and a bare grpc-js server in the same run, and with etcd, Redis and PostgreSQL where they are installed. After
-each load the count must agree with what was acknowledged. Writes a page with plots, too. See bench/README.md.
+Starts clusters on free loopback ports and measures latency with calls at random times, then throughput over REST and
+gRPC. It compares with a bare fastify and a bare grpc-js server, and with etcd, Redis and PostgreSQL where they are
+installed. After each load, the count must agree with what was acknowledged. See bench/README.md.
 
 Options:
   --server ADDRESS     measure a running cluster instead, at a node's REST port, such as http://10.0.0.1:8080.
                        Draws from the sequence ${SERVER_PREFIX}, whose records stay; define it first if AUTO_CREATE
                        is off. FOLIO_API_KEY holds a key, NODE_EXTRA_CA_CERTS names a private authority
-  --quick              one run of 2 s per load; no fixed rates and no random draws, unless you ask for them
-  --seconds N          seconds per run (default 10)
+  --quick              one short run per load, and no draws from many sequences unless you ask for them
+  --seconds N          seconds per run (default 10, and 30 for --rates)
   --runs N             runs per load, of which the median is reported (default 3)
   --only LIST          of rest, grpc (a call for each draw), stream (many draws on one gRPC stream) and go (Folio's and
                        etcd's own Go clients); default: all
@@ -64,14 +66,14 @@ Options:
   --in-flight 1,64     requests in flight (default 1,64,256)
   --nodes 1|3|5        (default 3)
   --at leader|follower which node gets the requests (default leader)
-  --built-in           the generators in JavaScript, even where wrk and h2load are installed
+  --built-in           use the JavaScript load generators, even where wrk and h2load are installed
   --against LIST       systems to compare with: etcd,redis,postgresql (default: all that are installed), or none
-  --rates LIST         calls a second for latency at a fixed rate (default 500,2000), or none
+  --rates LIST         average calls a second, at random times on a new cluster (default 20,1000), or none
   --sequences LIST     numbers of sequences to draw from at random (default 1,1000,10000), or none
   --no-documents       draw without a document_ref; by default each draw has a new, random one
-  --no-stock           no changes of stock
+  --no-stock           skip the stock benchmark
   --page FILE          the page with plots (default dist/bench.html)
-  --json FILE          write the results there, too
+  --json FILE          also write the results as JSON
   --help               this text
 `;
 
@@ -116,6 +118,7 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
   if (values.kills !== undefined && values.nodes === "1") throw new UsageError("--kills needs 3 or 5 nodes");
   return {
     seconds,
+    arrivalSeconds: values.seconds === undefined ? 3 * seconds : seconds,
     runs: wholeNumber("runs", values.runs ?? (values.quick === true ? "1" : "3"), 99),
     server: values.server === undefined ? undefined : addressOf(values.server),
     goClients: loads.includes("go"),
@@ -127,7 +130,7 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
     at: oneOf("at", values.at, ["leader", "follower"]),
     builtIn: values["built-in"] === true,
     against: listOf(values.against, (text) => oneOf("against", text, systemNames)),
-    rates: listOf(values.rates ?? long("500,2000"), (text) => wholeNumber("rates", text, 100_000)),
+    rates: listOf(values.rates ?? "20,1000", (text) => wholeNumber("rates", text, 100_000)),
     sequences: listOf(values.sequences ?? long("1,1000,10000"), (text) => wholeNumber("sequences", text, 999_999)),
     guard: values["no-documents"] === true ? "none" : "document",
     stock: values["no-stock"] !== true,

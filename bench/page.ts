@@ -38,7 +38,7 @@ export function buildPlots({ compared, steady, spread }: Results): TitledPlot[] 
       { title: "Processor time for a number, all nodes together", x: "requests in flight", y: "µs" },
       load.map(({ row, ...point }) => ({ ...point, y: row.processorUsPerNumber })),
     ),
-    plot({ title: "Latency at a fixed rate, waiting included", x: "calls a second", y: "ms" }, latency),
+    plot({ title: "Latency of calls at random times, on a new cluster", x: "calls a second", y: "ms" }, latency),
     plot({ title: "Processor time for a number, drawn at random", x: "sequences", y: "µs" }, cost),
   ];
   return plots.filter(({ xs }) => xs.length > 0);

@@ -5,7 +5,7 @@ import type { Kill } from "./leader-kills.js";
 import { type LoadOutcome, type Protocol, rate } from "./load.js";
 import type { Spread } from "./many-sequences.js";
 import type { Sharing, TimeLine } from "./metrics.js";
-import type { SteadyOutcome } from "./steady-load.js";
+import type { Arrivals } from "./random-arrivals.js";
 import { ETCD } from "./systems/etcd.js";
 
 /** One measurement of the cluster beside the bare server's under the same load. */
@@ -23,11 +23,6 @@ export interface Row extends Sharing {
   readonly disagreement: string;
 }
 
-/** Calls at a fixed rate to one system. */
-export interface Steady extends SteadyOutcome {
-  readonly system: string;
-}
-
 /** Concurrent changes of stock, each to a different product. */
 export interface StockChanges {
   readonly outcome: LoadOutcome;
@@ -41,7 +36,8 @@ export interface Results {
   readonly rows: readonly Row[];
   /** All systems' results, including Folio's. */
   readonly compared: readonly Compared[];
-  readonly steady: readonly Steady[];
+  /** Calls at random times, at a steady average rate. */
+  readonly steady: readonly Arrivals[];
   readonly spread: readonly Spread[];
   readonly stock: readonly StockChanges[];
   readonly kills: readonly Kill[];
@@ -97,17 +93,22 @@ export function comparisonTable(compared: readonly Compared[]): string {
   const guarantees = new Map(compared.map(({ system, guarantee }) => [system, guarantee]));
   const words = [...guarantees].map(([system, guarantee]) => `${system}: ${guarantee}.`);
   const head = ["system", "in flight", "numbers/s", "p50 ms", "p99 ms", "failed", "CPU µs/number", "count"];
-  return [plainTable(head, rows), "A number that was answered is", ...words].join("\n");
+  return [plainTable(head, rows), "A number that was returned is", ...words].join("\n");
 }
 
-function steadyTable(steady: readonly Steady[]): string {
-  const rows = steady.map(({ system, ratePerSecond, failed, latencyMs: { p50, p99, p999, max } }) => [
-    system,
-    ratePerSecond,
-    ...[p50, p99, p999, max].map((value) => decimal(value, 2)),
-    failed,
-  ]);
-  return plainTable(["gRPC at a fixed rate", "calls/s", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "failed"], rows);
+function arrivalsTable(arrivals: readonly Arrivals[]): string {
+  const rows = arrivals.map(({ system, ratePerSecond, failed, latencyMs: { p50, p99, p999, max }, disagreement }) => {
+    const rival = system.replace("Folio", "etcd");
+    const theirs = arrivals.find(
+      (row) => rival !== system && row.system === rival && row.ratePerSecond === ratePerSecond,
+    );
+    const ratios =
+      theirs === undefined ? [undefined, undefined] : [p50 / theirs.latencyMs.p50, p99 / theirs.latencyMs.p99];
+    const figures = [p50, p99, p999, max, ...ratios].map((value) => decimal(value, 2));
+    return [system, ratePerSecond, ...figures, failed, disagreement || "agrees"];
+  });
+  const latencies = ["p50 ms", "p99 ms", "p99.9 ms", "max ms", "p50 ÷ etcd", "p99 ÷ etcd"];
+  return plainTable(["at random, new cluster", "calls/s", ...latencies, "failed", "count"], rows);
 }
 
 function stockTable(stock: readonly StockChanges[]): string {
@@ -175,29 +176,29 @@ export function withGoClient(system: "Folio" | "etcd"): string {
   return `${system}, Go client`;
 }
 
-export const ETCD_BY_H2LOAD = "etcd, h2load";
+export const ETCD_PLAIN_PUT = "etcd, put without a document";
 
-/** Each way to call Folio, and the rows of etcd that it is compared with: the first that was measured. */
+/** Each way to call Folio, and the rows of etcd that it is compared with. */
 const RIVALS: Readonly<Record<string, readonly string[]>> = {
   [withGoClient("Folio")]: [withGoClient("etcd")],
-  [SYSTEMS.rest]: [ETCD_BY_H2LOAD, ETCD],
+  [SYSTEMS.rest]: [ETCD, ETCD_PLAIN_PUT],
   [SYSTEMS.grpc]: [ETCD],
 };
 
 function ratioRows(compared: readonly Compared[]): (string | number)[][] {
-  return compared.flatMap(({ system, inFlight, outcome: ours }) => {
-    const [theirs] = (RIVALS[system] ?? []).flatMap((rival) =>
-      compared.filter((row) => row.system === rival && row.inFlight === inFlight).map((row) => row.outcome),
-    );
-    if (theirs === undefined) return [];
-    const ratios = [rate(ours) / rate(theirs), ours.latencyMs.p50 / theirs.latencyMs.p50];
-    return [[system, inFlight, ...ratios.map((ratio) => decimal(ratio, 2))]];
-  });
+  return compared.flatMap(({ system, inFlight, outcome: ours }) =>
+    compared
+      .filter((row) => RIVALS[system]?.includes(row.system) && row.inFlight === inFlight)
+      .map(({ system: rival, outcome: theirs }) => {
+        const ratios = [rate(ours) / rate(theirs), ours.latencyMs.p50 / theirs.latencyMs.p50];
+        return [`${system} ÷ ${rival}`, inFlight, ...ratios.map((ratio) => decimal(ratio, 2))];
+      }),
+  );
 }
 
 function killTable(kills: readonly Kill[]): string {
-  const rows = kills.map(({ outcome, disagreement }, place) => [
-    place + 1,
+  const rows = kills.map(({ outcome, disagreement }, index) => [
+    index + 1,
     decimal(outcome.latencyMs.max, 0),
     outcome.failed,
     disagreement || "agrees",
@@ -210,11 +211,11 @@ export function formatTables({ rows, compared, steady, spread, stock, kills }: R
   const shown = <One>(list: readonly One[], write: (list: readonly One[]) => string) =>
     list.length > 0 ? [write(list)] : [];
   return [
+    shown(steady, arrivalsTable),
     shown(rows, table),
     shown(rows, timeLineTable),
     shown(compared, comparisonTable),
-    shown(ratioRows(compared), (ratios) => plainTable(["Folio ÷ etcd", "in flight", "numbers/s", "p50"], ratios)),
-    shown(steady, steadyTable),
+    shown(ratioRows(compared), (ratios) => plainTable(["ratio", "in flight", "numbers/s", "p50"], ratios)),
     shown(spread, spreadTable),
     shown(stock, stockTable),
     shown(kills, killTable),

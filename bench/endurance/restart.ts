@@ -1,6 +1,8 @@
 import { readFileSync, statSync } from "node:fs";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { getNext } from "../grpc-frame.js";
 import { processorSeconds } from "../processor-time.js";
+import { callAtRandom } from "../random-arrivals.js";
 import { fill } from "./fill.js";
 import { largest, median } from "./pauses.js";
 import { agreedLeader, getJson, type StatusBody, statusOf } from "./rest-calls.js";
@@ -8,6 +10,7 @@ import type { Findings, Scenario, Table } from "./scenario.js";
 
 const READY_TARGET_MS = 3000;
 const PREFIX = "SG";
+const FIRST_DRAWS = { ratePerSecond: 20, seconds: 2 };
 
 interface Restart {
   readonly role: "leader" | "follower";
@@ -18,6 +21,8 @@ interface Restart {
   readonly readyMs: number;
   /** The CPU time of the start, which a busy machine distorts less. */
   readonly processorMs: number;
+  /** The longest of the draws at this node right after it is ready. */
+  readonly longestDrawMs: number;
 }
 
 /** When the node wrote that it listens; ms since the epoch. */
@@ -47,6 +52,9 @@ async function restartOne(
   await cluster.restart(id);
   const readyMs = performance.now() - started;
   const processorMs = processorMsOf(cluster.pid(id));
+  const { hostname: host, port } = new URL(`http://${cluster.grpc(id)}`);
+  const draws = await callAtRandom({ host, port: Number(port) }, getNext("FIRST"), FIRST_DRAWS);
+  if (draws.failed > 0) faults.push(`${draws.failed} draws failed at node ${id} after it was ready`);
   for (const consistency of ["local", "linearizable"]) {
     const url = `${cluster.rest(id)}/api/v1/status/${PREFIX}?consistency=${consistency}`;
     const after = await getJson<StatusBody>(url);
@@ -55,7 +63,8 @@ async function restartOne(
       `after ${what.signal} node ${id} says ${JSON.stringify(after)} (${consistency}), not ${JSON.stringify(before)}`,
     );
   }
-  return { ...what, listensMs: listenedAt(cluster.logPath(id), logLength) - startedAt, readyMs, processorMs };
+  const listensMs = listenedAt(cluster.logPath(id), logLength) - startedAt;
+  return { ...what, listensMs, readyMs, processorMs, longestDrawMs: draws.latencyMs.max };
 }
 
 /** Starts an empty one-node cluster, to measure the share of Node.js and module loading. */
@@ -77,14 +86,23 @@ function tableOf(restarts: readonly Restart[], title: string): Table {
   const kinds = [...new Set(restarts.map(({ role, signal }) => `${role}, ${signal}`))];
   return {
     title,
-    head: ["restarted", "times", "listens ms, median", "ready ms, median", "ready ms, max", "processor ms, median"],
+    head: [
+      "restarted",
+      "times",
+      "listens ms, median",
+      "ready ms, median",
+      "ready ms, max",
+      "CPU ms, median",
+      "longest draw ms, median",
+    ],
     rows: kinds.map((kind) => {
       const own = restarts.filter(({ role, signal }) => `${role}, ${signal}` === kind);
       const listens = median(own.map(({ listensMs }) => listensMs));
       const ready = own.map(({ readyMs }) => readyMs);
       const processor = median(own.map(({ processorMs }) => processorMs));
       const [middle, slowest] = [median(ready), largest(ready)];
-      return [kind, own.length, ...[listens, middle, slowest, processor].map((value) => value.toFixed(0))];
+      const draw = median(own.map(({ longestDrawMs }) => longestDrawMs));
+      return [kind, own.length, ...[listens, middle, slowest, processor, draw].map((value) => value.toFixed(0))];
     }),
   };
 }

@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import { BinaryWriter } from "@bufbuild/protobuf/wire";
+import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { freePorts } from "../../cluster/free-ports.js";
 import { isInstalled } from "../child.js";
-import { frameOf } from "../grpc-frame.js";
-import type { GrpcCall, LoadGenerator, LoadOutcome } from "../load.js";
+import { DOCUMENT_PLACEHOLDER, frameOf } from "../grpc-frame.js";
+import type { GrpcCall, Guard, LoadOutcome, LoadStyle } from "../load.js";
 import type { OtherSystem, RunningSystem } from "./other-system.js";
 import { ServerProcess } from "./server-process.js";
 
@@ -12,13 +12,56 @@ const HOST = "127.0.0.1";
 const NODES = 3;
 const CALL_MS = 10_000;
 
+/** A protobuf field by its number. The numbers here are those of etcd's rpc.proto and kv.proto. */
+export type Field = readonly [number, string | number | readonly Field[]];
+
+export function encode(fields: readonly Field[]): Uint8Array {
+  const writer = new BinaryWriter();
+  for (const [number, value] of fields) {
+    if (typeof value === "number") writer.tag(number, WireType.Varint).int64(value);
+    else
+      writer
+        .tag(number, WireType.LengthDelimited)
+        .bytes(typeof value === "string" ? Buffer.from(value) : encode(value));
+  }
+  return writer.finish();
+}
+
+const TXN = { compare: 1, success: 2, failure: 3 } as const;
+const COMPARE = { key: 3, version: 4 } as const;
+const OPERATION = { range: 1, put: 2 } as const;
+const PUT_PREV_KV = 4;
+export const KEY = 1;
+export const RANGE_REVISION = 4;
+
 /** A `put` that returns the key's previous value, whose version serves as the number. */
-export function putWithPrevious(key: string): GrpcCall {
-  const message = new BinaryWriter();
-  message.uint32((1 << 3) | 2).string(key);
-  message.uint32((2 << 3) | 2).string("x");
-  message.uint32((4 << 3) | 0).bool(true);
-  return { path: "/etcdserverpb.KV/Put", frame: frameOf(message.finish()) };
+function increment(counter: string): Field[] {
+  return [
+    [KEY, counter],
+    [PUT_PREV_KV, 1],
+  ];
+}
+
+/** The same work as a draw: increments the counter and records the document, unless the document is already there. */
+export function drawTransaction(counter: string, document: string): Field[] {
+  const key = `${counter}/${document}`;
+  const documentKey: Field = [KEY, key];
+  const isNew: Field[] = [
+    [COMPARE.key, key],
+    [COMPARE.version, 0],
+  ];
+  return [
+    [TXN.compare, isNew],
+    [TXN.success, [[OPERATION.put, increment(counter)]]],
+    [TXN.success, [[OPERATION.put, [documentKey]]]],
+    [TXN.failure, [[OPERATION.range, [documentKey]]]],
+  ];
+}
+
+function drawCall(counter: string, guard: Guard): GrpcCall {
+  return guard === "document"
+    ? { path: "/etcdserverpb.KV/Txn", frame: frameOf(encode(drawTransaction(counter, DOCUMENT_PLACEHOLDER))) }
+    : { path: "/etcdserverpb.KV/Put", frame: frameOf(encode(increment(counter))) };
 }
 
 /** Calls etcd's JSON gateway, which it serves on its client port. */
@@ -68,13 +111,13 @@ class EtcdCluster implements RunningSystem {
   readonly goClient;
   readonly #servers: readonly ServerProcess[];
   readonly #leader: string;
-  readonly #generator: LoadGenerator;
+  readonly #style: LoadStyle;
 
-  constructor(servers: readonly ServerProcess[], urls: readonly string[], leader: string, generator: LoadGenerator) {
+  constructor(servers: readonly ServerProcess[], urls: readonly string[], leader: string, style: LoadStyle) {
     this.goClient = { program: "etcd", addresses: urls } as const;
     this.#servers = servers;
     this.#leader = leader;
-    this.#generator = generator;
+    this.#style = style;
   }
 
   get pids(): readonly number[] {
@@ -82,12 +125,11 @@ class EtcdCluster implements RunningSystem {
   }
 
   get grpc() {
-    return { host: HOST, port: Number(new URL(this.#leader).port), call: putWithPrevious("BENCH-STEADY") };
+    return { host: HOST, port: Number(new URL(this.#leader).port), call: drawCall };
   }
 
-  draw(counter: string, inFlight: number, seconds: number, generator = this.#generator): Promise<LoadOutcome> {
-    const call = putWithPrevious(counter);
-    return generator.run({ ...this.grpc, prefix: counter, inFlight, seconds, call });
+  draw(counter: string, inFlight: number, seconds: number, { generator, guard } = this.#style): Promise<LoadOutcome> {
+    return generator.run({ ...this.grpc, prefix: counter, inFlight, seconds, call: drawCall(counter, guard) });
   }
 
   async count(counter: string): Promise<number> {
@@ -109,11 +151,14 @@ async function leaderAmong(urls: readonly string[]): Promise<string | undefined>
   return undefined;
 }
 
-/** @param generator the generator that also loads Folio's gRPC */
-export function etcd(generator: LoadGenerator): OtherSystem {
+export const PUT_GUARANTEE = "on the disks of two of three nodes, without a document; a lost response loses its number";
+const TRANSACTION_GUARANTEE = "on the disks of two of three nodes, with its document; a retry finds the same number";
+
+/** @param style how Folio's gRPC is loaded, too */
+export function etcd(style: LoadStyle): OtherSystem<EtcdCluster> {
   return {
     name: ETCD,
-    guarantee: "on the disks of two nodes of three; a call whose answer is lost takes a number that nobody has",
+    guarantee: style.guard === "document" ? TRANSACTION_GUARANTEE : PUT_GUARANTEE,
     isInstalled: () => isInstalled("etcd"),
     async start(folder) {
       const ports = await freePorts(NODES, HOST);
@@ -134,7 +179,7 @@ export function etcd(generator: LoadGenerator): OtherSystem {
         await Promise.all(servers.map((server) => server.stop("SIGKILL")));
         throw error;
       }
-      return new EtcdCluster(servers, urls, leader ?? "", generator);
+      return new EtcdCluster(servers, urls, leader ?? "", style);
     },
   };
 }

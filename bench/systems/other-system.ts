@@ -1,25 +1,26 @@
-import type { GrpcCall, LoadGenerator, LoadOutcome } from "../load.js";
+import type { GoSystem } from "../go-load.js";
+import type { GrpcCall, Guard, LoadOutcome, LoadStyle } from "../load.js";
 
 /** Another way to count, measured beside Folio. */
-export interface OtherSystem {
+export interface OtherSystem<Running extends RunningSystem = RunningSystem> {
   readonly name: string;
   /** What the system guarantees for a number that it has returned. */
   readonly guarantee: string;
   /** Whether its programs are installed. */
   isInstalled(): boolean;
   /** Starts the system on loopback. @param folder an empty folder for its data */
-  start(folder: string): Promise<RunningSystem>;
+  start(folder: string): Promise<Running>;
 }
 
 export interface RunningSystem {
   /** The servers' process ids, without the load generator's. */
   readonly pids: readonly number[];
   /** The unary gRPC call that draws a number, if the system has one. */
-  readonly grpc?: { readonly host: string; readonly port: number; readonly call: GrpcCall };
+  readonly grpc?: { readonly host: string; readonly port: number; call(counter: string, guard: Guard): GrpcCall };
   /** The addresses of all nodes, if go/ has a program with its own client. */
-  readonly goClient?: { readonly program: "etcd"; readonly addresses: readonly string[] };
-  /** Draws from one counter, closed loop. @param generator replaces the usual one, for a system with `grpc` */
-  draw(counter: string, inFlight: number, seconds: number, generator?: LoadGenerator): Promise<LoadOutcome>;
+  readonly goClient?: { readonly program: GoSystem; readonly addresses: readonly string[] };
+  /** Draws from one counter, closed loop. @param style replaces the usual one, for a system with `grpc` */
+  draw(counter: string, inFlight: number, seconds: number, style?: LoadStyle): Promise<LoadOutcome>;
   /** The counter's current value. */
   count(counter: string): Promise<number>;
   stop(): Promise<void>;

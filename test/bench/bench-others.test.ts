@@ -1,9 +1,11 @@
 import t from "tap";
 import type { Compared } from "../../bench/comparison.js";
+import { DOCUMENT_PLACEHOLDER, withNewDocument } from "../../bench/grpc-frame.js";
 import { medianRun } from "../../bench/load.js";
 import { buildPlots, pageOf } from "../../bench/page.js";
-import { comparisonTable, ETCD_BY_H2LOAD, formatTables, type Results, withGoClient } from "../../bench/report.js";
-import { ETCD } from "../../bench/systems/etcd.js";
+import { summarize } from "../../bench/random-arrivals.js";
+import { comparisonTable, ETCD_PLAIN_PUT, formatTables, type Results, withGoClient } from "../../bench/report.js";
+import { drawTransaction, ETCD, encode } from "../../bench/systems/etcd.js";
 import { parsePgbench } from "../../bench/systems/postgresql.js";
 import { parseRedisBenchmark } from "../../bench/systems/redis.js";
 
@@ -73,14 +75,48 @@ t.test("the Go clients are compared under the same load", (t) => {
   t.end();
 });
 
-t.test("REST is compared with etcd under h2load, and gRPC with etcd under its own generator", (t) => {
+t.test("REST and gRPC are compared with etcd's transaction, and REST also with its plain put", (t) => {
   const rows = [
     compared("Folio REST", 64, 300),
     compared("Folio gRPC", 64, 100),
     compared(ETCD, 64, 200),
-    compared(ETCD_BY_H2LOAD, 64, 400),
+    compared(ETCD_PLAIN_PUT, 64, 400),
   ];
-  t.match(formatTables({ ...results, compared: rows }).at(-1), /REST .* 0\.75 .*\n.*gRPC .* 0\.50 /);
+  t.match(
+    formatTables({ ...results, compared: rows }).at(-1),
+    /REST .* 1\.50 .*\n.*REST ÷ etcd, put .* 0\.75 .*\n.*gRPC .* 0\.50 /,
+  );
+  t.end();
+});
+
+t.test("calls at random times lead the report, with the median of each percentile and the ratio to etcd", (t) => {
+  const run = (p50: number, p99: number, disagreement = "") => {
+    const { outcome } = compared("Folio", 1, 100);
+    return { outcome: { ...outcome, latencyMs: { p50, p95: p99, p99, p999: p99, max: p99 } }, disagreement };
+  };
+  const steady = [
+    { system: "Folio, Go client", ratePerSecond: 20, ...summarize([run(4, 90), run(9, 12, "LOST"), run(6, 10)]) },
+    { system: "etcd, Go client", ratePerSecond: 1000, ...summarize([run(1, 1)]) },
+    { system: "etcd, Go client", ratePerSecond: 20, ...summarize([run(3, 4)]) },
+  ];
+  t.match(
+    formatTables({ ...results, steady })[0],
+    /Folio, Go client .* 20 .* 6\.00 .* 12\.00 .* 2\.00 .* 3\.00 .* LOST/,
+  );
+  t.end();
+});
+
+t.test("each etcd transaction gets one new document, in all three places", (t) => {
+  const template = Buffer.from(encode(drawTransaction("SG", DOCUMENT_PLACEHOLDER)));
+  const documents = () =>
+    withNewDocument(template)
+      .toString("latin1")
+      .match(/SG\/[0-9a-f-]{36}/g) ?? [];
+  const [first] = documents();
+  const second = documents();
+  t.equal(second.length, 3);
+  t.equal(new Set(second).size, 1);
+  t.not(second[0], first);
   t.end();
 });
 

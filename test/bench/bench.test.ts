@@ -1,10 +1,12 @@
 import t from "tap";
 import { EchoProcess } from "../../bench/echo-process.js";
+import { getNext } from "../../bench/grpc-frame.js";
 import { parseH2load } from "../../bench/h2load-load.js";
 import { http2Load } from "../../bench/http2-load.js";
 import { disagreement } from "../../bench/load.js";
 import { parseMetrics, sharing } from "../../bench/metrics.js";
 import { parseOptions, UsageError } from "../../bench/options.js";
+import { callAtRandom } from "../../bench/random-arrivals.js";
 import { type Row, table, timeLineTable } from "../../bench/report.js";
 import { streamLoad } from "../../bench/stream-load.js";
 import { parseWrk } from "../../bench/wrk-load.js";
@@ -125,6 +127,9 @@ t.test("the built-in gRPC loads get real answers from a bare server, and fail wh
     t.ok(outcome.acknowledged >= plan.inFlight);
     t.equal(outcome.failed, 0);
   }
+  const arrivals = await callAtRandom(plan, getNext("SG"), { ratePerSecond: 200, seconds: 0.1 });
+  t.ok(arrivals.acknowledged > 0);
+  t.equal(arrivals.failed, 0);
   await server.stop();
   for (const load of [http2Load, streamLoad]) {
     await t.rejects(load.run(plan), { code: "ECONNREFUSED" }, "a server that is gone is an error, not a zero");

@@ -1,23 +1,9 @@
-import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
+import { drawTransaction, encode, type Field, KEY, RANGE_REVISION } from "../../systems/etcd.js";
 import { callSize } from "../callers.js";
 import type { Request, Result } from "../history.js";
 import { ATTEMPT_MS, type Connection, withRetries } from "../system.js";
-
-/** A protobuf field by its number. The numbers here are those of etcd's rpc.proto and kv.proto. */
-type Field = readonly [number, string | number | readonly Field[]];
-
-function encode(fields: readonly Field[]): Uint8Array {
-  const writer = new BinaryWriter();
-  for (const [number, value] of fields) {
-    if (typeof value === "number") writer.tag(number, WireType.Varint).int64(value);
-    else
-      writer
-        .tag(number, WireType.LengthDelimited)
-        .bytes(typeof value === "string" ? Buffer.from(value) : encode(value));
-  }
-  return writer.finish();
-}
 
 /** The integer at a path of field numbers, following the first of repeated fields; 0 if it is absent. */
 function readInteger(message: Uint8Array, [wanted, ...rest]: readonly number[]): number {
@@ -30,11 +16,6 @@ function readInteger(message: Uint8Array, [wanted, ...rest]: readonly number[]):
   return 0;
 }
 
-const TXN = { compare: 1, success: 2, failure: 3 } as const;
-const COMPARE = { key: 3, version: 4 } as const;
-const OPERATION = { range: 1, put: 2 } as const;
-const [KEY, PUT_PREV_KV, RANGE_REVISION] = [1, 4, 4];
-
 const TXN_SUCCEEDED = [2];
 /** responses, response_put, prev_kv, version */
 const TXN_PREVIOUS_VERSION = [3, 2, 2, 4];
@@ -42,26 +23,6 @@ const TXN_PREVIOUS_VERSION = [3, 2, 2, 4];
 const TXN_DOCUMENT_REVISION = [3, 1, 2, 3];
 /** kvs, version */
 const RANGE_VERSION = [2, 4];
-
-/** Raises the version of the sequence's key and records the document, unless the document is already there. */
-function drawTransaction({ sequence, document }: Request): Field[] {
-  const key = `${sequence}/${document}`;
-  const documentKey: Field = [KEY, key];
-  const isNew: Field[] = [
-    [COMPARE.key, key],
-    [COMPARE.version, 0],
-  ];
-  const raise: Field[] = [
-    [KEY, sequence],
-    [PUT_PREV_KV, 1],
-  ];
-  return [
-    [TXN.compare, isNew],
-    [TXN.success, [[OPERATION.put, raise]]],
-    [TXN.success, [[OPERATION.put, [documentKey]]]],
-    [TXN.failure, [[OPERATION.range, [documentKey]]]],
-  ];
-}
 
 function invoke(client: Client, method: string, request: readonly Field[], deadline: number): Promise<Buffer> {
   const same = (bytes: Buffer) => bytes;
@@ -93,7 +54,7 @@ async function attempt(client: Client, request: Request): Promise<Result> {
       RANGE_VERSION,
     );
   const draw = async () => {
-    const response = await invoke(client, "Txn", drawTransaction(request), deadline);
+    const response = await invoke(client, "Txn", drawTransaction(sequence, request.document), deadline);
     if (readInteger(response, TXN_SUCCEEDED) === 1) return readInteger(response, TXN_PREVIOUS_VERSION) + 1;
     return versionAt(readInteger(response, TXN_DOCUMENT_REVISION));
   };

@@ -1,4 +1,4 @@
-// Package load calls one system from many goroutines. Each waits for its answer before it calls again.
+// Package load calls one system, either in a closed loop or at random times.
 package load
 
 import (
@@ -22,8 +22,9 @@ type Draw func(ctx context.Context, counter, document string) error
 func Main(connect func(addresses []string) (Draw, error)) {
 	addresses := flag.String("addresses", "", "of all nodes, separated by commas")
 	counter := flag.String("counter", "BENCH", "the counter to draw from")
-	callers := flag.Int("callers", 1, "goroutines that share the client")
-	duration := flag.Duration("duration", time.Second, "how long they draw")
+	callers := flag.Int("callers", 1, "goroutines that each wait for a response before they call again")
+	rate := flag.Float64("rate", 0, "calls a second at random times, instead of -callers")
+	duration := flag.Duration("duration", time.Second, "how long to draw")
 	documents := flag.Bool("documents", true, "give each draw a new, random document")
 	flag.Parse()
 	draw, err := connect(strings.Split(*addresses, ","))
@@ -34,51 +35,76 @@ func Main(connect func(addresses []string) (Draw, error)) {
 	defer cancel()
 
 	var (
-		running sync.WaitGroup
-		lock    sync.Mutex
-		waits   []time.Duration
-		failed  int
+		lock   sync.Mutex
+		waits  []time.Duration
+		failed int
 	)
+	rand.Seed(time.Now().UnixNano())
+	call := func(sent time.Time) {
+		document := ""
+		if *documents {
+			document = fmt.Sprintf("%016x-%019x", rand.Uint64(), rand.Uint64())
+		}
+		err := draw(ctx, *counter, document)
+		wait := time.Since(sent)
+		lock.Lock()
+		defer lock.Unlock()
+		if err == nil {
+			waits = append(waits, wait)
+		} else {
+			failed++
+		}
+	}
 	began := time.Now()
-	for caller := 0; caller < *callers; caller++ {
+	if *rate > 0 {
+		atRandom(call, *rate, began.Add(*duration))
+	} else {
+		inLoop(call, *callers, began.Add(*duration))
+	}
+	report(waits, failed, time.Since(began))
+}
+
+func inLoop(call func(sent time.Time), callers int, end time.Time) {
+	var running sync.WaitGroup
+	for caller := 0; caller < callers; caller++ {
 		running.Add(1)
-		seed := int64(caller)
 		go func() {
 			defer running.Done()
-			random := rand.New(rand.NewSource(began.UnixNano() + seed))
-			for sent := time.Now(); sent.Sub(began) < *duration; sent = time.Now() {
-				document := ""
-				if *documents {
-					document = fmt.Sprintf("%016x-%019x", random.Uint64(), random.Uint64())
-				}
-				err := draw(ctx, *counter, document)
-				wait := time.Since(sent)
-				lock.Lock()
-				if err == nil {
-					waits = append(waits, wait)
-				} else {
-					failed++
-				}
-				lock.Unlock()
+			for sent := time.Now(); sent.Before(end); sent = time.Now() {
+				call(sent)
 			}
 		}()
 	}
 	running.Wait()
-	report(waits, failed, time.Since(began))
+}
+
+// atRandom starts calls as a Poisson process. No call waits for an earlier one, so every call that meets a pause counts
+// it. The time that Sleep overshoots is not counted: it would add the same millisecond to every system.
+func atRandom(call func(sent time.Time), rate float64, end time.Time) {
+	var running sync.WaitGroup
+	for due := time.Now(); due.Before(end); due = due.Add(time.Duration(rand.ExpFloat64() / rate * float64(time.Second))) {
+		time.Sleep(time.Until(due))
+		running.Add(1)
+		go func(sent time.Time) {
+			defer running.Done()
+			call(sent)
+		}(time.Now())
+	}
+	running.Wait()
 }
 
 func report(waits []time.Duration, failed int, took time.Duration) {
 	if len(waits) == 0 {
 		log.Fatalf("all %d calls failed", failed)
 	}
-	sort.Slice(waits, func(one, other int) bool { return waits[one] < waits[other] })
-	ms := func(percentile int) float64 { return waits[(len(waits)-1)*percentile/100].Seconds() * 1000 }
+	sort.Slice(waits, func(i, j int) bool { return waits[i] < waits[j] })
+	ms := func(perMille int) float64 { return waits[(len(waits)-1)*perMille/1000].Seconds() * 1000 }
 	err := json.NewEncoder(os.Stdout).Encode(map[string]any{
 		"acknowledged": len(waits),
 		"failed":       failed,
 		"unknownMax":   failed,
 		"seconds":      took.Seconds(),
-		"latencyMs":    map[string]float64{"p50": ms(50), "p95": ms(95), "p99": ms(99), "max": ms(100)},
+		"latencyMs":    map[string]float64{"p50": ms(500), "p95": ms(950), "p99": ms(990), "p999": ms(999), "max": ms(1000)},
 	})
 	if err != nil {
 		log.Fatal(err)

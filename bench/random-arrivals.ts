@@ -1,0 +1,138 @@
+import type { ClientHttp2Session } from "node:http2";
+import { setTimeout as pause } from "node:timers/promises";
+import type { GoClient, GoSystem } from "./go-load.js";
+import { spread } from "./grpc-frame.js";
+import { callOn, sessionsTo } from "./http2-load.js";
+import {
+  type ArrivalOutcome,
+  type ArrivalPlan,
+  disagreement,
+  type GrpcCall,
+  type Guard,
+  latencyHistogram,
+  toPercentiles,
+} from "./load.js";
+import type { RunningSystem } from "./systems/other-system.js";
+
+const COUNTER = "BENCH-RANDOM";
+/** The load uses as many connections as this many callers would. */
+const CONNECTIONS_FOR = 64;
+/** The load gives up with this many calls pending, since more would only use up memory. */
+const PENDING_MAX = 20_000;
+
+/** Calls at random times to one system. The latencies are each the median of the runs. */
+export interface Arrivals {
+  readonly system: string;
+  readonly ratePerSecond: number;
+  readonly answered: number;
+  readonly failed: number;
+  readonly latencyMs: { readonly p50: number; readonly p99: number; readonly p999: number; readonly max: number };
+  /** How a run's counter disagrees with what was acknowledged; "" when all agree. */
+  readonly disagreement: string;
+}
+
+type FreshCluster = Required<Pick<RunningSystem, "grpc" | "goClient" | "count" | "stop">>;
+
+/** A system that is started anew for each run, because a node at a low rate stays cold for a long time. */
+export interface FreshSystem {
+  readonly name: string;
+  start(): Promise<FreshCluster>;
+}
+
+interface Options {
+  readonly rates: readonly number[];
+  readonly runs: number;
+  readonly seconds: number;
+  readonly guard: Guard;
+  /** Without them, every system gets unary calls from `node:http2`. */
+  readonly goClients: ReadonlyMap<GoSystem, GoClient>;
+  readonly say: (text: string) => void;
+}
+
+/** The systems take turns at each rate, run by run. */
+export async function measureArrivals(systems: readonly FreshSystem[], options: Options): Promise<Arrivals[]> {
+  const results: Arrivals[] = [];
+  for (const ratePerSecond of options.rates) {
+    const runs: Run[] = [];
+    for (let run = 1; run <= options.runs; run++) {
+      for (const system of systems) {
+        options.say(`${system.name}, ${ratePerSecond} calls a second on a new cluster, run ${run} ...`);
+        runs.push(await runOnce(system, { ratePerSecond, seconds: options.seconds }, options));
+      }
+    }
+    for (const system of new Set(runs.map((run) => run.system))) {
+      results.push({ system, ratePerSecond, ...summarize(runs.filter((run) => run.system === system)) });
+    }
+  }
+  return results;
+}
+
+interface Run {
+  readonly system: string;
+  readonly outcome: ArrivalOutcome;
+  readonly disagreement: string;
+}
+
+async function runOnce(system: FreshSystem, plan: ArrivalPlan, { goClients, guard }: Options): Promise<Run> {
+  const cluster = await system.start();
+  try {
+    const client = goClients.get(cluster.goClient.program);
+    const outcome = await (client === undefined
+      ? callAtRandom(cluster.grpc, cluster.grpc.call(COUNTER, guard), plan)
+      : client.atRandom(cluster.goClient.addresses, COUNTER, plan));
+    return {
+      system: `${system.name}, ${client === undefined ? "node:http2" : "Go client"}`,
+      outcome,
+      disagreement: disagreement(await cluster.count(COUNTER), outcome),
+    };
+  } finally {
+    await cluster.stop();
+  }
+}
+
+export function summarize(runs: readonly Omit<Run, "system">[]): Omit<Arrivals, "system" | "ratePerSecond"> {
+  const median = (name: keyof Arrivals["latencyMs"]) =>
+    runs.map(({ outcome }) => outcome.latencyMs[name]).sort((a, b) => a - b)[runs.length >> 1] ?? Number.NaN;
+  const total = (name: "acknowledged" | "failed") => runs.reduce((sum, { outcome }) => sum + outcome[name], 0);
+  return {
+    answered: total("acknowledged"),
+    failed: total("failed"),
+    latencyMs: { p50: median("p50"), p99: median("p99"), p999: median("p999"), max: median("max") },
+    disagreement: runs.find((run) => run.disagreement !== "")?.disagreement ?? "",
+  };
+}
+
+/** What `atRandom` in go/load does, with unary calls. */
+export async function callAtRandom(
+  at: { readonly host: string; readonly port: number },
+  call: GrpcCall,
+  { ratePerSecond, seconds }: ArrivalPlan,
+): Promise<ArrivalOutcome> {
+  const sessions = await sessionsTo(at.host, at.port, spread(CONNECTIONS_FOR).connections);
+  const histogram = latencyHistogram();
+  const pending = new Set<Promise<void>>();
+  let failed = 0;
+  const send = async (session: ClientHttp2Session): Promise<void> => {
+    const sentAt = performance.now();
+    if ((await callOn(session, call)) !== "0") failed++;
+    else histogram.recordValue(Math.max(1, Math.round((performance.now() - sentAt) * 1000)));
+  };
+  const start = performance.now();
+  const gapMs = () => (-Math.log(1 - Math.random()) * 1000) / ratePerSecond;
+  let sent = 0;
+  for (let due = start; due < start + seconds * 1000; due += gapMs()) {
+    if (due > performance.now()) await pause(due - performance.now());
+    if (pending.size >= PENDING_MAX) {
+      failed++;
+      continue;
+    }
+    const sending = send(sessions[sent++ % sessions.length] as ClientHttp2Session).finally(() =>
+      pending.delete(sending),
+    );
+    pending.add(sending);
+  }
+  await Promise.all(pending);
+  for (const session of sessions) session.close();
+  const latencyMs = { ...toPercentiles(histogram), p999: histogram.getValueAtPercentile(99.9) / 1000 };
+  return { acknowledged: histogram.totalCount, failed, unknownMax: failed, seconds, latencyMs };
+}
