@@ -53,6 +53,11 @@ export interface StateBuilder {
  * Keys are printable ASCII (asserted), so that JavaScript's string order is the order on disk.
  */
 export interface StateStore {
+  /**
+   * Starts loading the key filter (state/key-filter.ts) now instead of after the first lookup, and must precede that.
+   * Calls `done` once, also if the filter can't be loaded; lookups are correct in any case.
+   */
+  loadFilter(done: () => void): void;
   /** Overlay first, then a checkpoint in flight, then disk (synchronously). */
   get(key: string): Uint8Array | undefined;
   put(key: string, value: Uint8Array): void;

@@ -1,3 +1,4 @@
+import { invariant } from "../../../lib/assert.js";
 import type { StateRange, StateView } from "../state-store.js";
 
 /** The rows of idempotency keys and of documents. Nearly every draw looks one up and doesn't find it. */
@@ -10,6 +11,8 @@ export const FILTER_BYTES = 32 * 1024 * 1024;
 const BLOCK_WORDS = 8;
 /** Rows read per turn of the event loop while the filter loads. */
 const PAGE_BYTES = 64 * 1024;
+
+type OpenView = (range: Pick<StateRange, "gte" | "lt">) => StateView;
 
 function isFiltered(key: string): boolean {
   for (const prefix of FILTERED_PREFIXES) if (key.startsWith(prefix)) return true;
@@ -63,16 +66,22 @@ class BloomFilter {
  */
 export class KeyFilter {
   readonly #bytes: number;
+  /**
+   * Allocated up front, because so large an array makes V8 run a full collection, which the first draw would wait for.
+   * Its pages take no memory until a key touches them.
+   */
   #bloom: BloomFilter | undefined;
-  /** "unused" until the first lookup, so that a store without documents pays nothing. */
+  /** "unused" until `load` or the first lookup, so that a tool that only reads the state loads nothing. */
   #state: "unused" | "wanted" | "loading" | "complete" | "off" = "unused";
   #views: StateView[] = [];
   #keysAdded = 0;
   /** Deleted keys stay in a Bloom filter, so it is loaded again after this many additions. */
   #reloadAt = 0;
+  #onLoaded: (() => void) | undefined;
 
   constructor(bytes: number) {
     this.#bytes = bytes;
+    this.#bloom = new BloomFilter(bytes);
   }
 
   isAbsent(key: string): boolean {
@@ -82,18 +91,26 @@ export class KeyFilter {
   }
 
   add(key: string): void {
-    if (this.#bloom === undefined || !isFiltered(key)) return;
-    this.#bloom.visit(key, true);
+    if ((this.#state !== "loading" && this.#state !== "complete") || !isFiltered(key)) return;
+    this.#bloom?.visit(key, true);
     this.#keysAdded += 1;
   }
 
+  /** Loads an unused filter without waiting for a lookup. Calls `done` when loading has ended, even by a failure. */
+  load(openView: OpenView, done: () => void): void {
+    invariant(this.#state === "unused", "the key filter must be loaded before the first lookup");
+    this.#state = "wanted";
+    this.#onLoaded = done;
+    this.refresh(openView);
+  }
+
   /** Starts loading in the background if that is due. No checkpoint may be in flight. */
-  refresh(openView: (range: Pick<StateRange, "gte" | "lt">) => StateView): void {
+  refresh(openView: OpenView): void {
     const isWorn = this.#state === "complete" && this.#keysAdded >= this.#reloadAt;
     if (this.#state !== "wanted" && !isWorn) return;
     this.#state = "loading";
-    this.#bloom ??= new BloomFilter(this.#bytes);
-    this.#bloom.clear();
+    // A new filter is empty, and clearing it would touch every page while callers wait.
+    if (isWorn) this.#bloom?.clear();
     this.#keysAdded = 0;
     this.#views = FILTERED_PREFIXES.map((prefix) => openView({ gte: prefix, lt: `${prefix}\x7f` }));
     this.#loadPage();
@@ -103,6 +120,13 @@ export class KeyFilter {
     this.#state = "off";
     this.#bloom = undefined;
     for (const view of this.#views.splice(0)) view.close();
+    this.#loadingEnded();
+  }
+
+  #loadingEnded(): void {
+    const done = this.#onLoaded;
+    this.#onLoaded = undefined;
+    done?.();
   }
 
   #loadPage(): void {
@@ -110,6 +134,7 @@ export class KeyFilter {
     if (view === undefined) {
       this.#state = "complete";
       this.#reloadAt = this.#keysAdded + Math.max(this.#keysAdded, this.#bytes / 2);
+      this.#loadingEnded();
       return;
     }
     view.next(PAGE_BYTES, (failure, rows) => {

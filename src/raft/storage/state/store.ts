@@ -68,9 +68,13 @@ export class OverlayStateStore implements StateStore {
     return this.#checkpointing;
   }
 
+  loadFilter(done: () => void): void {
+    this.#filter.load((range) => this.openView(range), done);
+  }
+
   /** The caller must not modify the result. @throws StorageFailure DAMAGED */
   get(key: string): Uint8Array | undefined {
-    invariant(!this.#closed, "a closed state is not read");
+    invariant(!this.#closed, "the state must be open to be read");
     const change = this.#active.get(key) ?? this.#frozen?.get(key);
     if (change !== undefined) return change === "deleted" ? undefined : rowValue(change);
     if (this.#filter.isAbsent(key)) return undefined;
@@ -110,8 +114,8 @@ export class OverlayStateStore implements StateStore {
   }
 
   checkpoint(done: (failure: StorageFailure | undefined) => void): void {
-    invariant(!this.#closed, "a closed state is not written");
-    invariant(!this.#checkpointing, "at most one checkpoint is in flight");
+    invariant(!this.#closed, "the state must be open to be written");
+    invariant(!this.#checkpointing, "only one checkpoint may be in flight");
     this.#checkpointing = true;
     const settle = (error: Error | undefined) => {
       this.#checkpointing = false;
@@ -134,8 +138,8 @@ export class OverlayStateStore implements StateStore {
   }
 
   scan(range: StateRange, done: (failure: StorageFailure | undefined, rows: StateRow[]) => void): void {
-    invariant(!this.#closed, "a closed state is not read");
-    invariant(Number.isSafeInteger(range.limit) && range.limit > 0, "a page has a positive limit of rows");
+    invariant(!this.#closed, "the state must be open to be read");
+    invariant(Number.isSafeInteger(range.limit) && range.limit > 0, "a scan's row limit must be positive");
     const reverse = range.reverse ?? false;
     let { gte } = range;
     if (gte < STATE_KEYS.gte) gte = STATE_KEYS.gte;
@@ -156,8 +160,8 @@ export class OverlayStateStore implements StateStore {
   }
 
   openView(range: Pick<StateRange, "gte" | "lt"> = STATE_KEYS): StateView {
-    invariant(!this.#closed, "a closed state is not read");
-    invariant(!this.#checkpointing, "a view is of a checkpoint that is durable, with none in flight");
+    invariant(!this.#closed, "the state must be open to be read");
+    invariant(!this.#checkpointing, "a view must not be opened during a checkpoint");
     const view = new CheckpointView(this.#disk, range, (closed) => this.#views.delete(closed));
     this.#views.add(view);
     return view;
@@ -167,9 +171,9 @@ export class OverlayStateStore implements StateStore {
     generation: number,
     done: (failure: StorageFailure | undefined, builder: StateBuilder | undefined) => void,
   ): void {
-    invariant(!this.#closed, "a closed state is not written");
-    invariant(!this.#isBuilding, "one state is built at a time");
-    invariant(generation > this.#generation, () => `generation ${generation} comes after ${this.#generation}`);
+    invariant(!this.#closed, "the state must be open to be written");
+    invariant(!this.#isBuilding, "only one state may be built at a time");
+    invariant(generation > this.#generation, () => `generation ${generation} must be greater than ${this.#generation}`);
     this.#isBuilding = true;
     const creation = new Promise<void>((resolve) => {
       this.#generations.create(generation, (failure, disk) => {
@@ -183,10 +187,10 @@ export class OverlayStateStore implements StateStore {
   }
 
   adopt(builder: StateBuilder): void {
-    invariant(!this.#closed, "a closed state is not written");
-    invariant(!this.#checkpointing, "no checkpoint is in flight when another state is adopted");
+    invariant(!this.#closed, "the state must be open to be written");
+    invariant(!this.#checkpointing, "a state must not be adopted during a checkpoint");
     const adopted = this.#builder;
-    invariant(adopted !== undefined && adopted === builder, "a state adopts what was built beside it");
+    invariant(adopted !== undefined && adopted === builder, "the adopted state must come from this store's builder");
     adopted.handOver();
     const [disk, generation] = [this.#disk, this.#generation];
     this.#disk = adopted.disk;
@@ -267,8 +271,8 @@ export class OverlayStateStore implements StateStore {
   }
 
   #checkChange(key: string): void {
-    invariant(!this.#closed, "a closed state is not changed");
-    invariant(isStateKey(key), () => `the state's key ${JSON.stringify(key)} is printable ASCII`);
+    invariant(!this.#closed, "the state must be open to be changed");
+    invariant(isStateKey(key), () => `the state's key ${JSON.stringify(key)} must be printable ASCII`);
   }
 
   #checkedValue(key: string, row: Buffer): Buffer {
@@ -302,7 +306,7 @@ class CheckpointView implements StateView {
   }
 
   next(bytesMax: number, done: (failure: StorageFailure | undefined, rows: readonly StateRow[]) => void): void {
-    invariant(!this.#isClosed, "a closed view is not read");
+    invariant(!this.#isClosed, "the view must be open to be read");
     const failure = this.#failure;
     if (failure !== undefined) {
       this.#disk.defer(() => done(failure, []));
@@ -376,8 +380,8 @@ class DiskStateBuilder implements StateBuilder {
   add(rows: readonly StateRow[], done: (failure: StorageFailure | undefined) => void): void {
     this.#begin();
     for (const { key, value } of rows) {
-      invariant(isStateKey(key), () => `the state's key ${JSON.stringify(key)} is printable ASCII`);
-      invariant(key > this.#lastKey, () => `rows come in the order of their keys (${key} after ${this.#lastKey})`);
+      invariant(isStateKey(key), () => `the state's key ${JSON.stringify(key)} must be printable ASCII`);
+      invariant(key > this.#lastKey, () => `rows must be in key order (${key} after ${this.#lastKey})`);
       this.#lastKey = key;
       this.#rows += 1;
       this.#gathered.push({ type: "put", key, value: seal(key, allocateRow(value)) });
@@ -397,14 +401,14 @@ class DiskStateBuilder implements StateBuilder {
   }
 
   abandon(done: () => void): void {
-    invariant(this.#phase !== "gone", "a state that is built is abandoned once, and never after it was adopted");
+    invariant(this.#phase !== "gone", "a build may be abandoned only once, and not after it was adopted");
     this.#phase = "gone";
     this.#abandoned(done);
   }
 
   /** Transfers ownership of the disk and the trail to the caller. */
   handOver(): void {
-    invariant(this.#phase === "finished" && !this.#isBusy, "only a state that was built whole is adopted");
+    invariant(this.#phase === "finished" && !this.#isBusy, "a build must be finished before it is adopted");
     this.#phase = "gone";
   }
 
@@ -418,7 +422,7 @@ class DiskStateBuilder implements StateBuilder {
   #begin(): void {
     invariant(
       this.#phase === "filling" && !this.#isBusy,
-      "a state is built by one call at a time, until it is finished",
+      "a builder takes one call at a time, and none after it has finished",
     );
     this.#isBusy = true;
   }

@@ -11,13 +11,17 @@ const KEYS = Array.from({ length: 24 }, (_, n) => (n % 3 === 0 ? `m1/k//next/a/$
 
 type Step =
   | { readonly kind: "put" | "delete" | "install"; readonly keys: readonly string[] }
-  | { readonly kind: "checkpoint" | "advance" | "crash" | "crashAfterWrite" };
+  | { readonly kind: "checkpoint" | "advance" }
+  | { readonly kind: "crash" | "crashAfterWrite"; readonly loadsAtStart: boolean };
 
 const keys = fc.subarray(KEYS);
 const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ kind: fc.constantFrom("put", "put", "delete"), keys }) },
   { weight: 20, arbitrary: fc.record({ kind: fc.constantFrom("checkpoint", "advance", "advance") }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constantFrom("crash", "crashAfterWrite") }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({ kind: fc.constantFrom("crash", "crashAfterWrite"), loadsAtStart: fc.boolean() }),
+  },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("install"), keys }) },
 );
 
@@ -35,7 +39,7 @@ class Model {
     else if (step.kind === "advance") this.#pending.shift()?.();
     else if (step.kind === "install") this.#install(step.keys);
     else if ("keys" in step) for (const key of step.keys) this.#change(step.kind, key);
-    else this.#crash(step.kind === "crashAfterWrite");
+    else if ("loadsAtStart" in step) this.#crash(step.kind === "crashAfterWrite", step.loadsAtStart);
     const wrong = KEYS.find((key) => (this.#store.get(key) !== undefined) !== this.#present.has(key));
     if (wrong !== undefined) throw new Error(`${wrong} should be ${this.#present.has(wrong) ? "present" : "absent"}`);
   }
@@ -86,13 +90,14 @@ class Model {
     this.#durable = new Set(keys);
   }
 
-  #crash(isWritten: boolean): void {
+  #crash(isWritten: boolean, loadsAtStart: boolean): void {
     this.#disks.crash(isWritten ? "durable" : "lost");
     this.#pending.length = 0;
     if (isWritten) this.#durable = this.#inFlight ?? this.#durable;
     this.#inFlight = undefined;
     this.#present = new Set(this.#durable);
     this.#store = this.#open(this.#store.generation);
+    if (loadsAtStart) this.#store.loadFilter(() => {});
   }
 }
 
@@ -119,6 +124,32 @@ t.test("a lookup of a new document skips the disk, unless the filter could not b
     t.equal(store.get(fresh), undefined);
     t.equal(textOf(store.get(known)), "1");
     t.same(reads.args(), isDamaged ? [[fresh], [known]] : [[known]]);
+  }
+});
+
+t.test("a filter that is loaded at the start serves the first lookup, and a failed load still ends", async (t) => {
+  const [known, fresh] = [documentKey("INV", "known"), documentKey("INV", "new")];
+  for (const isDamaged of [false, true]) {
+    const disk = new MemoryDisk();
+    const pending: (() => void)[] = [];
+    const open = () =>
+      openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID, defer: (work) => pending.push(work) });
+    const before = open();
+    put(before, known, "1");
+    before.checkpoint(() => {});
+    while (pending.length > 0) pending.shift()?.();
+    await before.close();
+    if (isDamaged) disk.apply([{ type: "put", key: documentKey("INV", "bad"), value: Buffer.from("no checksum") }]);
+    const store = open();
+    let ends = 0;
+    store.loadFilter(() => ends++);
+    while (pending.length > 0) pending.shift()?.();
+    const reads = t.capture(disk, "get", disk.get.bind(disk));
+    t.equal(store.get(fresh), undefined);
+    t.equal(textOf(store.get(known)), "1");
+    t.same(reads.args(), isDamaged ? [[fresh], [known]] : [[known]]);
+    await store.close();
+    t.equal(ends, 1);
   }
 });
 
