@@ -66,6 +66,17 @@ const folders = {
   },
 };
 
+/** An `import` of node:http evaluates its lazy WebSocket export, and so loads all of undici. A `require` doesn't. */
+const lazyHttp = {
+  name: "node:http without undici",
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^node:http$/ }, ({ path, kind }) =>
+      kind === "import-statement" ? { path, namespace: "lazy" } : undefined,
+    );
+    onLoad({ filter: /^/, namespace: "lazy" }, ({ path }) => ({ contents: `module.exports = require("${path}");` }));
+  },
+};
+
 // Chunk names contain a content hash, so stale chunks would pile up.
 rmSync(outdir, { recursive: true, force: true });
 const { metafile } = await build({
@@ -73,7 +84,7 @@ const { metafile } = await build({
   absWorkingDir: root,
   outdir,
   external: [...external, ...(entry === undefined ? [] : removedDependencies)],
-  plugins: [folders],
+  plugins: [folders, lazyHttp],
   banner: { js: banner },
   bundle: true,
   splitting: true,

@@ -19,7 +19,8 @@ if (args.length === 1 && args[0] === "--version") {
 } else {
   if (process.env["FOLIO_CONTAINER"] === "true")
     (await import("./serve/container-env.js")).adaptToContainer(process.env);
-  const { runFolio } = await import("./commands.js");
+  // A node loads no other command, because callers wait while it restarts.
+  const { runFolio } = await (args[0] === "node" ? import("./serve/node.js") : import("./commands.js"));
   const code = await runFolio(version, args);
   // A successful command may have set its own exit code.
   if (code !== exitCode.ok) process.exitCode = code;

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { readdirSync } from "node:fs";
 import type { Writable } from "node:stream";
+import { setFlagsFromString } from "node:v8";
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import closeWithGrace from "close-with-grace";
 import { Command } from "commander";
@@ -24,6 +25,7 @@ import { createLogger, LineOutput, lineDescriptor, logDropped } from "../../node
 import { WORKER_MARKER } from "../../node/workers/messages.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { stopSignals } from "../base/signals.js";
+import { buildProgram, runProgram } from "../program.js";
 
 /** After a signal, calls in progress get this long to finish. */
 const GRACE_MS = 10_000;
@@ -38,6 +40,11 @@ const UNHANDLED_SIGNALS: closeWithGrace.Signals[] = [
   ...(["SIGBUS", "SIGSEGV", "SIGILL", "SIGFPE", "SIGTRAP", "SIGABRT"] as const),
   ...(["SIGQUIT", "SIGUSR2"] as const),
 ];
+
+/** Runs a command line that starts with `node`. @returns the exit code */
+export function runFolio(version: string, args: readonly string[]): Promise<number> {
+  return runProgram(buildProgram(version, [nodeCommand(version)]), args);
+}
 
 /** `folio node`: one node, configured by environment only, until SIGTERM or SIGINT. */
 export function nodeCommand(version: string): Command {
@@ -111,8 +118,18 @@ function silenceGrpc(): void {
   if (process.env["GRPC_VERBOSITY"] === undefined) setLogVerbosity(logVerbosity.NONE);
 }
 
+/**
+ * A node's heap is small, so under load V8 would run a full collection every few seconds. This affects the whole
+ * process, so an embedded node leaves it to its host. Don't also lower the priority of V8's threads: on a busy machine,
+ * a collection then waits for them for so long that followers start elections.
+ */
+function collectLessOften(): void {
+  setFlagsFromString("--heap-growing-percent=300");
+}
+
 async function runNode(version: string): Promise<void> {
   silenceGrpc();
+  collectLessOften();
   const env = orExit(() => withSecretFiles(nodeEnvironment(process.env)));
   const config = orExit(() => resolveConfig(env));
   if (process.env[WORKER_MARKER] !== undefined) return (await import("../../node/workers/worker.js")).runWorker(config);

@@ -12,7 +12,7 @@ import { dryRun, NO_ROWS } from "../../sequence/machine/dry-run.js";
 import type { NodeConfig } from "../config/config.js";
 import { ConfigError } from "../config/parsers.js";
 import { SequencesFileError } from "./read-text.js";
-import { type FileSequence, readSequencesFile } from "./sequences-file.js";
+import type { FileSequence } from "./sequences-file.js";
 
 /** The sequences that a new cluster starts with. */
 export interface InitialSequences {
@@ -35,6 +35,8 @@ export async function readInitialSequences(
   time: number,
 ): Promise<InitialSequences> {
   try {
+    // Only a new cluster needs the YAML parser.
+    const { readSequencesFile } = await import("./sequences-file.js");
     const { sequences, hash } = await readSequencesFile(path);
     const definitions = founding(sequences, timeZone);
     const numbers = new NumbersInUse();
