@@ -17,6 +17,8 @@ export interface SequenceFormats {
   /** One definition for each format that the sequence has had, newest first. They lack time zones, which numbers don't show. */
   readonly formats: readonly [Definition, ...Definition[]];
   readonly timeZone: string;
+  /** Some version of the definition reuses released numbers. */
+  readonly mayHaveReused?: boolean;
 }
 
 export async function readFormats(client: Reader, prefix: string): Promise<SequenceFormats> {
@@ -26,7 +28,8 @@ export async function readFormats(client: Reader, prefix: string): Promise<Seque
   const earlier = current.version > 1 ? (await readEarlier(client, prefix, current.version)).reverse() : [];
   const seen = new Set([formatKey(current)]);
   const distinct = earlier.filter((definition) => !seen.has(formatKey(definition)) && seen.add(formatKey(definition)));
-  return { formats: [current, ...distinct], timeZone: config.time_zone };
+  const mayHaveReused = [current, ...earlier].some(({ gapPolicy }) => gapPolicy === "reuse");
+  return { formats: [current, ...distinct], timeZone: config.time_zone, mayHaveReused };
 }
 
 function formatKey({ template, padding, separator, resetRule, fiscalYearStart, scope }: Definition): string {

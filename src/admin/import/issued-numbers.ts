@@ -26,7 +26,7 @@ export function isForbidden(error: unknown): boolean {
  */
 export async function addIssuedNumbers(
   client: Reader,
-  { formats: [{ prefix }], timeZone }: ListedSequence,
+  { formats: [{ prefix }], timeZone, mayHaveReused }: ListedSequence,
   reconciliation: Reconciliation,
   asOf?: string,
 ): Promise<void> {
@@ -44,6 +44,7 @@ export async function addIssuedNumbers(
     if (gap.state !== "skipped" && !isLater) reconciliation.end(ended);
   }
   if (reconciliation.needsDates) await addCorrections(client, prefix, reconciliation, asOf);
+  if (mayHaveReused) await addReuses(client, prefix, reconciliation, asOf);
   // A reservation's audit record doesn't name its numbers, but its event does.
   for (const kind of ["reserved", "confirmed"]) {
     for await (const event of eventsWithNumbers(client, { prefix, kind, to: asOf })) {
@@ -59,6 +60,15 @@ export async function addIssuedNumbers(
   }
   for (const kind of ["drawn", "takenOver"]) {
     for await (const record of auditRecords(client, prefix, { kind, to: asOf })) reconciliation.issue(toIssue(record));
+  }
+}
+
+/** The list of gaps no longer has a released number once its counter was drawn again. */
+async function addReuses(client: Reader, prefix: string, reconciliation: Reconciliation, asOf?: string) {
+  for (const kind of ["drawn", "reserved"]) {
+    for await (const record of auditRecords(client, prefix, { kind, to: asOf })) {
+      if (record.reused) reconciliation.reuse(parseIssue({ ...record, ranges: record.reused }), record.step ?? 1);
+    }
   }
 }
 
@@ -103,6 +113,7 @@ function parseIssue(record: AuditEntry): Issue {
     count: record.count ?? 0,
     documentRef: record.document_ref ?? "",
     time: record.time,
+    messageId: record.message_id,
     isImported: record.kind === "takenOver",
   };
 }

@@ -98,8 +98,9 @@ export function createPlacer(definition: Definition, hasCounters: boolean): Plac
 function exportedNumbers(
   definition: Definition,
   listed: ListedNumber,
-  { prefix, ranges, period, time }: ExportedRow,
+  { prefix, ranges, period, time, step = definition.step }: ExportedRow,
 ): readonly Found[] | string {
+  if (!Number.isSafeInteger(step) || step < 1) return `its step is ${step}; expected a whole number from 1`;
   if (listed.text === "" && prefix !== "" && prefix !== definition.prefix)
     return `the row belongs to sequence ${prefix}`;
   const days = [listed.date, time.slice(0, "YYYY-MM-DD".length)].map(parseCivilDate);
@@ -112,7 +113,7 @@ function exportedNumbers(
     const found = place(listed.text === "" ? { ...at, text: String(first) } : at);
     if (typeof found === "string") return found;
     const textOf = rendererAt(definition, found.place);
-    for (let counter = first; counter <= last && numbers.length <= ROWS_MAX; counter += definition.step) {
+    for (let counter = first; counter <= last && numbers.length <= ROWS_MAX; counter += step) {
       numbers.push({ counter, place: found.place, fullNumber: textOf(counter) });
     }
   }

@@ -1,6 +1,7 @@
 import { type Days, dayText } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { type NumberPlace, placeReader } from "../../sequence/draws/locate-number.js";
+import { compareMessageIds } from "../../sequence/report/records.js";
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
@@ -20,6 +21,7 @@ export interface Issue {
   readonly documentRef: string;
   /** RFC 3339. */
   readonly time: string;
+  readonly messageId: string;
   /** The document's date as YYYY-MM-DD, which defaults to the day of the record. Absent if dates don't matter. */
   readonly date?: string;
   /** The numbers were imported without a date, so no period's list is expected to have them. */
@@ -51,6 +53,7 @@ export const FINDING_TEXTS = {
   document: "issued for a different document",
   void: "void in the list, but not in Folio",
   date: "with a different date",
+  ambiguous: "counter of several numbers",
 } as const;
 
 /** A document's date, and when it was recorded. */
@@ -95,7 +98,12 @@ interface Listed {
   isIssued: boolean;
   /** Whether all of the number's rows are void. */
   isVoid: boolean;
-  ended: Ended | undefined;
+  /** Why a number with this text or counter is no longer in use. Without `fullNumber`, its counter was drawn again. */
+  ended: (Pick<Ended, "reason" | "time"> & { readonly fullNumber?: string }) | undefined;
+  /** The text that is in use. A bare counter can match one in each format. */
+  inUse?: string;
+  /** For a bare counter: the texts in use that the list should have. */
+  readonly expected: Set<string> | undefined;
   /** The date of the number's latest issue. */
   dating?: Dating;
   /** The document that the number was issued for, if the list doesn't name it. */
@@ -124,6 +132,8 @@ export class Reconciliation {
   readonly #absent: Absent[] = [];
   /** The numbers that were given up, by series and ascending. */
   readonly #ended = new Map<string, Ended[]>();
+  /** The latest draw of each counter that was reused, by series and counter. */
+  readonly #reuses = new Map<string, Pick<Issue, "messageId" | "time">>();
   readonly #corrections = new Map<string, Dating>();
   readonly #options: ReconciliationOptions;
   /** The range of the list's dates. */
@@ -202,6 +212,22 @@ export class Reconciliation {
     this.#corrections.set(fullNumber, correction);
   }
 
+  /** Records that released counters were drawn again. Call this before adding any issued number. */
+  reuse(issue: Issue, step: number): void {
+    const { messageId, time } = issue;
+    for (const { first, last } of issue.ranges) {
+      for (let counter = first; counter <= last; counter += step) {
+        if (this.#laterReuse(issue, counter) === undefined)
+          this.#reuses.set(slotId(issue, counter), { messageId, time });
+      }
+    }
+  }
+
+  #laterReuse(issue: Issue, counter: number): Pick<Issue, "time"> | undefined {
+    const reuse = this.#reuses.size === 0 ? undefined : this.#reuses.get(slotId(issue, counter));
+    return reuse !== undefined && compareMessageIds(reuse.messageId, issue.messageId) > 0 ? reuse : undefined;
+  }
+
   issue(issue: Issue): void {
     const step = deriveStep(issue);
     const textOf = this.#createRenderer(issue);
@@ -212,8 +238,13 @@ export class Reconciliation {
         const fullNumber = textOf(counter);
         const listed = this.#byNumber.get(fullNumber);
         const ended = endedAt(allEnded, counter);
-        if (ended === undefined) this.#compare(issue, counter, fullNumber, listed);
-        else if (listed !== undefined) Object.assign(listed, { isIssued: true, ended });
+        const reuse = this.#laterReuse(issue, counter);
+        if (ended === undefined && reuse === undefined) this.#compare(issue, counter, fullNumber, listed);
+        else if (listed !== undefined) {
+          listed.isIssued = true;
+          if (ended !== undefined) listed.ended = { reason: ended.reason, time: ended.time, fullNumber };
+          else listed.ended ??= { reason: "released, and its counter was drawn again", time: reuse?.time ?? "" };
+        }
       }
     }
   }
@@ -223,16 +254,21 @@ export class Reconciliation {
     // An earlier correction was for the document that had the number before it was released.
     const isCorrected = correction !== undefined && correction.time >= drawn.time;
     const issue = isCorrected ? { ...drawn, date: correction.date, isUndated: false } : drawn;
-    if (listed === undefined && !this.#expects(issue)) return;
+    if (listed === undefined && !this.#expects(issue, fullNumber)) return;
     this.#issued += 1;
-    if (listed === undefined) this.#addAbsent(issue, counter, fullNumber);
-    else this.#match(listed, issue);
+    if (listed === undefined) {
+      this.#addAbsent(issue, counter, fullNumber);
+      return;
+    }
+    this.#match(listed, issue);
+    listed.inUse = fullNumber;
+    if (listed.expected !== undefined && this.#expects(issue, fullNumber)) listed.expected.add(fullNumber);
   }
 
   /** Notes that a listed number was issued. If a forced reset issued it twice, either document is right. */
   #match(listed: Listed, { documentRef, time, date, isConfirmation, isImported }: Issue): void {
     if (date !== undefined && !isConfirmation && time >= (listed.dating?.time ?? "")) listed.dating = { date, time };
-    const isFirst = !listed.isIssued;
+    const isFirst = listed.inUse === undefined;
     listed.isIssued = true;
     const isCompared = documentRef !== "" && listed.documents.size > 0;
     const isSame = !isCompared || listed.documents.has(normalizeText(documentRef));
@@ -245,6 +281,8 @@ export class Reconciliation {
   findings(): readonly Finding[] {
     const hasDocuments = this.#comparesDocuments;
     const isTwice = ({ documents, dates }: Listed) => dates.size > 1 || (hasDocuments && documents.size > 1);
+    const isEnded = ({ ended, inUse }: Listed) =>
+      ended !== undefined && (inUse === undefined || inUse === ended.fullNumber);
     const absent = this.#absent.map(({ issue, firstFullNumber, lastFullNumber, count }): Finding => {
       const { documentRef, time } = issue;
       const range = { firstFullNumber, lastFullNumber, count };
@@ -263,11 +301,9 @@ export class Reconciliation {
     return [
       ...absent,
       ...this.#listed.filter(({ isIssued }) => !isIssued).map((entry) => toFinding("unknown", entry)),
+      ...this.#listed.filter((entry) => isEnded(entry) && !entry.isVoid).map((entry) => toFinding("ended", entry)),
       ...this.#listed
-        .filter(({ ended, isVoid }) => ended !== undefined && !isVoid)
-        .map((entry) => toFinding("ended", entry)),
-      ...this.#listed
-        .filter(({ isVoid, isIssued, ended }) => isVoid && isIssued && ended === undefined)
+        .filter((entry) => entry.isVoid && entry.isIssued && !isEnded(entry))
         .map((entry) => toFinding("void", entry)),
       ...this.#listed.filter(isTwice).map((entry) => toFinding("twice", entry)),
       ...this.#listed
@@ -276,6 +312,12 @@ export class Reconciliation {
       ...this.#listed
         .filter(({ dates, dating }) => dates.size === 1 && dating !== undefined && !dates.has(dating.date))
         .map((entry) => toFinding("date", entry)),
+      ...this.#listed
+        .filter(({ expected, lines }) => (expected?.size ?? 0) > lines.length)
+        .map((entry) => ({
+          ...toFinding("ambiguous", entry),
+          reason: `could be ${[...(entry.expected ?? [])].join(" or ")}: list full numbers instead`,
+        })),
     ];
   }
 
@@ -286,7 +328,7 @@ export class Reconciliation {
       const found = placers.map((place) => place(row));
       const fitting = found.filter((match) => typeof match !== "string");
       // A bare counter could be in any of the formats, but a full number is in only one.
-      const all = list.hasCounters ? fitting : fitting.slice(0, 1);
+      const all = list.hasCounters || row.text === "" ? fitting : fitting.slice(0, 1);
       for (const [first] of all) if (first !== undefined) this.#expect(first.place);
       const [numbers] = all;
       if (numbers !== undefined) {
@@ -308,7 +350,9 @@ export class Reconciliation {
         throw new ListError(`it has more than ${ROWS_MAX} numbers: split it`, line);
       }
       const empty = { lines: [], documents: new Set<string>(), dates: new Set<string>() };
-      listed = { fullNumber, ...empty, reason, isVoid, isIssued: false, ended: undefined, other: undefined };
+      // A row of Folio's own export names its record, so it is one number even without a text.
+      const expected = texts.length > 1 && exported === undefined ? new Set<string>() : undefined;
+      listed = { fullNumber, ...empty, expected, reason, isVoid, isIssued: false, ended: undefined, other: undefined };
       this.#listed.push(listed);
       for (const text of texts) this.#byNumber.set(text, listed);
     }
@@ -329,10 +373,21 @@ export class Reconciliation {
   }
 
   /** A list of one year, or of one site, need not have the numbers of all. */
-  #expects({ period, scopeKey, date = "", isUndated }: Issue): boolean {
+  #expects(issue: Issue, fullNumber: string): boolean {
+    const { date = "", isUndated } = issue;
     const { days } = this.#options;
     if (days !== undefined && (isUndated || date < dayText(days.first) || date > dayText(days.last))) return false;
+    const { period, scopeKey } = this.#readSeries(fullNumber) ?? issue;
     return period >= this.#periods.first && period <= this.#periods.last && this.#scopeKeys.has(scopeKey);
+  }
+
+  /** Reads an issued number as the list's rows are read. Its own series may have followed another reset rule or scope. */
+  #readSeries(fullNumber: string): NumberPlace | undefined {
+    for (const [, read] of this.#readers) {
+      const found = read(fullNumber);
+      if (found !== undefined) return found.place;
+    }
+    return undefined;
   }
 
   #createRenderer({ firstFullNumber, lastFullNumber, ranges }: Issue): (counter: number) => string {
@@ -369,6 +424,10 @@ export class Reconciliation {
     last.lastCounter = counter;
     last.count += 1;
   }
+}
+
+function slotId({ period, epoch, scopeKey }: Issue, counter: number): string {
+  return `${period}/${epoch}/${counter}/${scopeKey}`;
 }
 
 function endedAt(ranges: readonly Ended[], counter: number): Ended | undefined {

@@ -5,6 +5,8 @@ export interface ExportedRow {
   readonly period: string;
   /** RFC 3339. */
   readonly time: string;
+  /** The step of `ranges`; undefined if the export doesn't tell. */
+  readonly step: number | undefined;
 }
 
 /** Record kinds whose numbers are already listed by the rows that issued them. */
@@ -17,10 +19,17 @@ export function isFolioExport(names: readonly string[]): boolean {
 /** @returns undefined for another program's list */
 export function exportedRowReader(names: readonly string[]): ((cells: readonly string[]) => ExportedRow) | undefined {
   if (!isFolioExport(names)) return undefined;
+  /** By message id. A confirmation doesn't repeat the step of its reservation. */
+  const reservedSteps = new Map<string, number | undefined>();
   return (cells) => {
     const cell = (name: string) => cells[names.indexOf(name)] ?? "";
+    const count = Number(cell("count"));
+    // Records leave out a step of 1.
+    const own = Number(cell("step")) || (names.includes("step") && count > 0 ? 1 : undefined);
+    if (cell("kind") === "reserved" && count > 1) reservedSteps.set(cell("message_id"), own);
+    const step = own ?? reservedSteps.get(cell("reservation"));
     const ranges = ENDED.includes(cell("kind")) ? "" : cell("ranges");
-    return { prefix: cell("prefix"), ranges, period: cell("period"), time: cell("time") };
+    return { prefix: cell("prefix"), ranges, period: cell("period"), time: cell("time"), step };
   };
 }
 

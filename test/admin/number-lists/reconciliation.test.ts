@@ -33,6 +33,7 @@ function issue(definition: Definition, first: number, last = first, { date = "20
     count: (last - first) / definition.step + 1,
     documentRef: "",
     time: "2025-07-01T08:00:00.000Z",
+    messageId: "1-0",
   };
 }
 

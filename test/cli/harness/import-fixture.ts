@@ -25,6 +25,8 @@ export async function listDesk(t: Test) {
       return join(folder, name);
     },
     run: (...words: string[]) => folio([...words, "-o", "table"], env),
+    /** Runs the command without choosing an output format. */
+    runPlain: (...words: string[]) => folio(words, env),
     /** Runs the command at a terminal, where the user types `typed`. */
     type: (typed: string, ...words: string[]) => runHere(words, commandEnvironment(env), typed),
     /** Sequences of different tests may write the same numbers. */

@@ -1,5 +1,5 @@
 import t from "tap";
-import { configure, reset, voided } from "../../sequence/world.js";
+import { batch, configure, confirm, release, reserve, reset, voided } from "../../sequence/world.js";
 import { listDesk, WRITE } from "../harness/import-fixture.js";
 
 t.test("a list with two full numbers for one counter is rejected, and full numbers are never rewritten", async (t) => {
@@ -30,6 +30,61 @@ t.test("reconcile doesn't confuse a void number with an identical one in another
     code: 4,
     stdout: /1 released or void, but in the list/,
   });
+});
+
+/** Runs `folio reconcile`, and returns each finding's kind and first number. */
+async function findings({ file, runPlain }: Awaited<ReturnType<typeof listDesk>>, list: string): Promise<string[]> {
+  const { stdout } = await runPlain("reconcile", "INV", file(list), "-o", "json");
+  const found: Record<string, string>[] = JSON.parse(stdout).findings;
+  return found.map((finding) => `${finding["kind"]} ${finding["first_full_number"]}`);
+}
+
+t.test("reconcile finds missing numbers that were issued under another reset rule", async (t) => {
+  const desk = await listDesk(t);
+  await desk.define("INV", "I{YYYY}-{SEQ}");
+  desk.world.apply(batch("INV", 3));
+  desk.world.configured("INV", { resetRule: "yearly" });
+  t.same(await findings(desk, "Invoice\nI2026-1\nI2026-3"), ["absent I2026-2"]);
+});
+
+t.test("reconcile doesn't let one bare counter stand for the numbers of two series", async (t) => {
+  const desk = await listDesk(t);
+  const { world } = desk;
+  await desk.define("INV", "OLD-{SEQ}");
+  world.apply(batch("INV", 2));
+  world.apply(voided("INV", 2));
+  world.configured("INV", { template: "NEW-{SEQ}" });
+  world.reset("INV", 0);
+  world.apply(batch("INV", 2));
+  t.same(await findings(desk, "Counter\n1\n2"), ["ambiguous NEW-1"]);
+});
+
+t.test("reconcile knows that a reused counter has left its first text and document", async (t) => {
+  const desk = await listDesk(t);
+  const { world } = desk;
+  world.configured("INV", { template: "OLD-{SEQ}", gapPolicy: "reuse" });
+  for (const documentRef of ["a", "b"]) world.number("INV", { documentRef });
+  world.apply(release({ prefix: "INV", counter: 1 }));
+  t.equal(world.number("INV", { documentRef: "c" }), "OLD-1");
+  world.apply(release({ prefix: "INV", counter: 2 }));
+  world.configured("INV", { template: "NEW-{SEQ}" });
+  t.equal(world.number("INV", { documentRef: "d" }), "NEW-2");
+  world.configured("INV", { gapPolicy: "keep" });
+  t.same(await findings(desk, "Invoice,document_ref\nOLD-1,c\nNEW-2,d"), []);
+  t.same(await findings(desk, "Invoice,document_ref\nOLD-1,a\nOLD-2,b\nNEW-2,d"), ["ended OLD-2", "document OLD-1"]);
+});
+
+t.test("Folio's own export is read with the step and format that each record had", async (t) => {
+  const desk = await listDesk(t);
+  const { world } = desk;
+  world.configured("INV", { template: "OLD-{SEQ}", step: 10 });
+  world.apply(batch("INV", 3));
+  world.apply(reserve("INV", 60_000, { count: 2 }));
+  world.apply(confirm({ prefix: "INV", reservation: `${world.index}-0` }));
+  world.configured("INV", { template: "NEW-{SEQ}", step: 1 });
+  world.apply(batch("INV", 2));
+  const { stdout } = await desk.runPlain("export", "INV", "-o", "csv");
+  t.same(await findings(desk, stdout), []);
 });
 
 t.test("correct-date prompts at a terminal if the date looks wrong, and only warns in a script", async (t) => {
