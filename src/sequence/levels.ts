@@ -88,6 +88,8 @@ const SINCE = {
   messageIds: 9,
   /** A restore only lets an import list the numbers drawn before it without their documents. */
   restoreCoversOlderNumbers: 9,
+  /** A number from before a restore stays a gap, even if it is only released afterwards. */
+  restoreEndsReuse: 9,
   /** In a format that it hasn't used, a counter can start again without force. A command names its number's epoch. */
   newSeries: 9,
   /** A sequence records that an overlap was allowed, and definitions that race are compared with each other. */
@@ -100,6 +102,8 @@ const SINCE = {
   indexesEveryReset: 9,
   /** A list may repeat an imported number that was released, even if it goes on with drawn numbers. */
   reimportsReleased: 9,
+  /** A document's batch only vouches for a list with the same step. */
+  importsCompareSteps: 9,
   /** A prefix can have a tenant, whose first draw copies a `perTenant` definition. Keys can be restricted by patterns. */
   tenants: 9,
 } as const;

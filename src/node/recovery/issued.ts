@@ -1,5 +1,7 @@
 import { type JournalEntry, readJournal } from "../../raft/state-machine/journal.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
+import type { NumberFormat } from "../../sequence/definition/definition-template.js";
+import { isSameFormat } from "../../sequence/definition/overlap-index.js";
 import { ALL_SERIES } from "../../sequence/machine/codec/row-keys.js";
 import { seriesOfRow } from "../../sequence/machine/codec/rows.js";
 import { SequenceMachine } from "../../sequence/machine/sequence-machine.js";
@@ -17,6 +19,14 @@ export interface Reach extends SeriesName {
   readonly slots: number;
   /** It drew or confirmed after the point that is restored, perhaps only numbers that were free or reserved then. */
   readonly hasDrawn: boolean;
+  /** The formats of those draws. */
+  readonly formats: readonly FormatReach[];
+}
+
+interface FormatReach {
+  readonly format: NumberFormat;
+  /** The highest counter that was drawn in it. */
+  readonly highest: number;
 }
 
 /** What happened after the point that is restored. */
@@ -44,12 +54,13 @@ export async function readReaches(
 ): Promise<readonly Reach[]> {
   const machine = new SequenceMachine(state);
   const reaches = new Map<string, Reach>();
-  const note = (name: SeriesName, counter: number, hasDrawn: boolean) => {
+  const note = (name: SeriesName, counter: number, hasDrawn: boolean, format?: NumberFormat) => {
     const { prefix, period, scopeKey } = name;
     const { start = 1, step = 1 } = machine.tables.sequence(prefix)?.definition ?? {};
     const highest = Math.max(counter, reaches.get(seriesId(name))?.highest ?? counter);
     const slots = Math.max(1, Math.ceil((highest - start) / step) + 1);
-    reaches.set(seriesId(name), { prefix, period, scopeKey, highest, slots, hasDrawn });
+    const formats = addFormat(reaches.get(seriesId(name))?.formats ?? [], format, counter);
+    reaches.set(seriesId(name), { prefix, period, scopeKey, highest, slots, hasDrawn, formats });
   };
   for await (const rows of rowsOf(state, ALL_SERIES)) {
     for (const series of rows.map(seriesOfRow)) if (series.guard >= 0) note(series, series.guard, false);
@@ -58,10 +69,17 @@ export async function readReaches(
     if (entry.time <= (journal?.after ?? 0)) break;
     for (const use of usesOf(machine, entry)) {
       const name = seriesOf(use);
-      for (const { last } of use.ranges) note(name, last, true);
+      for (const { last } of use.ranges) note(name, last, true, usedFormat(use));
     }
   }
   return [...reaches.values()];
+}
+
+function addFormat(formats: readonly FormatReach[], format: NumberFormat | undefined, counter: number) {
+  if (format === undefined) return formats;
+  const known = formats.find((other) => isSameFormat(other.format, format));
+  if (known !== undefined && known.highest >= counter) return formats;
+  return [...formats.filter((other) => other !== known), { format, highest: counter }];
 }
 
 /** Keeps the furthest position of each series across these histories. */
@@ -74,6 +92,7 @@ export function mergeReaches(reaches: readonly Reach[]): readonly Reach[] {
       highest: Math.max(reach.highest, other.highest),
       slots: Math.max(reach.slots, other.slots),
       hasDrawn: reach.hasDrawn || other.hasDrawn,
+      formats: [...new Set([...reach.formats, ...other.formats])],
     });
   }
   return [...merged.values()];
@@ -102,6 +121,10 @@ function usesOf(machine: SequenceMachine, { index, time, commands }: JournalEntr
       (result.kind === "confirmed" && !result.repeated);
     return isNew ? [result] : [];
   });
+}
+
+function usedFormat(use: ReturnType<typeof usesOf>[number]): NumberFormat | undefined {
+  return use.kind === "confirmed" ? use.written?.definition : use.definition;
 }
 
 function seriesOf(use: ReturnType<typeof usesOf>[number]): SeriesName {

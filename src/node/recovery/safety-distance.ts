@@ -2,6 +2,7 @@ import { invariant } from "../../lib/assert.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { Provenance, Reset } from "../../sequence/command.js";
 import { pendingDistance } from "../../sequence/commands/restore.js";
+import { isSameFormat } from "../../sequence/definition/overlap-index.js";
 import { dayOfPeriod, periodStartDays } from "../../sequence/definition/period.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
 import type { SequenceTables } from "../../sequence/machine/tables/tables.js";
@@ -70,10 +71,13 @@ export async function skipAhead(
   const { known = [], laterDistance = 0, predecessors = [], provenance, reason, window } = options;
   const report = await resetKnownSeries(node, state, options);
   const slots = new Map<string, number>();
-  for (const { prefix, period, scopeKey, slots: used } of known) {
+  for (const { prefix, period, scopeKey, slots: used, formats } of known) {
     const definition = node.machine.tables.sequence(prefix)?.definition;
-    if (definition !== undefined && reaches(definition, period, scopeKey)) continue;
-    slots.set(prefix, Math.max(used, slots.get(prefix) ?? 0));
+    const isAdvanced = definition !== undefined && reaches(definition, period, scopeKey);
+    // A new series in a format that the restore has lost could start at 0, so it must skip all of that format's counters.
+    const lost = formats.filter(({ format }) => definition !== undefined && !isSameFormat(definition, format));
+    const needed = Math.max(isAdvanced ? 0 : used, ...lost.map(({ highest }) => highest));
+    if (needed > 0) slots.set(prefix, Math.max(needed, slots.get(prefix) ?? 0));
   }
   const extras = [...slots].map(([prefix, max]) => ({ prefix, slots: max }));
   // The record adds this to the state's own distance.

@@ -254,7 +254,7 @@ function indexReset(
   if (indexesEveryReset && !newEpoch) state.indexReset(series, context);
   // A reset from an older level has no other row, so its slot row must stay.
   if (skipped === undefined || (indexesEveryReset && state.fills.isSlotIndexed(series, skipped.first))) return;
-  state.indexSlot(series, skipped.first, context.index);
+  state.indexSlot(series, skipped.first, context.index, indexesEveryReset || undefined);
 }
 
 /** A day in the period that the reset names, or today. */

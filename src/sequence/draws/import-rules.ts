@@ -42,13 +42,11 @@ export interface ImportRequest {
 
 /** Which of the numbers are new, or how the list contradicts what the series knows. */
 export function importParts(state: SequenceState, old: ImportRequest, context: CommandContext): Parts | Refused {
-  const { given, sequence, place, documentRef, range, found } = old;
+  const { given, sequence, documentRef, range, found } = old;
   const slots = { ...range, step: sequence.definition.step };
   const document =
     documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, context.rules);
-  // After a new series, a document can still hold the same counters in an earlier epoch.
-  const isSameEpoch = !context.rules.newSeries || document?.epoch === found?.epoch;
-  const isAgreed = isSameEpoch && hasNumbers(document, place, range);
+  const isAgreed = vouchesFor(document, old, context.rules);
   if (found === undefined || (!context.rules.fills && !wereImported(state, found, range))) {
     return secondNumberProblem(old, document) ?? { known: [], skipped: [], unreached: slots };
   }
@@ -165,7 +163,7 @@ export function holeAfter(state: SequenceState, old: ImportRequest, rules: Rules
   const oldest = rules.gapsIgnoreStart ? 1 : version;
   for (let earlier = version; earlier >= oldest && knownFrom > range.last + 1; earlier--) {
     const { start } = state.definitionVersion(prefix, earlier);
-    if (start < knownFrom && state.fills.isSlotIndexed(found, start)) knownFrom = start;
+    if (start < knownFrom && state.fills.mayBeUndated(found, start)) knownFrom = start;
   }
   const bounds = { first: range.last + 1, last: knownFrom - 1 };
   const hole = within({ first: range.first, last: bounds.last, step }, bounds);
@@ -264,6 +262,21 @@ function behindProblem(state: SequenceState, old: ImportRequest, rules: Rules): 
     previous: written(old, behind),
     number: written(old, first),
   });
+}
+
+/** Whether the document already has exactly the listed numbers. */
+function vouchesFor(
+  document: Drawn | undefined,
+  { sequence, place, range, found }: ImportRequest,
+  rules: Rules,
+): boolean {
+  if (document === undefined || !hasNumbers(document, place, range)) return false;
+  // After a new series, a document can still hold the same counters in an earlier epoch.
+  if (rules.newSeries && document.epoch !== found?.epoch) return false;
+  // After a change of step, a list can have the same ends as the document's batch, and other numbers in between.
+  return (
+    !rules.importsCompareSteps || range.first === range.last || document.definition.step === sequence.definition.step
+  );
 }
 
 function hasNumbers(

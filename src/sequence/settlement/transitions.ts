@@ -21,7 +21,7 @@ import {
 import { frozenSlotProblem, recountDay } from "../slots/slot-dates.js";
 import { FIRST_DRAW, type LastChange, markSlots, type Stretch, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
-import type { Series } from "../state/series.js";
+import { NO_FLOOR, type Series } from "../state/series.js";
 import { sizeOf } from "../state/slot-ranges.js";
 import { mayBecome } from "../state/slot-states.js";
 import type { SequenceState } from "../state/state.js";
@@ -79,6 +79,7 @@ export function settleSlots(
   const earlier: LastChange[] = [];
   const limits = limitsOf(sequence, series, rules);
   const isReusable = to === "released" && sequence.definition.gapPolicy === "reuse";
+  const floor = Math.max(limits.floor, lastBeforeRestore(series, rules));
   if (series.pooled >= POOL_RANGES_MAX) tidyPool(state, series, steadyTime, limits);
   for (const { mark, ...slots } of stretches) {
     const { first, last } = slots;
@@ -89,7 +90,7 @@ export function settleSlots(
       series.gaps = Math.max(0, series.gaps - (sizeOf(slots) - pooled));
     }
     if (to === "released") {
-      if (isReusable && first > limits.floor) {
+      if (isReusable && first > floor) {
         putIntoPool(state, series, { ...slots, freeAt: 0, stays: false, day: pooledDay(day, rules) }, rules);
       } else series.gaps += sizeOf(slots);
     }
@@ -110,6 +111,11 @@ function forgetFutureDay(state: SequenceState, { sequence, series, stretches, da
   if (day <= daysFromCivil(localDate(time, sequence.definition.zoneTransitions))) return;
   for (const stretch of stretches) if (stretch.mark?.state !== "released") recountDay(newest, day, -sizeOf(stretch));
   state.putSeries(newest);
+}
+
+/** The entries that a restore lost may have released any older number too, and given it to another document. */
+function lastBeforeRestore({ firstAfterRestore = 0 }: Series, rules: Rules): number {
+  return rules.restoreEndsReuse ? firstAfterRestore - 1 : NO_FLOOR;
 }
 
 function limitsOf(sequence: Sequence, { period }: Series, rules: Rules): ReuseLimits {

@@ -112,7 +112,7 @@ export interface SequenceState {
   /** Indexes an explanation of a document. The document's own row only names the entry that numbered it. */
   indexExplanation(prefix: string, index: number): void;
   /** Records that the entry drew or skipped slots of this epoch, starting at `first`. */
-  indexSlot(series: Series, first: number, index: number): void;
+  indexSlot(series: Series, first: number, index: number, isDated?: true): void;
   /** Records that the command moved the counter within the hole after the series' last run. */
   indexReset(series: Series, command: ChangePlace): void;
 }
@@ -126,6 +126,8 @@ export interface Fills {
   index(series: Series, first: number, index: number): void;
   /** Whether an entry of this epoch drew or skipped slots starting at `first`. */
   isSlotIndexed(series: Series, first: number): boolean;
+  /** Like `isSlotIndexed`, but false if `dates` is known to have what that entry skipped. */
+  mayBeUndated(series: Series, first: number): boolean;
 }
 
 /** Is notified of every new definition version and every deleted sequence. */

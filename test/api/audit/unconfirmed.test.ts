@@ -1,5 +1,16 @@
 import t from "tap";
-import { batch, closePeriod, confirm, DAY_MS, draw, release, reserve, voided, World } from "../../sequence/world.js";
+import {
+  batch,
+  closePeriod,
+  confirm,
+  DAY_MS,
+  draw,
+  NOBODY,
+  release,
+  reserve,
+  voided,
+  World,
+} from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
 
@@ -50,4 +61,16 @@ t.test("numbers that were drawn but never confirmed are listed", async (t) => {
   t.match(world.apply(closePeriod("I", "2020-11", "hard")), { kind: "periodClosed" });
   world.apply(confirm({ prefix: "I", counter: 7 }));
   t.equal(await counted("2020-11"), 6, "a hard close fixes the count");
+});
+
+t.test("a number that was drawn while the clocks ran fast isn't hidden by later ones", async (t) => {
+  const world = new World();
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
+  world.time = Date.UTC(2020, 9, 22);
+  world.aheadMs = 2 * DAY_MS;
+  const early = world.number("I");
+  world.apply({ kind: "setClockBack", provenance: NOBODY, reason: "the clocks ran fast" });
+  world.number("I");
+  const url = "/api/v1/unconfirmed/I?drawn_since=2020-10-21T00:00:00Z&drawn_before=2021-01-01T00:00:00Z";
+  t.match((await call(app, { url })).body["numbers"], [{ first_full_number: early, last_full_number: early }]);
 });

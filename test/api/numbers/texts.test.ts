@@ -382,6 +382,11 @@ const GAP_CASES: readonly (readonly [after: string, steps: readonly Step[], gaps
     [{ step: 10 }, "N1", 41, 1, { step: 1 }, "N2", { step: 7 }, "N16"],
     ["9-9 x1"],
   ],
+  [
+    "an import above a lowered start",
+    [{ start: 20 }, 21, { start: 10 }, 22, "N14"],
+    ["15-19 x5", "20-21 x2", "22-22 x1"],
+  ],
   ["one import across the counter", [{ step: 1 }, 12, { step: 10 }, "N9 x2"], ["1-8 x8"]],
   ["two imports across the counter", [{ step: 1 }, 12, { step: 10 }, "N9", "N19"], ["1-8 x8", "10-12 x3"]],
   ["two imports within a gap", [{ step: 1 }, 30, { step: 10 }, "N9", "N19 x2"], ["1-8 x8", "10-18 x9", "30-30 x1"]],

@@ -1,6 +1,7 @@
 import t from "tap";
 import type { NewCluster } from "../../../src/node/recovery/force-new-cluster.js";
 import { survey } from "../../../src/node/recovery/inspect.js";
+import { readReaches } from "../../../src/node/recovery/issued.js";
 import { restore } from "../../../src/node/recovery/restore.js";
 import type { SkippedSeries } from "../../../src/node/recovery/safety-distance.js";
 import { RecoveryRefused } from "../../../src/node/recovery/stores.js";
@@ -17,7 +18,18 @@ import type { AuditRecord } from "../../../src/sequence/query.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { FOUNDERS, LogWriter, SequenceNode } from "../../raft/state-machine/sequence-node.js";
 import { levelRaise } from "../../raft/state-machine/world.js";
-import { batch, configure, DAY_MS, draw, fullNumbers, NOBODY, NOWHERE, reset, seed } from "../../sequence/world.js";
+import {
+  batch,
+  configure,
+  DAY_MS,
+  draw,
+  fullNumbers,
+  NOBODY,
+  NOWHERE,
+  release,
+  reset,
+  seed,
+} from "../../sequence/world.js";
 import { close, Directory, leadAlone, type OpenStores, replicatedOf } from "./directory.js";
 
 const NOVEMBER = Date.UTC(2026, 10, 20, 8);
@@ -305,6 +317,43 @@ t.test("neither a reset nor a new reset rule re-enters the safety distance witho
   ]);
   await close(stores);
 });
+
+t.test("a number from before a restore isn't reused if it is released afterwards", async (t) => {
+  const old = oldCluster([configure("INV", { gapPolicy: "reuse" }), batch("INV", 3)], 9);
+  const stores = new Directory().open();
+  await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 10 });
+  const giveBack = (counter: number) => release({ prefix: "INV", counter, date: "2026-11-20" });
+  const results = await goOn(stores, [giveBack(2), draw("INV"), giveBack(14), draw("INV")]);
+  const drawn = { kind: "drawn", ranges: [{ first: 14 }] };
+  t.match(results, [{ kind: "released" }, drawn, { kind: "released" }, drawn], "the lost data may have reused 2");
+  await close(stores);
+});
+
+const RENAME = [configure("INV", { template: "NEW-{SEQ}" }), reset("INV", 0)];
+
+for (const { lost, draws, safetyDistance, isArchived, next } of [
+  { lost: "a new series", draws: RENAME, safetyDistance: 10, isArchived: false, next: 11 },
+  { lost: "a new series", draws: RENAME, safetyDistance: 0, isArchived: true, next: 4 },
+  { lost: "a new format", draws: RENAME.slice(0, 1), safetyDistance: 10, isArchived: true, next: 64 },
+]) {
+  const source = isArchived ? "the archive" : "the safety distance";
+  t.test(`after a restore has lost ${lost}, ${source} keeps a new series from repeating its numbers`, async (t) => {
+    const backedUp = [configure("INV", { template: "OLD-{SEQ}" }), batch("INV", 50)];
+    const archive = new Directory().open();
+    const { end } = await restore(
+      archive,
+      partsOf(await backupOf(oldCluster([...backedUp, ...draws, batch("INV", 3)], 9))),
+      CLUSTER,
+    );
+    const reaches = await readReaches(archive.state, { after: 0, last: end.index });
+    await close(archive);
+    const later = isArchived ? { clusters: [], reaches, firstUseDistance: 0, time: NOVEMBER, rate: 0 } : undefined;
+    const stores = new Directory().open();
+    await restore(stores, partsOf(await backupOf(oldCluster(backedUp, 9))), { ...CLUSTER, safetyDistance, later });
+    t.match((await goOn(stores, [...RENAME, draw("INV")])).at(-1), { kind: "drawn", ranges: [{ first: next }] });
+    await close(stores);
+  });
+}
 
 t.test("timestamps don't go backwards if the clock is behind the backup's", async (t) => {
   const old = oldCluster([draw("SG")]);

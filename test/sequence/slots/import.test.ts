@@ -101,3 +101,12 @@ t.test("after a restore, a list may repeat a released import together with the d
   world.apply(release({ prefix: "A", counter: 3 }));
   t.match(world.apply(list), { code: "CONFLICT", detail: /^A-3 / }, "but not a released draw");
 });
+
+t.test("a document's batch doesn't vouch for a list with the same ends and another step", async (t) => {
+  const world = new World();
+  world.configured("A", { template: "A-{SEQ}", step: 2 });
+  world.drawn(draw("A", { count: 2, batch: true, documentRef: "x" }));
+  world.configured("A", { step: 1 });
+  const list = takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
+  t.match(world.apply(list), { kind: "refused", code: "CONFLICT" }, "A-2 was never issued");
+});

@@ -186,7 +186,10 @@ export class SequenceQueries {
       case "gaps":
         return query.unconfirmed === undefined
           ? this.#survey(pause).gaps(query, this.#steadyTime(now))
-          : new UnconfirmedScan(this.#survey(pause), this.#renderers).page(query, this.#steadyTime(now));
+          : new UnconfirmedScan(this.#survey(pause), this.#renderers, this.#node.setBackMs()).page(
+              query,
+              this.#steadyTime(now),
+            );
       case "counter":
         return this.#numberAt(sequence, query, { now, rules, pause });
     }
@@ -428,8 +431,11 @@ const LOOKUP_COST = 10;
 class UnconfirmedScan {
   readonly #scan: GapScan;
   readonly #renderers: NumberRenderers;
+  readonly #setBackMs: number;
 
-  constructor(scan: GapScan, renderers: NumberRenderers) {
+  /** @param setBackMs how far the cluster's clock has been set back in total */
+  constructor(scan: GapScan, renderers: NumberRenderers, setBackMs: number) {
+    this.#setBackMs = setBackMs;
     this.#scan = scan;
     this.#renderers = renderers;
   }
@@ -474,7 +480,8 @@ class UnconfirmedScan {
 
   async #wasDrawnBefore(series: Series, { last, mark }: Stretch, time: number): Promise<boolean> {
     const draw = mark === undefined ? (await this.#scan.lifeOf(series, last))?.draw : undefined;
-    return draw?.kind === "drawn" && draw.time < time;
+    // If the clock was set back, earlier draws can have later times.
+    return draw?.kind === "drawn" && draw.time + this.#setBackMs < time;
   }
 
   /** The slots at the start of a stretch that one command drew. */

@@ -193,6 +193,11 @@ export class FillTable implements Fills {
     return this.#state.get(slotKey(series, first)) !== undefined;
   }
 
+  mayBeUndated(series: Series, first: number): boolean {
+    const bytes = this.#state.get(slotKey(series, first));
+    return bytes !== undefined && StoredSlotIndex.decode(bytes).isDated !== true;
+  }
+
   flush(): void {
     this.#runs.flush();
   }

@@ -445,8 +445,8 @@ export class SequenceTables implements SequenceState {
     this.#state.put(explanationKey(prefix, index), NOTHING);
   }
 
-  indexSlot(series: Series, first: number, index: number): void {
-    this.#state.put(slotKey(series, first), StoredSlotIndex.encode({ index }, this.#writer).finish());
+  indexSlot(series: Series, first: number, index: number, isDated?: true): void {
+    this.#state.put(slotKey(series, first), StoredSlotIndex.encode({ index, isDated }, this.#writer).finish());
   }
 
   indexReset(series: Series, { index, ordinal }: ChangePlace): void {

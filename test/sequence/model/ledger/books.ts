@@ -111,7 +111,7 @@ export interface Series {
   firstAfterRestore: number;
   /** It was imported into below level 7, which didn't record every hole. */
   hasOldImports: boolean;
-  /** Counters below `start` that resets below level 8 passed without listing them. */
+  /** Counters that no gap lists, because of a reset at an older level. */
   readonly unlisted: number[];
   /** No counter below this was ever in reach, so none can be a gap. */
   lowest: number;

@@ -75,6 +75,12 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
   const byText: Reasons = {
     "CONFLICT: its counter has another text": call.rest !== undefined && otherText !== undefined,
   };
+  if (call.level < 9 && hasSameEnds(books, command, target)) {
+    const reasons = { ...must, ...may, "CONFLICT: an older level takes a batch with another step for the list": true };
+    const isAccepted = books.wasAccepted(call, {}, reasons);
+    insist(!isAccepted || ("repeated" in result && result.repeated), "numbers were imported within a batch");
+    return;
+  }
   if (!books.wasAccepted(call, { ...must, ...byText }, may)) return;
   insist(result.kind === "takenOver", "an import has another kind of result");
   const counters = result.repeated ? [] : call.numbers.map(({ counter }) => counter);
@@ -90,6 +96,10 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
   for (const counter of hole) series.skipped.add(counter);
   passOver(series, call, hole[0] ?? 1, hole.at(-1) ?? 0, target.date);
   if (!series.hasDrawn && series.current !== reached) series.runEnd = series.current;
+  // After `start` was lowered, a reset below level 9 seems to have skipped the counters from there on.
+  const unlisted = hole.filter((counter) => counter > command.first && counter >= Math.min(...series.firstSkipped));
+  series.unlisted.push(...unlisted);
+  series.hasKnownGaps &&= unlisted.length === 0;
   series.hasOldGaps ||= call.level < 8;
   series.wasRelisted ||= series.hasUnlistedUndo && target.sequence.largestStep > 1;
   series.hasKnownGaps &&= !series.hasOldGaps && !series.wasRelisted;
@@ -98,6 +108,16 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
   Object.assign(series.memory, { lastDate: dates.sort().at(-1), recentDates: undefined });
   const grant = { holdings: [...known, ...holdings], scope: scopeText(command.scope) };
   books.giveToDocument(command.prefix, command.documentRef, grant);
+}
+
+/** Whether the document has a batch with the list's first and last counter, but another step. */
+function hasSameEnds(books: Books, { prefix, documentRef, first, count }: TakeOver, target: Target): boolean {
+  const { step } = target.sequence.settings;
+  const holdings = books.document(prefix, documentRef)?.holdings ?? [];
+  const [head] = holdings;
+  if (count < 2 || head?.counter !== first || head.series !== target.series || head.settings.step === step)
+    return false;
+  return holdings.some(({ counter }) => counter === first + (count - 1) * step);
 }
 
 /** The counters that the list lacks: before its numbers, or after them if they precede the whole series. */

@@ -12,7 +12,7 @@ import {
   overlapping,
   patternsOf,
 } from "./definitions.js";
-import { lacksScope, localName, NO_SCOPE, numberFormat, shareText, tenantPart } from "./formats.js";
+import { lacksCentury, lacksScope, localName, NO_SCOPE, numberFormat, shareText, tenantPart } from "./formats.js";
 import { planImport } from "./imports.js";
 import { findTarget, firstAbove, isReuseOpen, isValidOn, nextCounters, textsOf } from "./numbers.js";
 import { type Folio, type QueryJudge, read, sample } from "./reader.js";
@@ -237,7 +237,7 @@ async function judgeOtherText(books: Books, folio: Folio): Promise<void> {
   if (template === undefined) return;
   for (const { prefix, settings, holdings } of books.living) {
     for (const [index, { counter, date, scope }] of sample(holdings, 3).entries()) {
-      if (lacksScope(settings, scope)) continue;
+      if (lacksScope(settings, scope) || lacksCentury(settings, date)) continue;
       const { composed: _, decomposed: __, ...plain } = template;
       const command = { ...plain, prefix, first: counter, count: 2, scope, documentDate: index % 2 ? "" : date };
       const { found } = await read(folio, { kind: "otherText", prefix, commands: [command] });

@@ -67,8 +67,9 @@ function documentReasons(books: Books, call: Settling): Reasons {
   };
 }
 
-/** A released number stays a gap if the sequence has no such period now, or another counter may have had its text. */
-function isReusable({ counter, series: { sequence, period } }: Holding): boolean {
+/** A released number stays a gap if the sequence has no such period now, another counter may have had its text, or a restore may have lost its reuse. */
+function isReusable({ counter, series: { sequence, period, firstAfterRestore } }: Holding): boolean {
+  if (Number.isFinite(firstAfterRestore) && counter < firstAfterRestore) return false;
   const { settings, datedYears, floor } = sequence;
   const { first } = daysOfPeriod(period.replace(/-FY\d+$/, ""), settings);
   const isAboveFloor = first > floor.lastDate || counter > floor.counter;

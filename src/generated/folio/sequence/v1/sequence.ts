@@ -895,6 +895,8 @@ export interface StoredKeyUsage {
 
 export interface StoredSlotIndex {
   index: number;
+  /** Level 9: written by a reset whose skipped slots are in StoredSkippedDays. */
+  isDated?: boolean | undefined;
 }
 
 /** What an entry adds to the hash chain of a prefix (src/sequence/machine/audit/chain.ts). */
@@ -8913,13 +8915,16 @@ export const StoredKeyUsage: MessageFns<StoredKeyUsage> = {
 };
 
 function createBaseStoredSlotIndex(): StoredSlotIndex {
-  return { index: 0 };
+  return { index: 0, isDated: undefined };
 }
 
 export const StoredSlotIndex: MessageFns<StoredSlotIndex> = {
   encode(message: StoredSlotIndex, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.index !== 0) {
       writer.uint32(8).uint64(message.index);
+    }
+    if (message.isDated !== undefined) {
+      writer.uint32(16).bool(message.isDated);
     }
     return writer;
   },
@@ -8943,6 +8948,14 @@ export const StoredSlotIndex: MessageFns<StoredSlotIndex> = {
             }
 
             message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isDated = reader.bool();
             continue;
           }
         }
