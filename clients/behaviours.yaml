@@ -30,7 +30,7 @@
 #   knows-no-streams  the same, but an older one
 #   tls, mutual-tls a node behind TLS; the second one also asks for the client's certificate
 
-# What is answered
+# Responses
 
 - name: the first number of a new sequence
   steps:
@@ -40,7 +40,7 @@
     - next: { prefix: "${prefix}" }
       gives: { full_number: "${prefix}000002", generated_at: "/^20.*Z$/", message_id: /./ }
 
-- name: a document has one number, however often and by whomever it is asked for
+- name: a document always gets the same number, from any client
   steps:
     - client: {}
     - next: { prefix: "${prefix}", document_ref: order 4711 }
@@ -51,7 +51,7 @@
     - next: { prefix: "${prefix}", document_ref: order 4712 }
       gives: { counter: 2, replayed: false }
 
-- name: an idempotency key of one's own gives the same answer again, and belongs to one request
+- name: a caller's idempotency key replays the response, and can't be reused for another request
   steps:
     - client: {}
     - next: { prefix: "${prefix}", idempotency_key: click 1 }
@@ -73,7 +73,7 @@
         ranges: [{ first_counter: 1, last_counter: 3, last_full_number: "${prefix}000003" }]
         batch_id: /./
 
-- name: a status says what is next
+- name: status returns the next number
   steps:
     - client: {}
     - next: { prefix: "${prefix}" }
@@ -97,7 +97,7 @@
     - get_config: { prefix: "${prefix}" }
       gives: null
 
-- name: administrators define sequences, on condition if they like, and what a change leaves out stays
+- name: administrators update sequences, optionally by version, and omitted settings are kept
   steps:
     - client: { api_key: administrator }
     - update_config:
@@ -146,7 +146,7 @@
     - update_config: { prefix: "${prefix}", change: { chronological: false, gap_policy: reuse } }
       gives: { chronological: false, gap_policy: reuse }
 
-- name: a sequence that could write the numbers of another one is defined only on purpose
+- name: a sequence that overlaps another must be allowed explicitly
   steps:
     - client: { api_key: administrator }
     - update_config: { prefix: "${prefix}", change: { template: "${prefix}{SEQ:6}" } }
@@ -168,7 +168,7 @@
     - status: { prefix: "${prefix}" }
       gives: { current_counter: 1, next_counter: null }
 
-- name: administrators move a counter, and say why
+- name: administrators reset a counter with a reason
   steps:
     - client: { api_key: administrator }
     - next: { prefix: "${prefix}" }
@@ -180,7 +180,7 @@
     - reset: { prefix: "${prefix}", new_value: 0, reason: a slip }
       fails: { code: CONFLICT }
 
-- name: numbers are held to a profile
+- name: a profile's rules are enforced
   steps:
     - client: { api_key: administrator }
     - update_config: { prefix: "${prefix}", change: { template: "X001-{SEQ}", profile: peru } }
@@ -213,7 +213,7 @@
     - confirm: { reservation_id: "${reservation}" }
       gives: { full_number: "${prefix}000003" }
 
-- name: every gap is explained, and a released number is drawn again where the sequence wants it
+- name: every gap is explained, and a released number is reused if the gap policy says so
   steps:
     - client: { api_key: administrator }
     - update_config: { prefix: "${prefix}", change: { gap_policy: reuse } }
@@ -277,15 +277,15 @@
     - get_config: { prefix: "${prefix}" }
       gives: null
 
-- name: health is that of a node
+- name: health reports on one node
   steps:
     - client: {}
     - health: {}
       gives: { serving: true, details: { cluster_healthy: "true" } }
 
-# What is refused
+# Rejections
 
-- name: a value that cannot be names its field, and the error the call
+- name: a validation error names the field and the request id
   steps:
     - client: {}
     - next: { prefix: a b, request_id: request-1 }
@@ -295,7 +295,7 @@
     - next: { prefix: "${prefix}", request_id: "two\nlines" }
       fails: { code: VALIDATION_ERROR, field: x-request-id }
 
-- name: a client that could never reach a node, or have time for it, is not made
+- name: a client with invalid addresses or an invalid deadline is rejected
   not_in: fetch
   steps:
     - client: { at: ["http://127.0.0.1:8080"] }
@@ -303,14 +303,14 @@
     - client: { deadline_ms: -1 }
       fails: { code: VALIDATION_ERROR, field: /^deadline/ }
 
-- name: a certificate is what its file holds
+- name: a certificate must be PEM contents, not a path
   # There a program reads its certificates itself, into a tls.Config.
   not_in: Go fetch
   steps:
     - client: { at: [tls], tls: { ca: path } }
       fails: { code: VALIDATION_ERROR, field: tls, message: /^tls.ca .*PEM/ }
 
-- name: a call needs a key that may do it
+- name: a call needs a key with the right role
   steps:
     - client: { api_key: nobody's }
     - next: { prefix: "${prefix}" }
@@ -319,7 +319,7 @@
     - reset: { prefix: "${prefix}", new_value: 100, reason: none }
       fails: { code: FORBIDDEN }
 
-- name: calls at the same time have their own numbers
+- name: concurrent calls get distinct numbers
   steps:
     - client: {}
     - next: { prefix: "${prefix}" }
@@ -328,14 +328,14 @@
     - status: { prefix: "${prefix}" }
       gives: { current_counter: 40, total_generated: 40 }
 
-- name: a client that was closed does nothing
+- name: a closed client rejects calls
   steps:
     - client: {}
     - close: {}
     - next: { prefix: "${prefix}" }
       fails: { code: NOT_EXECUTED }
 
-- name: calls that are under way when their client is closed end, and their keys are named
+- name: closing a client ends its calls in flight, and their errors include the keys
   not_in: fetch
   steps:
     - client: { at: [hangs], deadline_ms: 2000 }
@@ -347,7 +347,7 @@
 
 # Many draws at once: more than eight at a node share a stream
 
-- name: many draws at once go to a node together, and each has its own answer
+- name: concurrent draws share a stream, and each gets its own response
   not_in: fetch
   steps:
     - client: { at: [gathers] }
@@ -364,7 +364,7 @@
       gives: { counter: 41 }
       asked: 10
 
-- name: many draws whose answers are lost together are repeated, each under its own key
+- name: streamed draws whose responses are lost are retried, each with its own key
   not_in: fetch
   steps:
     - client: { at: [loses-streams] }
@@ -374,7 +374,7 @@
     - status: { prefix: "${prefix}" }
       gives: { total_generated: 40 }
 
-- name: where a node knows no streams each draw is a call
+- name: draws use unary calls if a node doesn't support streams
   not_in: fetch
   steps:
     - client: { at: [knows-no-streams] }
@@ -385,7 +385,7 @@
 
 # What happens when nodes and connections fail
 
-- name: numbers go on when the leader dies
+- name: draws continue when the leader dies
   steps:
     - client: {}
     - next: { prefix: "${prefix}" }
@@ -396,7 +396,7 @@
     - next: { prefix: "${prefix}" }
       gives: { counter: 3 }
 
-- name: calls go round a node that is not there, even those that must not be done twice
+- name: calls skip an unreachable node, even if they aren't safe to retry
   steps:
     - client: { at: [nobody, nodes] }
     - next: { prefix: "${prefix}", idempotency_key: "" }
@@ -408,7 +408,7 @@
     - next: { prefix: "${prefix}", idempotency_key: "" }
       gives: { counter: 4 }
 
-- name: where nothing listens a call was certainly not executed
+- name: a refused connection is NOT_EXECUTED
   steps:
     - client: { at: [nobody], attempts_max: 3 }
     - next: { prefix: "${prefix}" }
@@ -417,7 +417,7 @@
         message: '/^No Folio node answers at 127.0.0.1:.*"npx folio-numbers cluster".\n127.0.0.1:/'
         request_id: /./
 
-- name: a draw whose answer is lost is repeated under the key that was made for it, and draws one number
+- name: a draw whose response is lost is retried with its generated key, and draws one number
   steps:
     - client: { at: [loses-first] }
     - next: { prefix: "${prefix}" }
@@ -433,7 +433,7 @@
       gives: { first_counter: 1, last_counter: 5, replayed: true }
       asked: 2
 
-- name: a draw without a key whose answer is lost is not repeated
+- name: a draw without a key isn't retried if its response is lost
   steps:
     - client: { at: [loses-first] }
     - next: { prefix: "${prefix}", idempotency_key: "" }
@@ -442,7 +442,7 @@
     - status: { prefix: "${prefix}" }
       gives: { total_generated: 1 }
 
-- name: a reset and a change whose answers are lost are not repeated
+- name: resets and updates aren't retried if their responses are lost
   steps:
     - client: { at: [loses-all], api_key: administrator }
     - update_config: { prefix: "${prefix}", change: { padding: 8 } }
@@ -452,7 +452,7 @@
       fails: { code: OUTCOME_UNKNOWN }
       asked: 2
 
-- name: a draw with an unknown outcome names the key that it went under, and that key finds its number
+- name: a draw with an unknown outcome reports its key, and that key finds its number
   steps:
     - client: { at: [loses-all], attempts_max: 2 }
     - next: { prefix: "${prefix}" }
@@ -462,7 +462,7 @@
     - next: { prefix: "${prefix}", idempotency_key: "${key}" }
       gives: { counter: 1, replayed: true }
 
-- name: a read whose answer is lost is repeated, and in the end counts as not executed
+- name: a read whose response is lost is retried, and finally fails as NOT_EXECUTED
   steps:
     - client: { at: [loses-first] }
     - health: {}
@@ -473,14 +473,14 @@
       fails: { code: NOT_EXECUTED }
       asked: 3
 
-- name: what was refused before a node saw it is repeated, whatever it is
+- name: any call that was rejected before it reached a node is retried
   steps:
     - client: { at: [refuses-first], api_key: administrator }
     - update_config: { prefix: "${prefix}", change: { padding: 8 } }
       gives: { padding: 8, version: 1 }
       asked: 2
 
-- name: a node that hangs does not use up the time of a call that may be repeated
+- name: a hung node doesn't use up the deadline of a retryable call
   steps:
     - client: { at: [hangs, nodes], deadline_ms: 4500 }
     - next: { prefix: "${prefix}" }
@@ -573,7 +573,7 @@
     - audit: { from_time: yesterday }
       fails: { code: VALIDATION_ERROR, field: from_time }
 
-- name: events go on where they were when their stream breaks off, each once
+- name: events resume after a broken stream, without gaps or duplicates
   not_in: fetch
   steps:
     - client: {}
@@ -600,7 +600,7 @@
 
 # Numbers of an old system, and the proof of all
 
-- name: numbers of an old system are taken over, after a dry run that tells the same
+- name: numbers from an old system are imported, and a dry run reports the same result
   steps:
     - client: { api_key: administrator }
     - update_config: { prefix: "${prefix}", change: { template: "${prefix}{YYYY}/{SEQ:3}", reset_rule: yearly } }
@@ -634,7 +634,7 @@
     - import_numbers: { prefix: "${prefix}", numbers: [{ full_number: X1 }], reason: a slip }
       fails: { code: VALIDATION_ERROR, field: numbers/0/full_number }
 
-- name: a list whose answer is lost is sent again, and nothing is taken over twice
+- name: an import whose response is lost is retried, and nothing is imported twice
   steps:
     - client: { api_key: administrator }
     - update_config: { prefix: "${prefix}", change: {} }
@@ -645,7 +645,7 @@
       gives: { taken_over: 0, repeated: 9 }
       asked: 2
 
-- name: all records of a sequence are exported, also where a stream breaks off, and checkpoints prove them
+- name: all records of a sequence are exported, even if the stream breaks, and checkpoints prove them
   not_in: fetch
   steps:
     - client: {}
@@ -667,7 +667,7 @@
 
 # Encrypted connections
 
-- name: nodes behind TLS are those whose certificate comes from a known authority
+- name: a node's TLS certificate must come from a trusted authority
   steps:
     - client: { at: [tls], tls: { ca: ours } }
     - next: { prefix: "${prefix}" }
@@ -677,7 +677,7 @@
       fails: { code: NOT_EXECUTED, message: /A certificate was rejected/ }
       asked: 0
 
-- name: a client shows its certificate to nodes that ask for one
+- name: a client presents its certificate for mutual TLS
   not_in: fetch
   steps:
     - client: { at: [mutual-tls], tls: { ca: ours, cert: ours, key: ours } }

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Makes the stubs of the Python and the Go client again from proto/ and clients/proto/; run it after a change there.
+// Regenerates the stubs of the Python and Go clients from proto/ and clients/proto/; run it after a change there.
 import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -32,7 +32,7 @@ function buf(...parameters) {
   });
 }
 
-/** What the stubs are made from, whatever the comments say. */
+/** The sources of the stubs, ignoring comments. */
 function protocolHash() {
   const hash = createHash("sha256");
   for (const input of inputs) hash.update(buf("build", ...input, "--exclude-source-info", "-o", "-"));

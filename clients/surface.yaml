@@ -1,7 +1,7 @@
-# What the clients for TypeScript, Python and Go offer, and where they differ from the protocol. Types, limits and sentences come from
-# proto/sequentialid; `npm run build` makes the clients' code of both (clients/surface). Streams, imports and retries are written by hand.
+# What the clients for TypeScript, Python and Go offer, and where they differ from the protocol. Types, limits and comments come from
+# proto/sequentialid; `npm run build` generates the clients' code from both (clients/surface). Streams, imports and retries are written by hand.
 #
-# Fields stand in the order in which constructors take them, so new ones come last. These are short for several:
+# Fields are listed in constructor order, so new ones come last. These names are shorthand for several fields:
 groups:
   where: site partition document_type
   who: client_id correlation_id generated_by
@@ -32,7 +32,7 @@ records:
       prefix template padding separator start step maximum reset_rule time_zone fiscal_year_start fiscal_year_start_day scope is_active
       any_date days_ahead days_back chronological valid_from valid_until suppressed_seconds series_code gap_policy profile description version
       document_required per_tenant
-    # Nodes of earlier versions do not name the later settings, and keep to these.
+    # Nodes of earlier versions don't report the newer settings, and use these values.
     presets:
       {
         step: 1,
@@ -142,7 +142,7 @@ options:
     results: SequenceConfig
   UpdateOptions: { of: UpdateConfigRequest, fields: allow_overlap expected_version client_id correlation_id }
 
-# The only words that an option may be, where the compiler can tell.
+# The allowed values of an option, for languages with literal types.
 words:
   consistency: linearizable local
   binding: early late

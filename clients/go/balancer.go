@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// restTime is how long a node that failed is skipped while others are available.
-const restTime = time.Second
+// skipTime is how long a node that failed is skipped while others are available.
+const skipTime = time.Second
 
 // balancer spreads calls round-robin, and sends draws to the leader. A node that failed is skipped for a moment.
 type balancer struct {
 	nodes []*node
 
-	// mutex also guards restingUntil of each node.
+	// mutex also guards skipUntil of each node.
 	mutex sync.Mutex
 	// Draws have their own position: interleaved with other calls, they might never reach the leader.
 	position, drawPosition int
-	// leader according to its latest answer to a draw; nil if unknown.
+	// leader according to its latest response to a draw; nil if unknown.
 	leader *node
 	closed bool
 }
@@ -48,11 +48,11 @@ func (r *balancer) next(position *int) *node {
 	chosen := *position
 	for offset := range r.nodes {
 		index := (*position + offset) % len(r.nodes)
-		if !r.nodes[index].restingUntil.After(now) {
+		if !r.nodes[index].skipUntil.After(now) {
 			chosen = index
 			break
 		}
-		if r.nodes[index].restingUntil.Before(r.nodes[chosen].restingUntil) {
+		if r.nodes[index].skipUntil.Before(r.nodes[chosen].skipUntil) {
 			chosen = index
 		}
 	}
@@ -60,7 +60,7 @@ func (r *balancer) next(position *int) *node {
 	return r.nodes[chosen]
 }
 
-// close: calls in flight end, and are not repeated.
+// close stops the retries of calls in flight.
 func (r *balancer) close() {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -76,7 +76,7 @@ func (r *balancer) isClosed() bool {
 func (r *balancer) failed(node *node) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	node.restingUntil = time.Now().Add(restTime)
+	node.skipUntil = time.Now().Add(skipTime)
 	if r.leader == node {
 		r.leader = nil
 	}
@@ -86,7 +86,7 @@ func (r *balancer) succeeded(node *node, response any) {
 	drawn, isDraw := response.(interface{ GetAtLeader() bool })
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	node.restingUntil = time.Time{}
+	node.skipUntil = time.Time{}
 	if isDraw && drawn.GetAtLeader() {
 		r.leader = node
 	} else if isDraw && r.leader == node {

@@ -14,13 +14,13 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-// Options of a client; all but the addresses are optional.
+// Options configures a Client. Only Addresses is required.
 type Options struct {
 	// Addresses are the gRPC addresses of the nodes, host:port. Draws go to the leader, other calls to each in turn; all
 	// fail over.
 	Addresses []string
 	APIKey    string
-	// Deadline is how long a call may take with all its attempts, 15 s by default; a context may allow less.
+	// Deadline is the timeout for a call, including retries. The default is 15 s. A context can shorten it.
 	Deadline time.Duration
 	Retry    RetryLimits
 	// TLS encrypts the connections; &tls.Config{} trusts the system's authorities. nil: plain text.
@@ -33,8 +33,8 @@ type Options struct {
 const (
 	defaultDeadline = 15 * time.Second
 	// A response may hold 10 000 numbers of a long template.
-	answerBytesMax = 64 << 20
-	// With a fixed window gRPC does not estimate one, which costs a ping for each answer.
+	responseBytesMax = 64 << 20
+	// With a fixed window gRPC does not estimate one, which costs a ping for each response.
 	windowBytes = 4 << 20
 )
 
@@ -52,11 +52,11 @@ type Client struct {
 }
 
 type node struct {
-	address      string
-	restingUntil time.Time
+	address   string
+	skipUntil time.Time
 }
 
-// New makes a client; it connects with the first call.
+// New creates a client, which connects on the first call.
 func New(options Options) (*Client, error) {
 	if len(options.Addresses) == 0 {
 		return nil, invalid("addresses", "at least one host:port")
@@ -98,7 +98,7 @@ func dialOptions(options Options) []grpc.DialOption {
 		grpc.WithDisableRetry(),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithStatsHandler(departures{}),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(answerBytesMax)),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(responseBytesMax)),
 		grpc.WithInitialWindowSize(windowBytes),
 		grpc.WithInitialConnWindowSize(windowBytes),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: pauses, MinConnectTimeout: 5 * time.Second}),

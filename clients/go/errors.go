@@ -31,7 +31,7 @@ const (
 	OutcomeUnknown Code = "OUTCOME_UNKNOWN"
 )
 
-// known are the codes that a node may answer.
+// known has the codes that a node may return.
 var known = map[Code]bool{
 	ValidationError: true, Unauthenticated: true, Forbidden: true, NotFound: true, MethodNotAllowed: true,
 	RequestTimeout: true, Conflict: true, Exhausted: true, PreconditionFailed: true, PayloadTooLarge: true,
@@ -43,7 +43,7 @@ var known = map[Code]bool{
 type Error struct {
 	Code    Code
 	Message string
-	// Field of the request that it is about, in snake_case; "" if it is about no single one.
+	// Field is the request field that caused the error, in snake_case, or "" if there is no single one.
 	Field string
 	// RequestID is the id to search for in the node's logs; "" if the call carried none.
 	RequestID string
@@ -91,7 +91,7 @@ func (e *Error) withAdvice(call call) *Error {
 	return &advised
 }
 
-// isLateTurn: the cluster refused a numbered key as too old. This attempt drew nothing, and no retry will.
+// isLateTurn: the cluster rejected a numbered key as too old. This attempt drew nothing, and no retry will.
 func (e *Error) isLateTurn() bool {
 	return e.Code == OutcomeUnknown && e.Field == "idempotency_key"
 }
@@ -101,7 +101,7 @@ func (e *Error) mayHaveDrawn() bool {
 	return (e.Code == OutcomeUnknown && !e.isLateTurn()) || e.Code == InternalError
 }
 
-// because: a context that ended is why the call did, whatever gRPC said of it.
+// because makes the context's error, if there is one, the cause instead of gRPC's.
 func (e *Error) because(ended error) *Error {
 	if ended == nil {
 		return e
@@ -111,7 +111,7 @@ func (e *Error) because(ended error) *Error {
 	return &explained
 }
 
-// isAboutNode: another node may do better.
+// isAboutNode reports whether another node might succeed.
 func (e *Error) isAboutNode() bool {
 	return e.Code == NotExecuted || e.Code == OutcomeUnknown || e.Code == InternalError
 }

@@ -6,7 +6,7 @@ import (
 	"folio-numbers/folio/sequentialid"
 )
 
-// Events are read one by one, by one goroutine:
+// Events iterates over events. It is not safe for concurrent use:
 //
 //	for events.Next() {
 //		fmt.Println(events.Event().FirstFullNumber)
@@ -17,8 +17,8 @@ type Events struct {
 	event Event
 }
 
-// Events returns what happened to the sequences, oldest first, and then whatever happens, until the context ends. If a
-// node fails, it continues on another: no event is missed or repeated. Close it.
+// Events returns past events, oldest first, and then new ones as they happen, until the context ends. If a
+// node fails, it continues on another: no event is missed or repeated. The caller must call Close.
 func (c *Client) Events(ctx context.Context, options EventsOptions) *Events {
 	request := eventsRequest(options)
 	events := &Events{}
@@ -33,14 +33,14 @@ func (c *Client) Events(ctx context.Context, options EventsOptions) *Events {
 	return events
 }
 
-// Next waits for the next event; false: there is none, since the context has ended or no node could be reached.
+// Next waits for the next event. It returns false if the context has ended or no node could be reached.
 func (e *Events) Next() bool {
-	event, there := e.next()
-	if there {
+	event, ok := e.next()
+	if ok {
 		e.event = eventOf(event)
 	}
-	return there
+	return ok
 }
 
-// Event is the one that Next waited for.
+// Event returns the current event.
 func (e *Events) Event() Event { return e.event }

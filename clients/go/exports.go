@@ -6,14 +6,14 @@ import (
 	"folio-numbers/folio/sequentialid"
 )
 
-// Records are read one by one, by one goroutine, as Events are. Each is JSON; a line each, they are a file that `folio verify`
+// Records iterates over JSON records, like Events. Written one per line, they form a file that `folio verify`
 // checks.
 type Records struct {
 	stream[*sequentialid.ExportRecordsResponse, string]
 	record string
 }
 
-// ExportRecords returns every record of a sequence up to now, oldest first. Close it.
+// ExportRecords returns every record of a sequence up to now, oldest first. The caller must call Close.
 func (c *Client) ExportRecords(ctx context.Context, prefix string, options ExportOptions) *Records {
 	request := exportRecordsRequest(prefix, options)
 	records := &Records{}
@@ -29,11 +29,11 @@ func (c *Client) ExportRecords(ctx context.Context, prefix string, options Expor
 	return records
 }
 
-// Next waits for the next record; false: there is none, or Err says why.
-func (r *Records) Next() (there bool) {
-	r.record, there = r.next()
-	return there
+// Next waits for the next record. It returns false at the end or after an error: check Err.
+func (r *Records) Next() (ok bool) {
+	r.record, ok = r.next()
+	return ok
 }
 
-// Record is the one that Next waited for.
+// Record returns the current record.
 func (r *Records) Record() string { return r.record }

@@ -30,12 +30,12 @@ const (
 	lastAttemptMin = time.Second
 )
 
-// RetryLimits bound the attempts of a call; a zero stands for the default.
+// RetryLimits limits the attempts of a call. Zero values use the defaults.
 type RetryLimits struct {
 	// AttemptsMax is unlimited by default: a call is retried until its deadline.
 	AttemptsMax int
 	// BackoffFirst is the pause after every node was tried once, 50 ms by default. It doubles with each round up to
-	// BackoffMax, 1 s by default, and is drawn at random from zero to that.
+	// BackoffMax, 1 s by default, and the actual pause is random up to that limit.
 	BackoffFirst, BackoffMax time.Duration
 }
 

@@ -1,6 +1,6 @@
 package folio
 
-// Between the fields of messages and those of records.
+// Helpers that convert protobuf messages to result types.
 
 func each[Message, Record any](messages []Message, record func(Message) Record) []Record {
 	records := make([]Record, 0, len(messages))

@@ -77,8 +77,8 @@ func readDetails(answer *status.Status, failure *Error) bool {
 	return true
 }
 
-// departure notes whether a call left this process: its headers go to the connection before its request does, so a
-// node has certainly not seen what has no headers on their way.
+// departure records whether a call left this process. Headers are sent before the request, so a
+// node cannot have seen a call whose headers weren't sent.
 type departure struct{ headers atomic.Bool }
 
 type departureKey struct{}

@@ -10,21 +10,21 @@ import (
 	"folio-numbers/folio/sequentialid"
 )
 
-// numbersPerCall is as many as a call takes.
+// numbersPerCall is the maximum that a node accepts in one call.
 const numbersPerCall = 1000
 
-// OldNumber is one that another system issued, or several in a row for the same document or for none.
+// OldNumber is a number that another system issued, or a consecutive range with one document or none.
 type OldNumber struct {
 	FullNumber string
-	// Count is 1 to 1 000 000; 0 is 1.
+	// Count is 1 to 1 000 000. Zero means 1.
 	Count       int64
 	DocumentRef string
 	// DocumentDate is YYYY-MM-DD.
 	DocumentDate string
 }
 
-// ImportNumbers takes over numbers that another system issued (operators), ascending within each series; they count on
-// behind them. A list of any length is sent in several calls: whatever fails, send all of it again, and nothing is taken over
+// ImportNumbers imports numbers that another system issued (operators), ascending within each series. The series continue
+// after them. A long list is sent in several calls. After a failure, send the whole list again: nothing is imported
 // twice.
 func (c *Client) ImportNumbers(
 	ctx context.Context, prefix string, numbers []OldNumber, options ImportOptions,
@@ -40,7 +40,7 @@ func (c *Client) ImportNumbers(
 			ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ImportNumbers, importedNumbersOf,
 		)
 		if err != nil {
-			return ImportedNumbers{}, placedIn(from, err)
+			return ImportedNumbers{}, withListIndex(from, err)
 		}
 		imported.add(more)
 	}
@@ -75,23 +75,23 @@ next:
 	}
 }
 
-var placeInCall = regexp.MustCompile(`^numbers/(\d+)`)
+var indexPattern = regexp.MustCompile(`^numbers/(\d+)`)
 
-// placedIn names what is wrong by its place in the whole list: a node knows that in its call only.
-func placedIn(from int, err error) error {
+// withListIndex turns an index within one call into the index within the whole list.
+func withListIndex(from int, err error) error {
 	var failure *Error
 	if from == 0 || !errors.As(err, &failure) {
 		return err
 	}
 	inList := func(text string) string {
-		return placeInCall.ReplaceAllStringFunc(text, func(found string) string {
-			place, _ := strconv.Atoi(placeInCall.FindStringSubmatch(found)[1])
-			return fmt.Sprintf("numbers/%d", from+place)
+		return indexPattern.ReplaceAllStringFunc(text, func(found string) string {
+			index, _ := strconv.Atoi(indexPattern.FindStringSubmatch(found)[1])
+			return fmt.Sprintf("numbers/%d", from+index)
 		})
 	}
-	placed := *failure
-	placed.Message, placed.Field = inList(failure.Message), inList(failure.Field)
-	return &placed
+	adjusted := *failure
+	adjusted.Message, adjusted.Field = inList(failure.Message), inList(failure.Field)
+	return &adjusted
 }
 
 func importRequest(

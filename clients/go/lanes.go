@@ -24,8 +24,8 @@ type lane struct {
 	name string
 	// turn of its next draw.
 	turn int64
-	// answeredAt is by the wall clock alone, which also runs while the machine sleeps.
-	answeredAt time.Time
+	// succeededAt is by the wall clock alone, which also runs while the machine sleeps.
+	succeededAt time.Time
 }
 
 // take also drops lanes that never drew: at the limit of keys they would hide those that still work.
@@ -36,7 +36,7 @@ func (l *lanes) take() lane {
 	for len(l.free) > 0 {
 		top := l.free[len(l.free)-1]
 		l.free = l.free[:len(l.free)-1]
-		if top.answeredAt.After(oldest) {
+		if top.succeededAt.After(oldest) {
 			return top
 		}
 	}
@@ -63,7 +63,7 @@ func (l *lanes) open() lane {
 func (l *lanes) release(used lane, failure *Error) {
 	if failure == nil {
 		used.turn++
-		used.answeredAt = time.Now().Round(0)
+		used.succeededAt = time.Now().Round(0)
 	} else if failure.Code == OutcomeUnknown || failure.Code == InternalError {
 		return
 	}

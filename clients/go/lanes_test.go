@@ -9,13 +9,13 @@ func TestALaneThatWasIdleForAnHourIsDropped(t *testing.T) {
 	var lanes lanes
 	first := lanes.take()
 	lanes.release(first, nil)
-	lanes.free[0].answeredAt = time.Now().Add(-laneIdleMax)
+	lanes.free[0].succeededAt = time.Now().Add(-laneIdleMax)
 	if next := lanes.take(); next.name == first.name || next.turn != 1 {
 		t.Errorf("%v follows %v", next, first)
 	}
 }
 
-func TestARefusedNewLaneDoesNotHideOneThatWorks(t *testing.T) {
+func TestARejectedNewLaneDoesNotHideOneThatWorks(t *testing.T) {
 	var lanes lanes
 	works, refused := lanes.take(), lanes.take()
 	lanes.release(works, nil)

@@ -17,7 +17,7 @@ import (
 
 type requestIDKey struct{}
 
-// WithRequestID names a call in the nodes' logs and in the journal; without it a name is generated.
+// WithRequestID sets the id that identifies a call in the nodes' logs and the audit trail. By default one is generated.
 func WithRequestID(ctx context.Context, requestID string) context.Context {
 	return context.WithValue(ctx, requestIDKey{}, requestID)
 }
@@ -41,7 +41,7 @@ func newID() string {
 func randomBytes(count int) []byte {
 	bytes := make([]byte, count)
 	if _, err := rand.Read(bytes); err != nil {
-		panic(fmt.Sprintf("the system gives no random numbers: %v", err))
+		panic(fmt.Sprintf("cannot read random bytes: %v", err))
 	}
 	return bytes
 }
@@ -55,7 +55,7 @@ func isPrintable(text string) bool {
 	return text != "" && strings.IndexFunc(text, func(letter rune) bool { return letter < ' ' || letter > '~' }) < 0
 }
 
-// headersOf returns names and values in turn; metadata takes printable ASCII only.
+// headersOf returns alternating names and values. Metadata accepts only printable ASCII.
 func headersOf(requestID, apiKey string) ([]string, *Error) {
 	headers := []string{requestIDHeader, requestID}
 	if apiKey != "" {
@@ -69,34 +69,34 @@ func headersOf(requestID, apiKey string) ([]string, *Error) {
 	return headers, nil
 }
 
-// requireUnicode finds the field whose text the wire does not take.
+// requireUnicode returns an error for the first field that isn't valid UTF-8.
 func requireUnicode(request proto.Message) *Error {
-	return unicodeFault(request.ProtoReflect())
+	return utf8Error(request.ProtoReflect())
 }
 
-func unicodeFault(message protoreflect.Message) (fault *Error) {
+func utf8Error(message protoreflect.Message) (fault *Error) {
 	message.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {
 		case field.IsList():
-			fault = unicodeFaultInList(field, value.List())
+			fault = utf8ErrorInList(field, value.List())
 		case field.Message() != nil:
-			fault = unicodeFault(value.Message())
+			fault = utf8Error(value.Message())
 		case field.Kind() == protoreflect.StringKind && !utf8.ValidString(value.String()):
-			fault = invalid(string(field.Name()), "text in UTF-8")
+			fault = invalid(string(field.Name()), "valid UTF-8")
 		}
 		return fault == nil
 	})
 	return fault
 }
 
-func unicodeFaultInList(field protoreflect.FieldDescriptor, values protoreflect.List) (fault *Error) {
+func utf8ErrorInList(field protoreflect.FieldDescriptor, values protoreflect.List) (fault *Error) {
 	for index := 0; index < values.Len() && fault == nil; index++ {
 		value := values.Get(index)
 		switch {
 		case field.Message() != nil:
-			fault = unicodeFault(value.Message())
+			fault = utf8Error(value.Message())
 		case field.Kind() == protoreflect.StringKind && !utf8.ValidString(value.String()):
-			fault = invalid(string(field.Name()), "texts in UTF-8")
+			fault = invalid(string(field.Name()), "a list of valid UTF-8 strings")
 		}
 	}
 	return fault
@@ -129,5 +129,5 @@ func (n NumberName) settling() call {
 	return call{repeatability: once}
 }
 
-// Ptr is for options that tell zero from nothing: folio.Ptr[int32](8).
+// Ptr returns a pointer, for options where zero differs from unset: folio.Ptr[int32](8).
 func Ptr[T any](value T) *T { return &value }

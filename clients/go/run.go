@@ -25,7 +25,7 @@ type rpc[Request, Response any] func(
 	nodeClient, context.Context, Request, ...grpc.CallOption,
 ) (Response, error)
 
-// run asks one node after the other until a call succeeds, fails for good, or the limits are reached.
+// run tries the nodes in turn until a call succeeds, fails permanently, or reaches its limits.
 func run[Request proto.Message, Response, Record any](
 	ctx context.Context, c *Client, call call, request Request, rpc rpc[Request, Response], record func(Response) Record,
 ) (Record, error) {
@@ -124,7 +124,7 @@ func tryNodes[Response any](
 	}
 }
 
-// timeFor is the client's deadline, or what the context leaves of it.
+// timeFor returns the client's timeout, or the context's if that is shorter.
 func (c *Client) timeFor(ctx context.Context) time.Duration {
 	if end, limited := ctx.Deadline(); limited {
 		return shorter(c.deadline, time.Until(end))
@@ -145,7 +145,7 @@ func attempt[Request, Response any](
 	return response, nil
 }
 
-// wait is false if the context ends before.
+// wait returns false if the context ends first.
 func wait(ctx context.Context, pause time.Duration) bool {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()

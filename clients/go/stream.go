@@ -18,12 +18,12 @@ type nodeClient = sequentialid.SequentialIDServiceClient
 // receiver is what protoc-gen-go-grpc generates for a stream of responses.
 type receiver[Response any] interface{ Recv() (Response, error) }
 
-// stream reads responses from one node after the other, however often one breaks off.
+// stream reads responses, and resumes on another node whenever the current one fails.
 type stream[Response, Item any] struct {
 	ctx       context.Context
 	client    *Client
 	requestID string
-	// ask opens the stream at a node, after what was read.
+	// ask opens the stream at a node, after the last item that was read.
 	ask func(context.Context, nodeClient) (receiver[Response], error)
 	// read returns the items of a response. Nothing more is read before all of these were taken.
 	read func(Response) []Item
@@ -49,8 +49,8 @@ func (s *stream[Response, Item]) begin(ctx context.Context, c *Client, request p
 	s.ctx = metadata.AppendToOutgoingContext(ctx, headers...)
 }
 
-// next waits for an item; false: there is none.
-func (s *stream[Response, Item]) next() (item Item, there bool) {
+// next waits for an item, and returns false if there are no more.
+func (s *stream[Response, Item]) next() (item Item, ok bool) {
 	for len(s.pending) == 0 {
 		if s.err != nil || s.closed || s.isOver {
 			return item, false
@@ -72,7 +72,7 @@ func (s *stream[Response, Item]) next() (item Item, there bool) {
 	return item, true
 }
 
-// Err is why Next was false: nil after Close, and where there was no more.
+// Err returns the error that ended the iteration. It is nil after Close, and at the end of the stream.
 func (s *stream[Response, Item]) Err() error { return s.err }
 
 // Close ends the stream.
@@ -94,7 +94,7 @@ func (s *stream[Response, Item]) open() {
 	}
 }
 
-// openAt returns the first response, which comes at once where a node can serve.
+// openAt returns the first response, which a healthy node sends immediately.
 func (s *stream[Response, Item]) openAt(node *connection, timeout time.Duration) (Response, *Error) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	ctx, noted := withDeparture(ctx)

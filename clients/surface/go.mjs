@@ -112,7 +112,7 @@ function requestRows(fields, indent) {
   const rows = fields
     .filter(({ from }) => from !== "message")
     .map((field) => {
-      // A text that is optional in the protocol only has its place.
+      // An optional string in the protocol is a plain string here.
       const isPointer = field.isOptional && field.from === "parameter";
       return { name: `${pascal(field.wire)}:`, value: `${isPointer ? "&" : ""}${sourceOf(field)},` };
     });

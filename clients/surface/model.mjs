@@ -179,7 +179,7 @@ export function calls(language) {
 
 /**
  * Where each field of a request comes from: a parameter, a compound parameter or the options; messages have fields of their own.
- * A field that callers cannot give is a mistake, save those that say how far a stream was read.
+ * A field that callers can't set is an error, except for stream cursors.
  */
 export function requestFields(call, message = call.rpc.request) {
   return messages.get(message).fields.flatMap((field) => {

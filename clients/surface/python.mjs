@@ -137,7 +137,7 @@ function classLines(name, isAsync) {
   ];
 }
 
-/** Records that others are made of come first. */
+/** Nested records are declared first. */
 function inOrder(all) {
   const used = (one) => [one.base, ...one.fields.map(({ record }) => record)].flatMap((part) => part?.name ?? []);
   const sorted = new Set();
@@ -176,7 +176,7 @@ export function python() {
       "",
       "",
       "class CallOptions(TypedDict, total=False):",
-      "    #: For the whole call with all its attempts; the client's deadline if absent.",
+      "    #: The timeout for the whole call, including retries. Defaults to the client's deadline.",
       "    deadline_ms: Optional[float]",
       "    #: Named in the nodes' logs and in the journal; generated if absent.",
       "    request_id: Optional[str]",

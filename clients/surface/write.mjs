@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Writes what the clients offer, of clients/surface.yaml and proto/, below the folder given.
+// Generates the clients' APIs from clients/surface.yaml and proto/, into the given folder.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { go } from "./go.mjs";

@@ -65,7 +65,7 @@ export function checkList<Item>(items: readonly Item[], shape: Shape, name: stri
 }
 
 /**
- * Warns of a client's unknown options, and rejects one that asks for encryption in vain.
+ * Warns about unknown client options, and rejects an encryption option that would have no effect.
  * @param names the options besides those that every client has
  * @param advice how to turn TLS on
  */
@@ -82,7 +82,7 @@ export function checkClientOptions(options: object, names: readonly string[], us
   }
 }
 
-/** Catches the same mistake inside a template, such as `invoice-${promise}`, and warns of `invoice-${unsaved.id}`. */
+/** Catches the same mistake inside a template, such as `invoice-${promise}`, and warns about `invoice-${unsaved.id}`. */
 export function checkIdentifier(text: string | undefined, name: string): void {
   const missing = placeholderIn(text ?? "");
   if (missing !== undefined) {

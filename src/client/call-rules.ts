@@ -16,7 +16,7 @@ export function namedNumber(
 ): NamedNumber {
   if (typeof number !== "string") {
     if (counter === undefined && fullNumber === "") return number;
-    throw new FolioError("VALIDATION_ERROR", "counter and full_number are options of a reservation only", {
+    throw new FolioError("VALIDATION_ERROR", "counter and full_number need a reservation id", {
       field: "full_number",
     });
   }

@@ -86,7 +86,7 @@ export class FolioError extends Error {
   }
 }
 
-/** The cluster refused a numbered key as too old: this attempt drew nothing, and no retry will. */
+/** The cluster rejected a numbered key as too old: this attempt drew nothing, and no retry will. */
 export function isLateTurn(error: FolioError): boolean {
   return error.code === "OUTCOME_UNKNOWN" && error.field === "idempotency_key";
 }

@@ -18,7 +18,7 @@ export function toNumbers<Message extends object>(message: Message): WithNumbers
     const isInt64 = typeof value === "bigint";
     if (isInt64 && !Number.isSafeInteger(Number(value))) {
       const field = snakeCase(name);
-      throw new FolioError("INTERNAL_ERROR", `the answer's ${field} is not a safe integer: ${value}`, { field });
+      throw new FolioError("INTERNAL_ERROR", `response ${field} is not a safe integer: ${value}`, { field });
     }
     copy[name] = isInt64 ? Number(value) : value;
   }
@@ -40,7 +40,7 @@ export function optionalInt32(value: number | undefined, field: string): number 
 /** Asserts that a response has a required part. */
 export function present<Part>(part: Part | undefined, field: string): Part {
   if (part !== undefined) return part;
-  throw new FolioError("INTERNAL_ERROR", `the answer lacks its ${field}`, { field });
+  throw new FolioError("INTERNAL_ERROR", `the response has no ${field}`, { field });
 }
 
 /**
@@ -51,6 +51,6 @@ export function requireUnicode(request: object): void {
   for (const [name, value] of Object.entries(request)) {
     if (typeof value === "object" && value !== null) requireUnicode(value);
     if (typeof value !== "string" || !/\p{Surrogate}/u.test(value)) continue;
-    throw invalid(name, "must be Unicode text, without half surrogate pairs");
+    throw invalid(name, "must not contain unpaired Unicode surrogates");
   }
 }

@@ -52,7 +52,7 @@ export class FolioCalls extends PlainCalls {
   }
 }
 
-/** The most that a node accepts in one call. */
+/** The maximum that a node accepts in one call. */
 const NUMBERS_PER_CALL = 1000;
 
 /** Sends a list of any length in consecutive calls. */

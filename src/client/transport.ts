@@ -8,9 +8,9 @@ export type ResponseOf<Name extends RpcName> = ReturnType<Rpcs[Name]["responseDe
 
 /** Options that every call takes. */
 export interface CallOptions {
-  /** For the whole call with all its attempts; the client's deadline if absent. */
+  /** The timeout for the whole call, including retries. Defaults to the client's deadline. */
   readonly deadlineMs?: number;
-  /** Named in the nodes' logs and in the journal; generated if omitted. */
+  /** Identifies the call in the nodes' logs and the audit trail. Generated if omitted. */
   readonly requestId?: string;
 }
 
@@ -26,7 +26,7 @@ export interface Call {
 
 /** A server stream. */
 export interface Responses<Response> {
-  /** @throws FolioError when they break off */
+  /** @throws FolioError if the stream fails */
   responses(): AsyncGenerator<Response, void, undefined>;
   close(): void;
 }
@@ -35,7 +35,7 @@ export interface Responses<Response> {
 export interface Transport {
   /** The request may lack its empty text fields, and may have others, which are ignored. */
   run<Name extends RpcName>(rpc: Name, request: Partial<RequestOf<Name>>, call: Call): Promise<ResponseOf<Name>>;
-  /** Resolves when the first response is there. */
+  /** Resolves when the first response arrives. */
   open<Name extends RpcName>(
     rpc: Name,
     request: RequestOf<Name>,

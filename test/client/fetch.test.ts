@@ -98,7 +98,7 @@ t.test("every call returns the same over REST as over gRPC", async (t) => {
   }
 });
 
-t.test("a client for each request doesn't fill the cluster with keys", async (t) => {
+t.test("creating a client per request doesn't fill the cluster with keys", async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1, env: { IDEMPOTENCY_KEYS_MAX: "5" } });
   const connect = () => new FolioClient({ addresses: [cluster.rest(1)] });
   for (let count = 0; count < 20; count++) {
@@ -169,5 +169,5 @@ t.test("the fetch client bundles for a browser in at most 30 kB", async (t) => {
   const { outputFiles } = await build({ entryPoints, bundle: true, minify: true, write: false, format: "esm" });
   const { text = "" } = outputFiles[0] ?? {};
   t.ok(text.length <= 30_000, `${text.length} bytes`);
-  t.notOk(/\b(process|Buffer|require)\b|"node:/.test(text), "it uses nothing of Node");
+  t.notOk(/\b(process|Buffer|require)\b|"node:/.test(text), "it uses no Node APIs");
 });

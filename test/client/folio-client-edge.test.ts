@@ -7,7 +7,7 @@ import { startTestServer, type TestServer } from "../api/harness/grpc.js";
 import { definition, drawn, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
 import { World } from "../sequence/world.js";
 
-/** The client against the real edge: both ends of the same errors and fields. */
+/** Tests the client against the real gRPC server, so both sides must agree on errors and fields. */
 async function clientOf(t: Test): Promise<TestServer & { readonly folio: FolioClient }> {
   const edge = await startTestServer(t);
   const folio = new FolioClient({
@@ -131,7 +131,7 @@ t.test("health reports on the node that was asked", async (t) => {
   t.match(await folio.health(), { serving: false, message: "stopping" });
 });
 
-t.test("errors keep their code, field, sentence and request id across the wire", async (t) => {
+t.test("errors keep their code, field, message and request id across the wire", async (t) => {
   const { folio, backend } = await clientOf(t);
   const invalid = await failureOf(folio.next("a b", { requestId: "r-2" }));
   t.match(invalid, { code: "VALIDATION_ERROR", field: "prefix", requestId: "r-2" });
@@ -143,10 +143,10 @@ t.test("errors keep their code, field, sentence and request id across the wire",
     message: "there is no leader",
     retryAfterMs: 2000,
   });
-  t.equal(backend.commands.length, 3, "certainly not executed: repeated as often as allowed");
+  t.equal(backend.commands.length, 3, "NOT_EXECUTED is retried up to the limit");
 });
 
-t.test("a change or a reset with an unknown outcome is not repeated", async (t) => {
+t.test("a change or a reset with an unknown outcome is not retried", async (t) => {
   const { folio, backend } = await clientOf(t);
   backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
   t.equal((await failureOf(folio.reset("SG", 1, { reason: "r" }))).code, "OUTCOME_UNKNOWN");

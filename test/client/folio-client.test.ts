@@ -58,7 +58,7 @@ t.test("calls are spread over the addresses", async (t) => {
   );
 });
 
-t.test("a refusal before execution is repeated at another node, with the same key", async (t) => {
+t.test("a call rejected before execution is retried on another node, with the same key", async (t) => {
   const { client, nodes } = await world(t, [
     ["refuse", "answer"],
     ["refuse", "answer"],
@@ -157,7 +157,7 @@ t.test("a call fails as not executed when no node is listening", async (t) => {
   t.match(error.requestId, /^[0-9a-f-]{36}$/);
 });
 
-t.test("a refusal after an attempt with an unknown outcome leaves the outcome unknown", async (t) => {
+t.test("a rejection after an attempt with an unknown outcome leaves the outcome unknown", async (t) => {
   const { client } = await world(t, [["unknown", "refuse"]], {
     retry: { attemptsMax: 3, backoffFirstMs: 1, backoffMaxMs: 1 },
   });
@@ -174,7 +174,7 @@ t.test("FORBIDDEN, RATE_LIMIT_EXCEEDED or EXHAUSTED on a retry leaves the outcom
     const { client, nodes } = await world(t, [["unknown", step]]);
     const error = await failureOf(t, client.next("SG"), "OUTCOME_UNKNOWN");
     t.equal(error.idempotencyKey, nodes[0]?.draws[0]?.idempotencyKey, "so the key is not lost");
-    t.match(error.message, code, "and what was said last is told");
+    t.match(error.message, code, "the message includes the last error");
   }
 });
 
@@ -199,7 +199,7 @@ t.test(
   },
 );
 
-t.test("a node that hangs does not use up the time of a call that may be repeated", async (t) => {
+t.test("a hung node doesn't use up the deadline of a retryable call", async (t) => {
   const nodes = await Promise.all([scriptedNode(["hang"]), scriptedNode(["answer"])]);
   const client = new FolioClient({ addresses: nodes.map((node) => node.address), deadlineMs: 4500 });
   t.teardown(() => {

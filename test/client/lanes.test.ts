@@ -27,7 +27,7 @@ t.test("a lane that was idle for an hour is dropped", async (t) => {
   t.match(await keyFrom(lanes), ".2~1~");
 });
 
-t.test("a refused new lane does not hide one that works", async (t) => {
+t.test("a rejected new lane does not hide one that works", async (t) => {
   const lanes = new Lanes();
   await Promise.allSettled([keyFrom(lanes), keyFrom(lanes, new FolioError("NOT_EXECUTED", "no room for another key"))]);
   t.match(await keyFrom(lanes), ".1~2~");

@@ -8,7 +8,7 @@ import { loadConfig } from "../../src/node/config/config.js";
 import { startNode } from "../../src/node/node.js";
 
 const HOST = "127.0.0.1";
-/** How long the node lets a call wait whose caller says nothing of it. */
+/** The node's timeout for calls without a deadline. */
 export const REQUEST_DEADLINE_MS = 4000;
 
 export interface LonelyNode {
@@ -17,7 +17,7 @@ export interface LonelyNode {
   readonly adminKey: string;
 }
 
-/** A real node of three, the other two of which are not there: it has no leader, and takes commands all the same. */
+/** One real node of a three-node cluster. It has no leader, but still accepts requests. */
 export async function lonelyNode(t: Test): Promise<LonelyNode> {
   const dataDir = await mkdtemp(join(tmpdir(), "folio-lonely-"));
   const portsOf = await freePorts(3, HOST);

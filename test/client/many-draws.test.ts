@@ -15,7 +15,7 @@ function clientOf(t: Test, ...addresses: string[]): FolioClient {
   return client;
 }
 
-/** A node of one state, and how many draws came to it in which way. */
+/** A gRPC server that counts its draws by RPC. */
 async function countedNode(t: Test, world = new World()) {
   const registry = new Registry();
   const backend = await domainBackend(t, world);
@@ -69,7 +69,7 @@ t.test("the client falls back to unary calls for an older node", async (t) => {
   t.equal(node.draws.length, 50);
 });
 
-t.test("a refusal reaches the draw that it is about", async (t) => {
+t.test("a rejection on a stream fails only its own draw", async (t) => {
   const { edge } = await countedNode(t);
   const client = clientOf(t, edge.address);
   const good = drawMany(client, 20);
@@ -78,7 +78,7 @@ t.test("a refusal reaches the draw that it is about", async (t) => {
   t.equal((await good).length, 20);
 });
 
-t.test("draws of the same request id, and one with long texts, lose nothing", async (t) => {
+t.test("draws with duplicate request ids or long strings all complete", async (t) => {
   const { edge } = await countedNode(t);
   const client = clientOf(t, edge.address);
   const numbers = await drawMany(client, 50, { requestId: "nightly" });

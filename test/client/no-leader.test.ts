@@ -5,7 +5,7 @@ import { FolioClient } from "../../src/client/folio-client.js";
 import { FolioRestClient, type RestCall } from "../../src/client/rest/client.js";
 import { lonelyNode, REQUEST_DEADLINE_MS } from "./lonely-node.js";
 
-// Without a leader nothing is executed, and the node knows it. So must the caller: an outcome that
+// Without a leader nothing is executed, and the caller must be told so: an outcome that
 // seems unknown makes people look for numbers that do not exist.
 
 async function codeOf(call: Promise<unknown>): Promise<FolioErrorCode> {

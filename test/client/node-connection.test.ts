@@ -7,7 +7,7 @@ import { NodeConnection } from "../../src/client/grpc/connection.js";
 import { StallingProxy } from "../support/stalling-proxy.js";
 import { scriptedNode } from "./scripted-node.js";
 
-/** A connection that is there. */
+/** An established connection. */
 async function connected(t: Test): Promise<NodeConnection> {
   const node = await scriptedNode(["answer"]);
   const options = { credentials: credentials.createInsecure(), metadata: () => new Metadata() };

@@ -4,7 +4,7 @@ import { FolioRestClient, type RestCall } from "../../src/client/rest/client.js"
 import { OperatingFailure } from "../../src/lib/errors.js";
 import { type RestNode, restNode } from "../cli/harness/command-line.js";
 
-/** The client against the real edge, over a backend that does as the test says. */
+/** Tests the client against the real REST server, with a scripted backend. */
 async function world(t: Test): Promise<RestNode & { readonly client: FolioRestClient }> {
   const node = await restNode(t);
   const retry = { attemptsMax: 2, backoffFirstMs: 1, backoffMaxMs: 1 };

@@ -85,7 +85,7 @@ export async function scriptedNode(script: readonly Step[]): Promise<ScriptedNod
   return { address: `127.0.0.1:${port}`, draws, statuses, stop: () => server.forceShutdown() };
 }
 
-/** An address at which nobody listens. */
+/** An address where nothing is listening. */
 export async function deadAddress(): Promise<string> {
   const node = await scriptedNode([]);
   node.stop();

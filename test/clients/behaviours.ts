@@ -45,7 +45,7 @@ function selfSigned(folder: string): Certificate {
   return { cert: readFileSync(cert, "utf8"), key: readFileSync(key, "utf8") };
 }
 
-t.test("every client does the same", async (t) => {
+t.test("all clients behave the same", async (t) => {
   const cluster = await realCluster(t, { env: { API_KEYS: CLIENT_KEY } });
   // As `npm start` runs it, for the examples: no caller needs a key.
   const open = await inProcessCluster(t, { nodes: 1 });

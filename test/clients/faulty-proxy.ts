@@ -25,9 +25,9 @@ export interface Certificate {
 /** A proxy between a client and a node. */
 export interface FaultyProxy {
   readonly address: string;
-  /** How many calls have come. */
+  /** The number of calls received. */
   asked(): number;
-  /** Resolves when so many calls have come; for one with many draws its draws count. */
+  /** Resolves once this many calls have arrived. Each draw on a stream counts as one. */
   reached(count: number): Promise<void>;
   close(): Promise<void>;
 }
@@ -50,10 +50,10 @@ export interface ProxyOptions {
   readonly always?: Fault;
   /** For calls with many draws instead. */
   readonly streams?: Fault;
-  /** No call goes on before so many draws have come. */
+  /** Holds all calls until this many draws have arrived. */
   readonly gathers?: number;
   readonly tls?: Certificate;
-  /** Whether callers have to show the same certificate. */
+  /** Whether clients must present the same certificate. */
   readonly mutual?: boolean;
 }
 

@@ -62,7 +62,7 @@ export async function drawsInLanes(t: Test, driver: Driver): Promise<void> {
 type Case = (t: Test, cluster: Awaited<ReturnType<typeof stage>>, driver: Driver) => Promise<void>;
 
 const CASES: Readonly<Record<string, Case>> = {
-  "draws and batches take turns in one lane, and a refusal keeps its turn": async (t, { next, keys }, driver) => {
+  "draws and batches take turns in one lane, and a rejected draw keeps its turn": async (t, { next, keys }, driver) => {
     await next();
     await driver.run("next_batch", { prefix: "DN", count: 2 });
     t.match(await next({ document_date: "1900-01-01" }), { error: { code: "VALIDATION_ERROR" } });

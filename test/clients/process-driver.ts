@@ -11,7 +11,7 @@ export function processDriver(t: Test, { program, parameters, env }: Command): D
   const end = new Promise<void>((resolve) => {
     child.on("close", () => {
       ended = true;
-      for (const { reject } of waiting.values()) reject(new Error(`${program} ended; what it said is above`));
+      for (const { reject } of waiting.values()) reject(new Error(`${program} ended; see its output above`));
       resolve();
     });
   });

@@ -84,15 +84,15 @@ export class Run {
       const arrived = Promise.all(this.#clientProxies.map((proxy) => proxy.reached(Number(times))));
       // Calls that have ended will never arrive.
       const haveArrived = await Promise.race([arrived.then(() => true), Promise.all(under).then(() => false)]);
-      this.#t.ok(haveArrived, "all calls came through before they ended");
+      this.#t.ok(haveArrived, "all calls reached the proxy before they ended");
       await driver.run("close", {});
     }
     const outcomes = await Promise.all(under);
     const what = `${call} ${JSON.stringify(fields)}`;
     for (const outcome of outcomes) this.#judge(outcome, { gives, fails }, what);
     const different = new Set(outcomes.map((outcome) => JSON.stringify(outcome)));
-    if (times !== 1) this.#t.equal(different.size, times, "each has an answer of its own");
-    if (asked !== undefined) this.#t.equal(this.#asked(), asked, `calls that came after ${what}`);
+    if (times !== 1) this.#t.equal(different.size, times, "each call gets a distinct response");
+    if (asked !== undefined) this.#t.equal(this.#asked(), asked, `calls received after ${what}`);
   }
 
   #judge(outcome: Outcome, { gives, fails }: Fields, what: string): void {
@@ -173,7 +173,7 @@ export class Run {
     if (place.includes(":")) return [place];
     if (place === "nobody") return [await deadAddress()];
     const options = proxyOptions(certificate)[place];
-    if (options === undefined) throw new Error(`a client can not be made at ${place}`);
+    if (options === undefined) throw new Error(`unknown client target: ${place}`);
     const proxy = await (usesRest ? faultyRestProxyTo : faultyProxyTo)(nodes[0] ?? "", options);
     this.#proxies.push(proxy);
     return [proxy.address];

@@ -27,7 +27,7 @@ def code_of(details: str) -> str:
 
 
 class Failures(unittest.TestCase):
-    def test_a_name_that_is_not_found_leaves_no_doubt(self) -> None:
+    def test_a_failed_dns_lookup_is_not_executed(self) -> None:
         for details in (
             # grpcio 1.51
             "DNS resolution failed for nosuch.invalid:9090: C-ares status is not ARES_SUCCESS: Domain name not found",
@@ -37,7 +37,7 @@ class Failures(unittest.TestCase):
             with self.subTest(details):
                 self.assertEqual(code_of(details), "NOT_EXECUTED")
 
-    def test_a_connection_that_is_lost_does(self) -> None:
+    def test_a_lost_connection_leaves_the_outcome_unknown(self) -> None:
         self.assertEqual(code_of("Socket closed"), "OUTCOME_UNKNOWN")
 
 

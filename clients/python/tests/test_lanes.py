@@ -12,7 +12,7 @@ class FreeLanes(unittest.TestCase):
         first.answered_at -= IDLE_SECONDS_MAX
         self.assertNotEqual(lanes.take().name, first.name)
 
-    def test_a_refused_new_lane_does_not_hide_one_that_works(self) -> None:
+    def test_a_rejected_new_lane_does_not_hide_one_that_works(self) -> None:
         lanes = Lanes()
         works, refused = lanes.take(), lanes.take()
         lanes.release(works, None)

@@ -48,12 +48,12 @@ class NewestMessage:
 
 
 class Requests(unittest.TestCase):
-    def test_the_newest_protobuf_fills_requests_and_refuses_what_does_not_fit(self) -> None:
+    def test_the_newest_protobuf_fills_requests_and_rejects_invalid_values(self) -> None:
         request = wire.ImportNumbersRequest()
         newest = cast(Message, NewestMessage(request))
         fields.fill(newest, {"prefix": "INV", "behind": ["a"], "numbers": [{"full_number": "INV-1"}]})
         self.assertEqual((request.prefix, list(request.behind), request.numbers[0].full_number), ("INV", ["a"], "INV-1"))
-        for field, value, expected in (("prefix", 1.5, "a str"), ("behind", 1, "a list of texts")):
+        for field, value, expected in (("prefix", 1.5, "a str"), ("behind", 1, "a list of strings")):
             with self.subTest(field), self.assertRaisesRegex(FolioError, f"{field} must be {expected}"):
                 fields.fill(newest, {field: value})
 

@@ -41,29 +41,29 @@ export function folioErrorOf(
       cause: error,
     });
   }
-  const sentence = `${address}: ${error.details.replace(/ Last error: (undefined|null)\.?| Resolution note: $/g, "")}`;
+  const text = `${address}: ${error.details.replace(/ Last error: (undefined|null)\.?| Resolution note: $/g, "")}`;
   if (error.code === status.UNAVAILABLE && NEVER_SENT.test(error.details)) {
-    return new FolioError("NOT_EXECUTED", sentence, { requestId, isUnreached: true, cause: error });
+    return new FolioError("NOT_EXECUTED", text, { requestId, isUnreached: true, cause: error });
   }
   const isUnanswered = error.code === status.DEADLINE_EXCEEDED;
-  return new FolioError(codes.get(error.code) ?? "OUTCOME_UNKNOWN", sentence, {
+  return new FolioError(codes.get(error.code) ?? "OUTCOME_UNKNOWN", text, {
     requestId,
     isUnanswered,
     cause: error,
   });
 }
 
-/** Names the likely cause when no node could be reached. @param message what gRPC said of the last attempt */
+/** Names the likely cause when no node could be reached. @param message gRPC's message for the last attempt */
 export function explainUnreached(addresses: readonly string[], usesTls: boolean, message: string): string {
-  const nobody = `No Folio node answers at ${addresses.join(", ")}.`;
+  const summary = `No Folio node answers at ${addresses.join(", ")}.`;
   const proxy = proxyVariable(addresses);
   if (proxy !== undefined)
-    return `${nobody} gRPC uses the proxy in ${proxy}: to connect directly, add the host to no_proxy.`;
+    return `${summary} gRPC uses the proxy in ${proxy}: to connect directly, add the host to no_proxy.`;
   if (/ECONNREFUSED/.test(message)) return startHint(addresses);
-  if (/Name resolution|UNREACH|ETIMEDOUT/.test(message)) return `${nobody} Check the address and the network.`;
-  if (/certificate/i.test(message)) return `${nobody} A certificate was rejected: check the tls option.`;
+  if (/Name resolution|UNREACH|ETIMEDOUT/.test(message)) return `${summary} Check the address and the network.`;
+  if (/certificate/i.test(message)) return `${summary} A certificate was rejected: check the tls option.`;
   const cause = usesTls ? "does not use TLS: remove the tls option" : "requires TLS: set the tls option";
-  return `${nobody} Either this is not the gRPC port (9090 by default; 8080 is REST), or the node ${cause}.`;
+  return `${summary} Either this is not the gRPC port (9090 by default; 8080 is REST), or the node ${cause}.`;
 }
 
 /** The environment variable that makes gRPC use a proxy for one of the addresses, if any. */

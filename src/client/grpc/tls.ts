@@ -5,9 +5,9 @@ import { FolioError } from "../error.js";
 type Pem = string | Uint8Array;
 
 export interface TlsOptions {
-  /** Authorities that the nodes' certificates may come from; those that Node trusts if absent. */
+  /** The certificate authorities to trust. Default: Node's. */
   readonly ca?: Pem;
-  /** The certificate and the private key that this client shows, if the nodes ask for one. */
+  /** The client certificate and private key, for mutual TLS. */
   readonly cert?: Pem;
   readonly key?: Pem;
 }
@@ -17,11 +17,11 @@ export function credentialsOf(tls: boolean | TlsOptions): ChannelCredentials {
   if (tls === false) return credentials.createInsecure();
   const { ca, cert, key } = tls === true ? {} : tls;
   if ((cert === undefined) !== (key === undefined)) {
-    throw new FolioError("VALIDATION_ERROR", "tls needs cert and key together", { field: "tls" });
+    throw new FolioError("VALIDATION_ERROR", "tls.cert and tls.key must be set together", { field: "tls" });
   }
   for (const [name, pem] of Object.entries({ ca, cert, key })) {
     if (pem === undefined || Buffer.from(pem).includes("-----BEGIN ")) continue;
-    throw new FolioError("VALIDATION_ERROR", `tls.${name} must be what a PEM file holds, not its path`, {
+    throw new FolioError("VALIDATION_ERROR", `tls.${name} must be the contents of a PEM file, not its path`, {
       field: "tls",
     });
   }

@@ -26,10 +26,10 @@ export interface FolioClientOptions {
   /** gRPC addresses of the nodes, host:port. Draws go to the leader, other calls to each in turn; all fail over. */
   readonly addresses: readonly string[];
   readonly apiKey?: string;
-  /** How long a call may take with all its attempts; default 15 000. */
+  /** The timeout for a call, including retries. Default: 15 000. */
   readonly deadlineMs?: number;
   readonly retry?: Partial<Omit<RetryLimits, "deadlineMs">>;
-  /** true: TLS with the authorities that Node trusts. Default: plain text. */
+  /** `true` enables TLS with Node's default certificate authorities. Default: plaintext. */
   readonly tls?: boolean | TlsOptions;
   /** Credentials that `tls` can't express. They override it, and each draw stays a unary call unless the client is busy. */
   readonly channelCredentials?: ChannelCredentials;
@@ -159,7 +159,8 @@ function invoke<Request, Response>(
   return new Promise((resolve, reject) => {
     const answered = (error: ServiceError | null, response?: Response): void => {
       if (error !== null) reject(folioErrorOf(error, node.address, requestId));
-      else if (response === undefined) reject(new FolioError("OUTCOME_UNKNOWN", `${node.address} answered nothing`));
+      else if (response === undefined)
+        reject(new FolioError("OUTCOME_UNKNOWN", `${node.address} sent an empty response`));
       else resolve(response);
     };
     const { path, requestSerialize, responseDeserialize } = rpc;
@@ -229,7 +230,7 @@ class ResponseStream<Response extends object> {
   }
 
   /**
-   * Resolves with the first response, which comes at once where a node can serve.
+   * Resolves with the first response, which a healthy node sends immediately.
    * @throws FolioError, or the signal's reason
    */
   static async open<Request, Response extends object>(
@@ -262,7 +263,7 @@ class ResponseStream<Response extends object> {
     }
   }
 
-  /** @throws FolioError when the stream breaks off */
+  /** @throws FolioError if the stream fails */
   async *responses(): AsyncGenerator<Response, void, undefined> {
     try {
       for (let response = this.#first; response !== undefined; response = await this.#next(SILENCE_MS)) yield response;
@@ -286,7 +287,7 @@ class ResponseStream<Response extends object> {
       const { value } = await this.#responses.next();
       return value ?? undefined;
     } catch (error) {
-      throw isSilent ? new Silence(`nothing was heard for ${Math.ceil(timeoutMs / 1000)} s`, { cause: error }) : error;
+      throw isSilent ? new Silence(`no response for ${Math.ceil(timeoutMs / 1000)} s`, { cause: error }) : error;
     } finally {
       clearTimeout(silence);
     }

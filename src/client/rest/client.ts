@@ -23,9 +23,9 @@ export interface FolioRestClientOptions {
   /** Origins of the nodes' REST ports; "http://" may be left out. */
   readonly servers: readonly string[];
   readonly apiKey?: string;
-  /** Authorities that the nodes' certificates may come from, in PEM; those that Node trusts if absent. */
+  /** The certificate authorities to trust, in PEM. Default: Node's. */
   readonly ca?: string;
-  /** How long a call may take with all its attempts; default 15 000. */
+  /** The timeout for a call, including retries. Default: 15 000. */
   readonly deadlineMs?: number;
   readonly retry?: Partial<Omit<RetryLimits, "deadlineMs">>;
 }
@@ -136,7 +136,7 @@ async function* readChunks(
     }
   } catch (error) {
     const { message } = networkError(error, server, requestId);
-    throw new FolioError("NOT_EXECUTED", `the answer broke off: ${message}`, { requestId, cause: error });
+    throw new FolioError("NOT_EXECUTED", `the response was cut off: ${message}`, { requestId, cause: error });
   } finally {
     await reader?.cancel().catch(() => undefined);
   }

@@ -102,7 +102,7 @@ export function sendJson(url: URL, request: RestRequest): Promise<RestAnswer> {
     const body = parseJson(await response.text());
     if (body !== undefined) return { body, headers: response.headers };
     const requestId = request.headers?.["x-request-id"] ?? "";
-    throw new FolioError("OUTCOME_UNKNOWN", `${url.host} answered something that is not JSON`, { requestId });
+    throw new FolioError("OUTCOME_UNKNOWN", `${url.host} sent a response that is not JSON`, { requestId });
   });
 }
 
@@ -119,7 +119,7 @@ export function originOf(server: string, field = "server"): URL {
   } catch {
     // Older browsers have no URL.canParse.
   }
-  throw new FolioError("VALIDATION_ERROR", `"${server}" is not a server: write http://host:port`, { field });
+  throw new FolioError("VALIDATION_ERROR", `"${server}" is not a valid address: use http://host:port`, { field });
 }
 
 function setHeader(headers: Headers, name: string, value: string): void {
@@ -163,8 +163,8 @@ export function networkError(error: unknown, server: string, requestId: string):
   if (/Expected HTTP\//.test(String(message)) && String(data).startsWith("\0\0")) reason = GRPC_PORT;
   if (/wrong version number/.test(String(message))) reason = PLAIN_PORT;
   const isUnreached = NEVER_SENT.test(reason) || reason === GRPC_PORT || reason === PLAIN_PORT;
-  const sentence = `${server} did not answer: ${reason}`;
-  return new FolioError(isUnreached ? "NOT_EXECUTED" : "OUTCOME_UNKNOWN", sentence, { ...details, isUnreached });
+  const text = `${server} did not answer: ${reason}`;
+  return new FolioError(isUnreached ? "NOT_EXECUTED" : "OUTCOME_UNKNOWN", text, { ...details, isUnreached });
 }
 
 /** undici wraps what went wrong, and wraps several attempts to connect into one. Under Jest, these are no `instanceof Error`. */
@@ -205,9 +205,9 @@ function decodeError(response: Response, body: unknown, server: string, sentId: 
     return new RestError(code, String(detail ?? title ?? code), about, status, body, true);
   }
   const issues = Array.isArray(details) ? details.map((item) => `; ${item?.field} ${item?.issue}`).join("") : "";
-  const sentence = `${error?.message ?? message ?? `${server} answered ${status} ${statusText}`.trimEnd()}${issues}`;
+  const text = `${error?.message ?? message ?? `${server} answered ${status} ${statusText}`.trimEnd()}${issues}`;
   const about = { requestId: sentId, retryAfterMs };
-  return new RestError(STATUS_CODES[status] ?? "OUTCOME_UNKNOWN", sentence, about, status, body, false);
+  return new RestError(STATUS_CODES[status] ?? "OUTCOME_UNKNOWN", text, about, status, body, false);
 }
 
 /** @returns undefined for a body that is not JSON */

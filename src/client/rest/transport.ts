@@ -11,7 +11,7 @@ export interface FolioClientOptions {
   /** The nodes' REST addresses, such as https://folio-1:8080. Calls go to each in turn, and fail over. */
   readonly addresses: readonly string[];
   readonly apiKey?: string | undefined;
-  /** How long a call may take with all its attempts; default 15 000. */
+  /** The timeout for a call, including retries. Default: 15 000. */
   readonly deadlineMs?: number;
   readonly retry?: Partial<Omit<RetryLimits, "deadlineMs">>;
   /** Replaces the global `fetch`, for example to trust a private certificate authority. */
@@ -108,7 +108,7 @@ const SETTINGS: Json = {
   max_value: "maximum",
 };
 
-/** The most that a node spells out in a batch. */
+/** The largest batch for which a node lists every number. */
 const FULL_NUMBERS_MAX = 10_000;
 
 /** A call with the same fields over REST. @param defaults the response's fields that REST may leave out */

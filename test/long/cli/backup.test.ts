@@ -119,7 +119,7 @@ t.test("a corrupt or truncated download leaves no file", async (t) => {
     })();
   const broken = await folio(["backup", file], env);
   t.equal(broken.code, 6, broken.stderr);
-  t.match(broken.stderr, /NOT_EXECUTED: the answer broke off/);
+  t.match(broken.stderr, /NOT_EXECUTED: the response was cut off/);
   t.notOk(existsSync(file));
   t.same(partials(folder), []);
 });

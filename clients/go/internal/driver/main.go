@@ -24,7 +24,7 @@ type arguments map[string]json.RawMessage
 
 // take reads an argument and removes it.
 func take[T any](given arguments, name string) (value T) {
-	if raw, there := given[name]; there {
+	if raw, ok := given[name]; ok {
 		must(json.Unmarshal(raw, &value))
 		delete(given, name)
 	}

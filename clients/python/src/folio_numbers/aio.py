@@ -81,7 +81,7 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
         await self.close()
 
     async def _follow(self, reading: Reading[Item]) -> AsyncIterator[Item]:
-        """Reads a stream at one node after the other, however often it breaks off."""
+        """Reads a stream, and resumes on another node whenever the current one fails."""
         while not reading.is_over:
             stream, response = await self._run(reading.call(), _opened)
             try:
@@ -137,7 +137,7 @@ async def _settled(call: Any) -> asyncio.Future[Any]:
 
 
 async def _opened(invocation: Invocation[Any], connection: Any) -> Any:
-    """A stream and its first response, which comes at once where a node can serve."""
+    """A stream and its first response, which a healthy node sends immediately."""
     stream = invocation.open(connection)
     try:
         # gRPC's deadline would limit the whole stream, not its first response.
@@ -145,5 +145,5 @@ async def _opened(invocation: Invocation[Any], connection: Any) -> Any:
     except asyncio.TimeoutError as late:
         stream.cancel()
         nothing = grpc.aio.Metadata()
-        sentence = "nothing was heard in time"
-        raise grpc.aio.AioRpcError(grpc.StatusCode.DEADLINE_EXCEEDED, nothing, nothing, sentence) from late
+        text = "timed out waiting for a response"
+        raise grpc.aio.AioRpcError(grpc.StatusCode.DEADLINE_EXCEEDED, nothing, nothing, text) from late

@@ -14,7 +14,7 @@ REST_SECONDS = 1.0
 class Balancer:
     """Spreads calls round-robin, and sends draws to the leader. A node that failed is skipped for a moment.
 
-    Threads may share it.
+    Thread-safe.
     """
 
     def __init__(self, addresses: Sequence[str]) -> None:
@@ -38,11 +38,11 @@ class Balancer:
         """The next node that is not resting; if all are, the one that has rested longest."""
         now = time.monotonic()
         count = len(self.addresses)
-        places = [(self._positions[calls] + offset) % count for offset in range(count)]
-        awake = (place for place in places if self._resting_until[place] <= now)
+        indexes = [(self._positions[calls] + offset) % count for offset in range(count)]
+        awake = (index for index in indexes if self._resting_until[index] <= now)
         chosen = next(awake, None)
         if chosen is None:
-            chosen = min(places, key=self._resting_until.__getitem__)
+            chosen = min(indexes, key=self._resting_until.__getitem__)
         self._positions[calls] = (chosen + 1) % count
         return self.addresses[chosen]
 
@@ -50,7 +50,7 @@ class Balancer:
         self._note(address, time.monotonic() + REST_SECONDS, False)
 
     def succeeded(self, address: str, at_leader: Optional[bool]) -> None:
-        """Only answers to draws have `at_leader`."""
+        """Only responses to draws have `at_leader`."""
         self._note(address, 0.0, at_leader)
 
     def _note(self, address: str, resting_until: float, leads: Optional[bool]) -> None:

@@ -39,7 +39,7 @@ class BaseClient:
             addresses: gRPC addresses of the nodes, "host:port". Draws go to the leader, other calls to each in turn;
                 all fail over.
             deadline_ms: how long a call may take with all its attempts
-            tls: True: with the authorities that gRPC trusts. Default: plain text.
+            tls: True enables TLS with gRPC's default certificate authorities. Default: plaintext.
             channel_credentials: credentials that `tls` can't express; they override it, and each draw stays a unary
                 call unless the client is busy
         """
@@ -127,10 +127,10 @@ class Invocation(Generic[Result]):
         return self._call.read(answer)
 
     def failed(self, failure: grpc.RpcError, connection: Connection) -> float:
-        """Turns to the next node.
+        """Moves on to the next node.
 
         Returns:
-            seconds to wait before it is asked
+            seconds to wait before the next attempt
         Raises:
             FolioError: if the call ends here
         """

@@ -77,7 +77,7 @@ def update_config(
 ) -> Call[Result]:
     for name in settings:
         if name not in options.ConfigChange.__annotations__:
-            raise TypeError(f"there is no setting {name!r}")
+            raise TypeError(f"unknown setting {name!r}")
     names = {"template": "format", "start": "initial_value", "maximum": "max_value"}
     definition = {names.get(name, name): value for name, value in settings.items()}
     others = dict(given)

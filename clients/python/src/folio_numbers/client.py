@@ -78,7 +78,7 @@ class FolioClient(PlainCalls, BaseClient):
         self.close()
 
     def _follow(self, reading: Reading[Item]) -> Iterator[Item]:
-        """Reads a stream at one node after the other, however often it breaks off."""
+        """Reads a stream, and resumes on another node whenever the current one fails."""
         while not reading.is_over:
             stream, response = self._run(reading.call(), _opened)
             try:
@@ -118,7 +118,7 @@ class FolioClient(PlainCalls, BaseClient):
 
 
 def _opened(invocation: Invocation[Any], connection: Any) -> Any:
-    """A stream and its first response, which comes at once where a node can serve."""
+    """A stream and its first response, which a healthy node sends immediately."""
     stream = invocation.open(connection)
     # gRPC's deadline would limit the whole stream, not its first response.
     silence = threading.Timer(invocation.timeout_seconds() or threading.TIMEOUT_MAX, stream.cancel)

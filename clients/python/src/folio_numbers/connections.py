@@ -76,7 +76,7 @@ class Connection:
 
 
 class Connections:
-    """One connection per address and event loop, opened on first use. Threads may share it."""
+    """One connection per address and event loop, opened on first use. Thread-safe."""
 
     def __init__(
         self,
@@ -147,7 +147,7 @@ class Connections:
             return unused
 
     def close(self) -> list[Connection]:
-        """Refuses further attempts, and returns the connections that the caller must close."""
+        """Rejects further attempts, and returns the connections that the caller must close."""
         if _fork.is_unsafe:
             return []
         loop = self._loop()

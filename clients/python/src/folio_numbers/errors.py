@@ -47,7 +47,7 @@ class FolioError(Exception):
         super().__init__(code, message)
         self.code = code
         self.message = message
-        #: The field of the request that it is about; "" if it is about no single one.
+        #: The request field that caused the error; "" if there is no single one.
         self.field = field
         #: The id to search for in the node's logs; "" if the call carried none.
         self.request_id = request_id

@@ -23,7 +23,7 @@ FIRST_CONTACT_ATTEMPTS = 12
 #: A call that is safe to retry splits its deadline into this many attempts, so that a frozen node can't use it all.
 REPEATABLE_ATTEMPTS_IN_DEADLINE = 3
 #: A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown.
-#: A deadline that is shorter than two of them is halved all the same.
+#: A deadline that is shorter than two of them is still halved.
 ATTEMPT_MIN_MS = 1000.0
 #: No attempt starts with less time left than this, or than a quarter of the deadline if that is shorter.
 LAST_ATTEMPT_MIN_MS = 1000.0
@@ -33,7 +33,7 @@ LAST_ATTEMPT_MIN_MS = 1000.0
 class RetryLimits:
     #: Unlimited by default: a call is retried until its deadline.
     attempts_max: int = sys.maxsize
-    #: The pause after every node was tried once; doubles with each round, drawn at random from zero to that.
+    #: The pause after every node was tried once; it doubles with each round, and the actual pause is random up to it.
     backoff_first_ms: float = 50.0
     backoff_max_ms: float = 1000.0
 
@@ -50,7 +50,7 @@ def require_deadline(deadline_ms: float) -> None:
 
 
 class Attempts:
-    """The attempts of one call. The clock starts when it is made."""
+    """The attempts of one call. The deadline runs from its creation."""
 
     def __init__(self, limits: RetryLimits, deadline_ms: float, repeatability: Repeatability, nodes: int) -> None:
         require_deadline(deadline_ms)
@@ -117,12 +117,12 @@ class Attempts:
 
 
 def is_about_node(error: FolioError) -> bool:
-    """Whether another node may do better."""
+    """Whether another node might succeed."""
     return error.code in ("NOT_EXECUTED", "OUTCOME_UNKNOWN", "INTERNAL_ERROR") and not is_late_turn(error)
 
 
 def is_late_turn(error: FolioError) -> bool:
-    """The cluster refused a numbered key as too old: this attempt drew nothing, and no retry will."""
+    """The cluster rejected a numbered key as too old: this attempt drew nothing, and no retry will."""
     return error.code == "OUTCOME_UNKNOWN" and error.field == "idempotency_key"
 
 

@@ -19,7 +19,7 @@ def present(message: Any, name: str) -> Any:
     """Asserts that a response has a required part."""
     if message.HasField(name):
         return getattr(message, name)
-    raise FolioError("INTERNAL_ERROR", f"the answer lacks its {name}", field=name)
+    raise FolioError("INTERNAL_ERROR", f"the response has no {name}", field=name)
 
 
 def fill(message: Message, given: Mapping[str, Any]) -> None:
@@ -34,7 +34,7 @@ def fill(message: Message, given: Mapping[str, Any]) -> None:
             continue
         field = message.DESCRIPTOR.fields_by_name.get(name)
         if field is None:
-            raise TypeError(f"there is no option {name!r} in this call")
+            raise TypeError(f"unknown option {name!r} for this call")
         # Descriptors of protobuf 7 have no label any more, and those of 4 no is_repeated.
         repeated = hasattr(getattr(message, name), "extend")
         messages: list[dict[str, object]] = []
@@ -63,11 +63,11 @@ def _as_text(value: Any) -> Any:
 
 def _expected(field: FieldDescriptor, repeated: bool, value: Any) -> str:
     if repeated:
-        return "a list of texts" if field.message_type is None else "a list of dicts"
+        return "a list of strings" if field.message_type is None else "a list of dicts"
     if field.cpp_type == _TEXT and not isinstance(value, str):
         return f"a str, int, UUID or date, not {type(value).__name__}"
     if field.cpp_type == _TEXT:
-        return "a str of Unicode text, without half surrogate pairs"
+        return "a str without unpaired Unicode surrogates"
     if field.cpp_type == _FLAG:
         return "True or False"
     bits = 31 if field.cpp_type == FieldDescriptor.CPPTYPE_INT32 else 53

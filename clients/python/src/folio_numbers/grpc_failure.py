@@ -50,22 +50,22 @@ def folio_error_of(
     """
     if isinstance(error, FailedDraw):
         return error.error
-    sentence = error.details() or ""
+    text = error.details() or ""
     details = _status_details(error.trailing_metadata() or ())
     if details is not None:
         info, retry_after_ms = details
         return FolioError(
             cast(FolioErrorCode, info.reason),
-            sentence,
+            text,
             field=info.metadata.get("field", ""),
             request_id=request_id,
             retry_after_ms=retry_after_ms,
         )
     status = error.code()
     code = codes.get(status, "OUTCOME_UNKNOWN")
-    if status is grpc.StatusCode.UNAVAILABLE and _NEVER_SENT.match(sentence):
-        return FolioError("NOT_EXECUTED", f"{address}: {sentence}", request_id=request_id, is_unreached=True)
-    return FolioError(code, f"{address}: {sentence}", request_id=request_id)
+    if status is grpc.StatusCode.UNAVAILABLE and _NEVER_SENT.match(text):
+        return FolioError("NOT_EXECUTED", f"{address}: {text}", request_id=request_id, is_unreached=True)
+    return FolioError(code, f"{address}: {text}", request_id=request_id)
 
 
 def _status_details(trailers: Any) -> Optional[tuple[ErrorInfo, Optional[float]]]:
@@ -88,19 +88,19 @@ def _status_details(trailers: Any) -> Optional[tuple[ErrorInfo, Optional[float]]
 
 
 def explain_unreached(addresses: Sequence[str], uses_tls: bool, message: str) -> str:
-    """Names the likely cause when no node could be reached, from what gRPC said of the last attempt."""
-    nobody = f"No Folio node answers at {', '.join(addresses)}."
+    """Names the likely cause when no node could be reached, from gRPC's message for the last attempt."""
+    summary = f"No Folio node answers at {', '.join(addresses)}."
     proxy = _proxy_variable(addresses)
     if proxy is not None:
-        return f"{nobody} gRPC uses the proxy in {proxy}: to connect directly, add the host to no_proxy."
+        return f"{summary} gRPC uses the proxy in {proxy}: to connect directly, add the host to no_proxy."
     if re.search("connection refused", message, re.IGNORECASE):
-        return f'{nobody} To start one, run "npx folio-numbers cluster".'
+        return f'{summary} To start one, run "npx folio-numbers cluster".'
     if re.search("resol|address list|unreachable|no route|timed out|timeout", message, re.IGNORECASE):
-        return f"{nobody} Check the address and the network."
+        return f"{summary} Check the address and the network."
     if re.search("certificate|peer name|hostname", message, re.IGNORECASE):
-        return f"{nobody} A certificate was rejected: check the tls option."
+        return f"{summary} A certificate was rejected: check the tls option."
     cause = "does not use TLS: remove the tls option" if uses_tls else "requires TLS: set the tls option"
-    return f"{nobody} Either this is not the gRPC port (9090 by default; 8080 is REST), or the node {cause}."
+    return f"{summary} Either this is not the gRPC port (9090 by default; 8080 is REST), or the node {cause}."
 
 
 def _proxy_variable(addresses: Sequence[str]) -> Optional[str]:

@@ -50,7 +50,7 @@ class Importing:
         """Turns an index within one call into the index within the whole list."""
 
         def in_list(text: str) -> str:
-            return re.sub(r"^numbers/(\d+)", lambda place: f"numbers/{self._begin + int(place[1])}", text)
+            return re.sub(r"^numbers/(\d+)", lambda index: f"numbers/{self._begin + int(index[1])}", text)
 
         return FolioError(
             error.code,

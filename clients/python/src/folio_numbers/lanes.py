@@ -30,7 +30,7 @@ class Lane:
 
 
 class Lanes:
-    """Threads may share it."""
+    """Thread-safe."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()

@@ -9,7 +9,7 @@ from uuid import UUID
 
 
 class CallOptions(TypedDict, total=False):
-    #: For the whole call with all its attempts; the client's deadline if absent.
+    #: The timeout for the whole call, including retries. Defaults to the client's deadline.
     deadline_ms: Optional[float]
     #: Named in the nodes' logs and in the journal; generated if absent.
     request_id: Optional[str]

@@ -22,7 +22,7 @@ class Reading(Generic[Item]):
         self._begun: Optional[str] = None
 
     def call(self) -> calls.Call[Any]:
-        """Opens the stream after what was read."""
+        """Opens the stream after the last item that was read."""
         self._begun = self._after
         return self._call(self._after)
 
@@ -43,7 +43,7 @@ class Reading(Generic[Item]):
 
 
 class EventReading(Reading[records.Event]):
-    """Reads events, without an end."""
+    """Reads events indefinitely."""
 
     def __init__(self, given: options.EventsOptions) -> None:
         super().__init__(given.get("after"))

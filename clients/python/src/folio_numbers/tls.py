@@ -16,9 +16,9 @@ Pem = Union[str, bytes]
 class TlsOptions:
     """PEM, as text or bytes."""
 
-    #: Authorities that the nodes' certificates may come from; those that gRPC trusts if absent.
+    #: The certificate authorities to trust. Default: gRPC's.
     ca: Optional[Pem] = None
-    #: The certificate and the private key that this client shows, if the nodes ask for one.
+    #: The client certificate and private key, for mutual TLS.
     cert: Optional[Pem] = None
     key: Optional[Pem] = None
 
@@ -31,7 +31,7 @@ def credentials_of(tls: Union[bool, TlsOptions]) -> Optional[grpc.ChannelCredent
     if not isinstance(given, TlsOptions):
         raise TypeError("tls must be True, False or TlsOptions")
     if (given.cert is None) != (given.key is None):
-        raise FolioError("VALIDATION_ERROR", "tls needs cert and key together", field="tls")
+        raise FolioError("VALIDATION_ERROR", "tls.cert and tls.key must be set together", field="tls")
     return grpc.ssl_channel_credentials(
         _bytes_of("ca", given.ca), _bytes_of("key", given.key), _bytes_of("cert", given.cert)
     )
@@ -40,5 +40,5 @@ def credentials_of(tls: Union[bool, TlsOptions]) -> Optional[grpc.ChannelCredent
 def _bytes_of(name: str, pem: Optional[Pem]) -> Optional[bytes]:
     encoded = pem.encode() if isinstance(pem, str) else pem
     if encoded is not None and b"-----BEGIN " not in encoded:
-        raise FolioError("VALIDATION_ERROR", f"tls.{name} must be what a PEM file holds, not its path", field="tls")
+        raise FolioError("VALIDATION_ERROR", f"tls.{name} must be the contents of a PEM file, not its path", field="tls")
     return encoded
