@@ -16,7 +16,9 @@ export const checkpointSchema = Type.Object({
   link: Type.String({ description: "The SHA-256 chain hash of all records up to `record`" }),
   time: instant,
   public_key: Type.String({ description: "Ed25519, SubjectPublicKeyInfo in base64" }),
-  signature: Type.String({ description: "Signs the fields up to `time`, in this order, as compact JSON" }),
+  signature: Type.String({
+    description: "The signature over the preceding fields up to `time`, serialized in order as compact JSON",
+  }),
 });
 
 /** Checkpoints to store elsewhere, for verifying later exports. */
@@ -41,7 +43,7 @@ export const LIST_CHECKPOINTS = defineEndpoint({
     earlier: Type.Optional(
       Type.Array(checkpointSchema, {
         description:
-          "For each checkpoint, the records written before the hash chain started: `record` is their count, and `link` their hash. Absent if there are no checkpoints",
+          "For each checkpoint, a summary of the records written before hash chaining began: `record` is their count and `link` is their hash. Absent if there are no checkpoints",
       }),
     ),
     next: nextPage,

@@ -32,13 +32,14 @@ const gapSchema = Type.Object({
   last_full_number: nullableText,
   since: nullableText,
   reason: Type.String(),
-  message_id: Type.String({ description: "The record that caused the gap" }),
+  message_id: Type.String({ description: "The audit record of the change that caused the gap" }),
   principal: Type.String(),
   client_id: Type.String(),
   generated_by: Type.String(),
-  document_ref: Type.String({ description: "The document that had the numbers" }),
+  document_ref: Type.String({ description: "The document that the numbers were assigned to" }),
   declare_by: Type.String({
-    description: "The deadline for declaring them unused to an authority, YYYY-MM-DD; empty if there is none",
+    description:
+      "The deadline for reporting these numbers to the tax authority as unused, YYYY-MM-DD; empty if there is none",
   }),
 });
 

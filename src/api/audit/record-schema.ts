@@ -50,7 +50,7 @@ const recordProperties = { ...eventSchema.properties, ...Object.fromEntries(deta
 export const recordSchema = Type.Unsafe<AuditedEvent>(Type.Object(recordProperties));
 
 const numbersSchema = Type.Array(Type.Object({ counter: Type.Integer(), full_number: Type.String() }), {
-  description: "With expand=true: every number of the event",
+  description: "All numbers in the event; only present with expand=true",
 });
 export const numberedRecordSchema = Type.Unsafe<AuditedEvent>(
   Type.Object({

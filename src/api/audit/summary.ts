@@ -20,7 +20,7 @@ const countSchema = Type.Object({
   last_full_number: Type.String(),
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
-  total: Type.Integer({ description: "Numbers issued for documents of the month" }),
+  total: Type.Integer({ description: "How many numbers were issued for documents dated in this month" }),
   cancelled: Type.Integer({ description: "How many of the total are void or released" }),
   reserved: Type.Integer({ description: "How many of the total are still reserved" }),
 });

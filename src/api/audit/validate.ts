@@ -36,7 +36,7 @@ export const VALIDATE_NUMBERS = defineEndpoint({
   rpc: "validate",
   access: "reader",
   tag: "audit",
-  summary: "Check that every number of each series is accounted for",
+  summary: "Check that every number in each series is accounted for",
   request: {
     prefix: Type.Optional(patternField),
     issued_twice: Type.Optional(flagField),

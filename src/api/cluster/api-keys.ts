@@ -67,7 +67,8 @@ export const LIST_KEYS = defineEndpoint({
   ...forAdministrators,
   name: "listKeys",
   route: "GET /keys",
-  summary: "List the callers with cluster keys; keys from the nodes' settings aren't included",
+  summary:
+    "List the callers whose API keys are stored in the cluster; keys configured in node settings aren't included",
   request: { with_keyless: Type.Optional(flagField) },
   response: Type.Object({
     callers: Type.Array(

@@ -16,7 +16,7 @@ const consistency = Type.Unsafe<Consistency>({
   ...consistencyField,
   description:
     "linearizable: fails unless the node catches up with the leader within two seconds; local: the node's current state, " +
-    "which may be stale. By default the node tries the first, then falls back to the second",
+    "which may be stale. By default, the node tries linearizable and falls back to local",
 });
 
 /** GET /cluster/backup: streams a consistent copy of this node's state, for `folio restore`. */
@@ -76,7 +76,7 @@ export const END_SKIPPING = defineEndpoint({
   route: "POST /cluster/end-skipping",
   access: "administrator",
   tag: "administration",
-  summary: "Stop skipping the last restore's safety distance in new sequences, sites and periods",
+  summary: "Stop new sequences, sites and periods from skipping numbers as a safety margin after a restore",
   request: { reason: reasonField, ...authorProperties },
   response: Type.Object({ message: Type.String(), was_skipping: Type.Boolean() }),
   example: {

@@ -55,7 +55,7 @@ export const PROMOTE_MEMBER = defineEndpoint({
   ...shared,
   name: "promoteMember",
   route: "POST /cluster/members/:id/promote",
-  summary: "Promote a learner that has caught up to a voter",
+  summary: "Promote a learner to a voter; the learner must have caught up",
   request: { id: nodeIdText },
   example,
   handler: ({ id }, context) => change({ kind: "promote", id: parseNodeId(id) }, context),
@@ -88,7 +88,7 @@ export const TRUST_MEMBER = defineEndpoint({
   ...shared,
   name: "trustMember",
   route: "POST /cluster/members/:id/trust",
-  summary: "Mark a voter's data as correct, when nodes have diverged and there is no majority",
+  summary: "Mark one voter's data as authoritative when nodes have diverged and no majority agrees",
   request: { id: nodeIdText },
   example,
   handler: ({ id }, context) => change({ kind: "trust", id: parseNodeId(id) }, context),
@@ -142,7 +142,7 @@ function describeOutcome(
     case "remove":
       return `node ${change.id} is no longer a member`;
     case "retire":
-      return `node ${change.id} is not a member, and can't rejoin automatically`;
+      return `node ${change.id} is not a member, and from now on it can't rejoin automatically`;
     case "dismiss":
       return `cluster ${change.clusterId} was dismissed and no longer blocks this cluster`;
     case "trust":

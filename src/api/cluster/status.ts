@@ -25,7 +25,7 @@ const response = Type.Object({
   serves_demos: Type.Boolean({ description: "Whether DEMO_ENABLED is set" }),
   caller: Type.Object(
     { principal: Type.String(), is_administrator: Type.Boolean() },
-    { description: "The caller of this request, as the audit trail names it" },
+    { description: "The caller's name as it appears in the audit trail" },
   ),
   safety: Type.Optional(
     Type.Array(
@@ -33,7 +33,7 @@ const response = Type.Object({
         about: Type.String(),
         problem: Type.String(),
         remedy: Type.String(),
-        is_exposed: Type.Boolean({ description: "Whether it can be exploited from other machines" }),
+        is_exposed: Type.Boolean({ description: "Whether the problem can be exploited from other machines" }),
       }),
       {
         description: "Security problems to fix before production, such as calls that need no key",
@@ -46,19 +46,21 @@ const response = Type.Object({
   archive: Type.Optional(
     Type.Object(
       {
-        lag_seconds: Type.Number({ description: "How long the oldest entry that isn't archived has been waiting" }),
+        lag_seconds: Type.Number({
+          description: "How long the oldest unarchived log entry has been waiting to be archived",
+        }),
         last_index: nullableInteger,
         ends_at: Type.Union([instant, Type.Null()]),
         full_backup_at: Type.Union([instant, Type.Null()]),
         problem: Type.String({ description: "Why archiving is failing; empty if it is working" }),
       },
-      { description: "The continuous backup as this node last saw it; absent without BACKUP_TO" },
+      { description: "The last continuous backup status known to this node; absent unless BACKUP_TO is set" },
     ),
   ),
   skipping: Type.Optional(
     Type.Object(
       { restored_at: instant, distance: Type.Integer() },
-      { description: "Present while new sequences, sites and periods skip the safety distance of a restore" },
+      { description: "Present while new sequences, sites and periods skip numbers as a safety margin after a restore" },
     ),
   ),
   nodes: Type.Array(
@@ -78,7 +80,7 @@ const response = Type.Object({
       lag: nullableInteger,
       version: Type.String({ description: "The software version that the node last reported; empty if it never did" }),
       newest_level: Type.Union([Type.Integer(), Type.Null()], {
-        description: "The highest level that the node supports",
+        description: "The highest feature level that the node supports",
       }),
     }),
   ),

@@ -13,8 +13,12 @@ const FORM_LENGTH_MAX = 4096;
 const body = Type.Object(
   {
     grant_type: Type.Literal("client_credentials", { description: "The only supported grant" }),
-    client_id: Type.Optional(Type.String({ description: "The key's name, unless it is sent in Authorization" })),
-    client_secret: Type.Optional(Type.String({ description: "The key, unless it is sent in Authorization" })),
+    client_id: Type.Optional(
+      Type.String({ description: "The API key's name; omit it if you send it in the Authorization header" }),
+    ),
+    client_secret: Type.Optional(
+      Type.String({ description: "The API key; omit it if you send it in the Authorization header" }),
+    ),
   },
   // Unknown parameters must be ignored (RFC 6749, 3.2).
   { additionalProperties: true, examples: [{ grant_type: "client_credentials" }] },

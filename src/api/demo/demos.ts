@@ -41,9 +41,9 @@ export async function concurrentDemo(numbers: DemoNumbers, { callers, calls }: L
   const { drawn, failures, elapsedMs } = await drawConcurrently(numbers, { callers, calls });
   const verdict = checkNumbers(drawn);
   const success = failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
-  const summary = `${pluralize(callers, "caller")} drew ${pluralize(drawn.length, "number")} at the same time, ${verdictText(verdict)}.`;
+  const summary = `${pluralize(callers, "caller")} drew ${pluralize(drawn.length, "number")} concurrently. Range ${verdictText(verdict)}.`;
   const steps = [
-    `${pluralize(callers, "caller")} ask for numbers at the same time, ${pluralize(calls, "call")} in total.`,
+    `${pluralize(callers, "caller")} request numbers concurrently, ${pluralize(calls, "call")} in total.`,
     `It took ${Math.round(elapsedMs)} ms.`,
     `Numbers drawn: ${drawn.length} of ${calls}`,
     ...failures.slice(0, 1).map((reason) => `ERROR: ${pluralize(failures.length, "call")} failed: ${reason}`),

@@ -53,7 +53,7 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
 
   const verdict = checkNumbers(drawn);
   const success = next !== undefined && failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
-  steps.push(`${pluralize(drawn.length, "number")} were drawn during the failover, ${verdictText(verdict)}.`);
+  steps.push(`${pluralize(drawn.length, "number")} were drawn during the failover. Range ${verdictText(verdict)}.`);
   steps.push(`No caller waited longer than ${Math.round(longestMs)} ms.`);
   if (failures.length > 0) steps.push(`ERROR: ${pluralize(failures.length, "call")} failed: ${failures[0]}`);
   const summary = success

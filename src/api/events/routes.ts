@@ -53,7 +53,10 @@ const eventsResponse = Type.Object({
   events: Type.Array(numberedRecordSchema),
   next: Type.String({ description: "Pass as `after`" }),
 });
-const streamSchema = { type: "string", description: "Server-sent events whose data is the same JSON as in a page" };
+const streamSchema = {
+  type: "string",
+  description: "Server-sent events; each event's data is the same JSON as in a paginated response",
+};
 const content = {
   "application/json": { schema: eventsResponse, example: eventsExample },
   [EVENT_STREAM]: { schema: Type.Unsafe<Readable>(streamSchema) },
@@ -132,7 +135,9 @@ export function ticketEndpoint(tickets: EventTickets) {
     request: {},
     response: Type.Object({
       ticket: Type.String(),
-      expires_in: Type.Integer({ description: "Seconds within which the stream must start" }),
+      expires_in: Type.Integer({
+        description: "The number of seconds until the ticket expires; open the stream before then",
+      }),
     }),
     example: { response: { ticket: "eyJhbGciOiJkaXIiLCJlbmMi…", expires_in: TICKET_SECONDS } },
     handler: async (_request, { reply }) => {

@@ -31,7 +31,7 @@ const importedSeriesSchema = Type.Object({
   first_full_number: Type.String(),
   last_full_number: Type.String(),
   count: Type.Integer(),
-  missing: Type.Integer({ description: "How many numbers before and between them remain gaps" }),
+  missing: Type.Integer({ description: "How many numbers before and between the imported numbers remain as gaps" }),
 });
 
 /** Summarises an import by series, in the order of their first numbers. */

@@ -25,7 +25,7 @@ export const CORRECT_DATE = defineEndpoint({
   route: "POST /dates/:prefix",
   access: "operator",
   tag: "administration",
-  summary: "Correct a document's date, in an open period and within its number's series",
+  summary: "Correct a document's date; the new date must be in an open period and in the same series as its number",
   request: {
     prefix: prefixField,
     full_number: Type.Optional(fullNumberField),

@@ -36,7 +36,8 @@ export const drawResponse = Type.Object(
     counter: Type.Integer(),
     prefix: Type.String(),
     period: Type.String({
-      description: 'The period of the series: "" if it never resets, otherwise such as 2026, 2026-11 or 2026-11-20',
+      description:
+        'The period of the series: "" if it never resets, otherwise a value such as 2026, 2026-11 or 2026-11-20',
     }),
     generated_at: instant,
     message_id: Type.String(),

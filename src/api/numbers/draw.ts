@@ -120,7 +120,7 @@ const NEXT = {
 const NEXT_BY_GET = {
   ...oneNumber,
   operationId: "drawNumberByGet",
-  summary: "Draw the next number, for callers that can only GET; prefer POST",
+  summary: "Draw the next number, for clients that can only send GET requests; prefer POST",
   deprecated: true,
   params: prefixParams,
   querystring: Type.Object({ ...optionalPrefix, ...drawProperties }, noExtraProperties),

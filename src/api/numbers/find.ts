@@ -45,9 +45,12 @@ const foundNumber = Type.Object({
 const numberResponse = Type.Object({
   full_number: Type.String(),
   numbers: Type.Array(foundNumber, {
-    description: "Usually one; several if sequences produce the same text, or a forced reset repeated it",
+    description:
+      "Usually one match; several if different sequences produce the same full number, or it was reissued after a forced reset",
   }),
-  truncated: Type.Optional(Type.Boolean({ description: "More sequences may have this text: narrow `prefix`" })),
+  truncated: Type.Optional(
+    Type.Boolean({ description: "Other sequences may also contain this number; use a more specific `prefix`" }),
+  ),
 });
 
 export const FIND_NUMBERS = defineEndpoint({

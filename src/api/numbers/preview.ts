@@ -17,7 +17,9 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   response: Type.Object({
     prefix: Type.String(),
     period: Type.String(),
-    count: Type.Integer({ description: "Fewer than requested if the maximum is near" }),
+    count: Type.Integer({
+      description: "May contain fewer numbers than requested if the sequence is close to its maximum",
+    }),
     full_numbers: Type.Array(Type.String()),
   }),
   example: {

@@ -37,7 +37,9 @@ export const RESERVE = defineEndpoint({
   response: Type.Object({
     reservation_id: Type.String(),
     prefix: Type.String(),
-    binding: Type.String({ description: "early, or late: the numbers are drawn when they are confirmed" }),
+    binding: Type.String({
+      description: "early or late; with late binding, the numbers are drawn when the reservation is confirmed",
+    }),
     count: Type.Integer(),
     counter: nullableInteger,
     full_number: nullableText,

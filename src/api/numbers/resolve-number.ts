@@ -46,7 +46,7 @@ export async function resolveNumber(
   if (found === undefined) throw neverDrawn(given);
   if (!found.isCurrent) {
     const why = `can no longer be changed: ${given.prefix} was force-reset or deleted after it was issued`;
-    throw conflict(found, "full_number", "a number of the current counter", why);
+    throw conflict(found, "full_number", "a number issued since the sequence was last force-reset or deleted", why);
   }
   if (counter !== undefined && counter !== found.counter) throw otherCounter(found.counter, found.fullNumber);
   const { messageId: owner } = found.draw;

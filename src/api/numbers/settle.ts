@@ -141,7 +141,7 @@ export const SETTLE_ENDPOINTS = [
     name: "confirmReservation",
     route: "POST /reservations/:id/confirm",
     config,
-    summary: "Confirm the numbers of a reservation, or one of them",
+    summary: "Confirm one or all of the numbers in a reservation",
     request: { id: reservationIdField, ...reservationFields, ...documentRef },
     example: { response: { state: "confirmed", ...settled } },
     handler: ({ id, ...request }, context) => settle("confirm", { ...request, reservation_id: id }, context),
@@ -150,7 +150,8 @@ export const SETTLE_ENDPOINTS = [
     ...shared,
     name: "release",
     route: "POST /release",
-    summary: "Release an unused number; depending on gap_policy, it is reused or stays an explained gap",
+    summary:
+      "Release an unused number; depending on gap_policy, it is either reused or left as a gap with a recorded reason",
     request: { ...numberFields, reason: reasonField },
     example: { request: { ...invoice, ...cancelled }, response: { state: "released", ...settled } },
     handler: (request, context) => settle("release", request, context),
@@ -160,7 +161,7 @@ export const SETTLE_ENDPOINTS = [
     name: "releaseReservation",
     route: "POST /reservations/:id/release",
     config,
-    summary: "Release the numbers of a reservation, or one of them",
+    summary: "Release one or all of the numbers in a reservation",
     request: { id: reservationIdField, ...reservationFields, ...optionalReason },
     example: { request: cancelled, response: { state: "released", ...settled } },
     handler: ({ id, ...request }, context) => settle("release", { ...request, reservation_id: id }, context),
@@ -240,6 +241,6 @@ function describe(
     full_number: numbers[0]?.fullNumber ?? null,
     full_numbers: numbers.map((one) => one.fullNumber),
     replayed: repeated,
-    ...(isClosed ? { note: "numbers of a closed period stay gaps and are not reused" } : {}),
+    ...(isClosed ? { note: "numbers in a closed period stay gaps and are not reused" } : {}),
   };
 }

@@ -13,7 +13,8 @@ import { toConfigInfo } from "../sequences/definition-schema.js";
 
 const replicatedLog = {
   deprecated: true,
-  description: "Same as cluster_healthy: the replicated log is the queue, the store and the audit trail",
+  description:
+    "Same as cluster_healthy, because the replicated log serves as the queue, the database and the audit trail",
 };
 
 const request = { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties };
@@ -44,14 +45,16 @@ export const GET_STATUS = defineEndpoint({
     served_by: Type.Integer(),
     leader_id: nullableInteger,
     applied_index: Type.Integer(),
-    lag: Type.Integer({ description: "Committed entries that this node knows of and has not applied" }),
+    lag: Type.Integer({
+      description: "The number of log entries that this node knows are committed but has not applied yet",
+    }),
     // Fields that callers of an older service read.
     redis_healthy: Type.Boolean(replicatedLog),
     queue_healthy: Type.Boolean(replicatedLog),
     database_healthy: Type.Boolean(replicatedLog),
     last_audit_counter: Type.Integer({
       deprecated: true,
-      description: "Same as current_counter: no number is issued without its record",
+      description: "Same as current_counter: every issued number has an audit record",
     }),
   }),
   example: { response: statusExample },

@@ -46,7 +46,7 @@ export class DrawMetrics {
     });
     const waiting = new Gauge({
       name: "draws_waiting",
-      help: "Draws at this node that are waiting for their result.",
+      help: "Draw requests in flight on this node.",
       collect: (): void => waiting.set(this.#waiting),
       registers: [registry],
     });

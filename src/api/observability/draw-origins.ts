@@ -19,7 +19,7 @@ export class DrawOrigins {
 
   constructor(registry: Registry) {
     const bySite = { name: "numbers_drawn_by_site_total", help: "Numbers issued, by site and partition." };
-    const byPerson = { name: "numbers_drawn_by_person_total", help: "Numbers issued, by who drew them." };
+    const byPerson = { name: "numbers_drawn_by_person_total", help: "Numbers issued, by caller." };
     this.#bySite = new BufferedCounter(registry, { ...bySite, labelNames: ["site", "partition"] }, LABELLED_MAX);
     this.#byPerson = new BufferedCounter(registry, { ...byPerson, labelNames: ["person"] }, LABELLED_MAX);
   }

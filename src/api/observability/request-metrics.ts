@@ -43,7 +43,7 @@ export class RequestMetrics {
     this.#refused = counter(
       "requests_refused_total",
       ["edge", "reason"],
-      "REST and gRPC calls that were rejected or failed, by the code that the caller got.",
+      "REST and gRPC calls that were rejected or failed, by the error code returned.",
     );
     // Start at 0, or an alert on the increase would miss the first error.
     for (const edge of ["rest", "grpc"]) this.#refused.series(edge, "INTERNAL_ERROR");

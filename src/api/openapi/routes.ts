@@ -98,13 +98,16 @@ type Json = Readonly<Record<string, unknown>>;
 const JAVASCRIPT_ONLY = /\\u/;
 
 const PROBLEMS: Readonly<Record<string, readonly [name: string, description: string]>> = {
-  400: ["BadRequest", "A field is invalid; `errors` names it. Nothing changed."],
+  400: ["BadRequest", "A field is invalid; see `errors` for details. Nothing changed."],
   401: ["Unauthenticated", "The key is missing or unknown."],
   403: ["Forbidden", "The key doesn't have permission for this request."],
   404: ["NotFound", "The resource doesn't exist."],
   409: ["Conflict", "The request conflicts with the current state. Nothing changed."],
   412: ["PreconditionFailed", "The expected version is not the current one. Nothing changed."],
-  422: ["IdempotencyMismatch", "The document or key belongs to a different request. Nothing changed."],
+  422: [
+    "IdempotencyMismatch",
+    "The document reference or idempotency key was already used with a different request. Nothing changed.",
+  ],
   429: ["RateLimitExceeded", "Nothing changed. Retry after Retry-After seconds."],
   503: ["NotExecuted", "Nothing changed. Retry on any node."],
   504: [

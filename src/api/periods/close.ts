@@ -20,7 +20,7 @@ export const CLOSE_PERIOD = defineEndpoint({
   route: "POST /periods/:prefix/close",
   access: "operator",
   tag: "administration",
-  summary: "Soft-close or permanently close a period, or reopen a soft-closed one",
+  summary: "Close a period, either reversibly (soft) or permanently (hard), or reopen a soft-closed period",
   request: {
     prefix: prefixField,
     period: closedPeriodField,

@@ -20,7 +20,7 @@ export const LIST_CLOSINGS = defineEndpoint({
   request: { prefix: prefixField },
   response: Type.Object({
     prefix: Type.String(),
-    closings: Type.Array(closing, { description: "Ascending; adjacent ranges are merged" }),
+    closings: Type.Array(closing, { description: "Sorted by date; adjacent ranges are merged" }),
   }),
   example: {
     response: { prefix: "INV", closings: [{ first_day: "2026-01-01", last_day: "2026-11-30", mode: "hard" }] },

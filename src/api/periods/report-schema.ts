@@ -20,7 +20,9 @@ const range = {
   epoch: Type.Integer({ description: "How many times the counter had been restarted" }),
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
-  first_full_number: Type.String({ description: "Just the counter, if the text of a skipped number is unknown" }),
+  first_full_number: Type.String({
+    description: "Contains only the counter value if the formatted form of a skipped number is unknown",
+  }),
   last_full_number: Type.String(),
 };
 
@@ -35,8 +37,8 @@ const cause = {
 const series = Type.Object({
   ...range,
   ...counts,
-  previous_full_number: textOrNull("The number drawn before the first one"),
-  next_full_number: textOrNull("The number drawn after the last one"),
+  previous_full_number: textOrNull("The number drawn just before the period's first number"),
+  next_full_number: textOrNull("The number drawn just after the period's last number"),
 });
 
 const gap = Type.Object({
@@ -54,7 +56,10 @@ const otherPeriod = Type.Object({
   ...range,
   count: Type.Integer(),
   state: Type.String({ description: "drawn or skipped" }),
-  dated: Type.String({ description: "`earlier`, `later` or `earlier and later`, judging by the first and the last" }),
+  dated: Type.String({
+    description:
+      "Whether the range is dated `earlier`, `later` or `earlier and later` than the period, based on its first and last numbers",
+  }),
   first_date: Type.String(),
   last_date: Type.String(),
 });
@@ -82,32 +87,39 @@ export const periodReport = Type.Object({
   time: cause.time,
   ...counts,
   unconfirmed: Type.Union([Type.Integer(), Type.Null()], {
-    description: "Numbers in use that were never confirmed; null if no drawn number of the period was confirmed",
+    description: "Numbers in use that were never confirmed; null if no drawn number in the period was confirmed",
   }),
-  series: Type.Array(series, { description: "One for each counter that has numbers in the period" }),
+  series: Type.Array(series, { description: "One entry for each counter that has numbers in the period" }),
   gaps: Type.Array(gap, { description: "Void, released and skipped numbers" }),
   open: Type.Array(gap, { description: "Reserved numbers that can still be confirmed" }),
   other_periods: Type.Array(otherPeriod, {
-    description: "Numbers between the previous and the last one that belong to other periods",
+    description:
+      "Numbers that belong to other periods but fall between the series' previous number and its last number in this period",
   }),
   jumps: Type.Array(Type.Object({ ...range, count: Type.Integer(), reason: Type.String() }), {
-    description: "Counters that were neither drawn nor skipped, because a change of settings raised the counter",
+    description: "Counter values that were neither drawn nor skipped, because a settings change raised the counter",
   }),
   changes: Type.Array(change, { description: "Resets, changed settings, corrected dates and explanations" }),
   mode: Type.String({ description: "open, soft or hard" }),
   hard_until: textOrNull("The last day of the period that is permanently closed"),
   previous_open_month: textOrNull("The latest earlier month that has records and isn't closed"),
-  closed: Type.Union([change, Type.Null()], { description: "The record that first closed the whole period" }),
+  closed: Type.Union([change, Type.Null()], {
+    description: "The audit record of the first time the whole period was closed",
+  }),
   after_close: Type.Array(change, { description: "What happened to the period and its numbers after it was closed" }),
   omitted: Type.Integer({ description: "Entries that didn't fit in the lists. The counts include them" }),
   first_record: Type.Integer({
     description: "The report can be verified against the records from this one to `record`",
   }),
-  first_record_time: Type.String({ description: "Pass it as `from` to GET /export to download those records" }),
-  calendars: Type.Array(calendar, { description: "The settings by which those records were dated" }),
+  first_record_time: Type.String({
+    description: "Pass this as `from` to GET /export to download the records needed to verify the report",
+  }),
+  calendars: Type.Array(calendar, {
+    description: "The calendar settings used to determine the dates of the report's records",
+  }),
   checkpoints: Type.Array(checkpointSchema, { description: "The signed checkpoint at `record`" }),
   earlier: Type.Array(checkpointSchema, { description: "As in GET /checkpoints" }),
-  seal: Type.String({ description: "A signature over all other fields, with the checkpoint's key" }),
+  seal: Type.String({ description: "A signature over all other fields, made with the checkpoint signing key" }),
 });
 
 export type PeriodReport = Static<typeof periodReport>;

@@ -6,7 +6,9 @@ import { invalidField, Problem } from "../schema/problem.js";
 
 export const conditionHeaders = Type.Object({
   "if-match": Type.Optional(
-    Type.String({ description: "Apply the change only to one of these versions; * for any existing definition" }),
+    Type.String({
+      description: "Apply the change only if the current version is one of these; * matches any existing definition",
+    }),
   ),
   "if-none-match": Type.Optional(
     Type.String({ description: "Send * to apply the change only if there is no definition yet" }),
@@ -66,7 +68,7 @@ function parseIfMatch(ifMatch: string | undefined): Condition["wanted"] {
     .map((element) => element.trim());
   const tags = ifMatch.match(ENTITY_TAG);
   if (tags === null || !elements.every((element) => element === "" || element === TAG_MARK)) {
-    throw invalidField("If-Match", '*, or ETags as GET returns them, such as "3"');
+    throw invalidField("If-Match", '* or a list of ETags from GET responses, such as "3"');
   }
   return versionsIn(tags);
 }

@@ -98,7 +98,7 @@ export const bindingField = Type.Unsafe<"early" | "late">({ ...word(["early", "l
 /** The prefix and the reserving command's message id, so that the id alone names the sequence. */
 export const reservationIdField = Type.String({
   pattern: `^${NAME_SYNTAX}~${MESSAGE_ID_SYNTAX}$|^${TENANT_SYNTAX}:${NAME_SYNTAX}~${MESSAGE_ID_SYNTAX}$`,
-  description: "a reservation_id, as POST /reservations returns it",
+  description: "a reservation_id returned by POST /reservations",
   examples: ["INV~31-0"],
 });
 export const previewCountField = integer(1, PREVIEW_COUNT_MAX);

@@ -12,7 +12,11 @@ const RULES = Symbol("unknown field rules");
 const ERRORS_MAX = 10;
 /** Each name is compared with all known ones, on the node's thread. */
 const IGNORED_MAX = 1000;
-const TOO_MANY = { field: "", expected: "fewer fields", message: `the request has over ${IGNORED_MAX} unknown fields` };
+const TOO_MANY = {
+  field: "",
+  expected: "fewer fields",
+  message: `the request has more than ${IGNORED_MAX} unknown fields`,
+};
 
 /** The unknown fields that an older service's routes still reject. */
 export interface OlderService {

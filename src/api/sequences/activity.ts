@@ -10,7 +10,7 @@ import { DrawActivity } from "./activity-reader.js";
 
 const activitySchema = Type.Object({
   prefix: Type.String(),
-  drawn_today: Type.Integer({ description: "Numbers since midnight in the sequence's time zone" }),
+  drawn_today: Type.Integer({ description: "Numbers issued since midnight in the sequence's time zone" }),
   drawn_by_hour: Type.Array(Type.Integer(), {
     description: `Numbers issued in each of the last ${TALLIED_HOURS} clock hours; the current hour comes last`,
   }),
@@ -24,7 +24,7 @@ export const LIST_ACTIVITY = defineEndpoint({
   allowsRestrictedKeys: true,
   tag: "sequences",
   summary: "Get how many numbers each sequence issued today, and in each hour",
-  description: "Draws before `since` aren't counted yet. After a few requests, `since` reaches back a full day.",
+  description: "Draws before `since` aren't counted yet. After a few requests, the counts cover a full day.",
   request: {
     after: Type.Optional(prefixField),
     prefix: Type.Optional(patternField),

@@ -91,7 +91,8 @@ const write = {
 
 const oldPath = {
   deprecated: true,
-  description: "Use `/sequences/{prefix}`, unless the prefix is `activity` or `plan`, which are other routes there.",
+  description:
+    "Prefer `/sequences/{prefix}`. Use this route if the prefix is `activity` or `plan`, because those paths are reserved under `/sequences`.",
 } as const;
 
 /** The fields of ConfigInfo, as pairs of the setting and its name in the message. */

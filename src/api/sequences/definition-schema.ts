@@ -43,7 +43,9 @@ export const definitionResponse = Type.Object({
     responseTypes[DEFINITION_SETTINGS[name].kind](),
   ),
   version: Type.Integer(),
-  explicit: Type.Boolean({ description: "True if it was defined, false if a draw created it" }),
+  explicit: Type.Boolean({
+    description: "True if the sequence was defined explicitly, false if it was created automatically by a draw",
+  }),
   created_at: instant,
   updated_at: instant,
   warning: Type.Optional(Type.String({ description: "A problem that needs an administrator's attention" })),

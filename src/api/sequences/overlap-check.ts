@@ -92,11 +92,13 @@ export const LIST_OVERLAPS = defineEndpoint({
   response: Type.Object({
     overlaps: Type.Array(
       Type.Object({
-        prefixes: Type.Array(Type.String(), { description: "The two sequences, unless the caller may only read one" }),
+        prefixes: Type.Array(Type.String(), {
+          description: "The two overlapping sequences, or just one if the caller isn't allowed to read the other",
+        }),
         full_number: Type.String({ description: "An example of a number that both could produce" }),
       }),
     ),
-    complete: Type.Boolean({ description: "False if there may be more" }),
+    complete: Type.Boolean({ description: "False if there may be more overlaps than are listed" }),
   }),
   example: { response: { overlaps: [{ prefixes: ["INV", "OLD"], full_number: "INV111111" }], complete: true } },
   handler: async ({ prefix: pattern }, { backend, caller, readOptions }) => {

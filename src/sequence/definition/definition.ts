@@ -127,7 +127,7 @@ export const DEFINITION_SETTINGS = {
     words: ["global", "site", "partition", "document_type"],
   },
   gapPolicy: {
-    purpose: "Whether released numbers stay gaps or are drawn again",
+    purpose: "Whether released numbers are left as gaps or reused",
     kind: "word",
     initial: "keep",
     words: ["keep", "reuse"],

@@ -63,7 +63,10 @@ export class OrderParts {
     if (meant.kind === "known") return { productId: meant.productId, product: products.product(meant.productId) };
     if (meant.kind === "deleted") return refuses("conflict", `product ${meant.productId} was deleted`).outcome;
     if (meant.kind === "ambiguous") {
-      return refuses("conflict", `product ${asked} may be ${meant.productIds.join(" or ")}: send the exact id`).outcome;
+      return refuses(
+        "conflict",
+        `product ${asked} is ambiguous and may be ${meant.productIds.join(" or ")}: send the exact id`,
+      ).outcome;
     }
     return sellsStockOnly
       ? refuses("conflict", `stock has no product ${asked}`).outcome

@@ -98,12 +98,18 @@ export class OrdersBackend implements OrdersPort {
       const refusal = refusalOf(joint);
       if (refusal !== undefined) return refusal;
       if (this.#options.queries.orderWithReference(reference) === undefined) {
-        return refuses("conflict", `${reference} has a number of ${this.#options.invoicePrefix}, and no order`).outcome;
+        return refuses(
+          "conflict",
+          `${reference} already has a number from ${this.#options.invoicePrefix}, but no matching order exists`,
+        ).outcome;
       }
       // The draw was a retry. The order's part alone tells whether it is the same order.
       return (await this.#propose([order])) as Outcome;
     }
-    return refuses("changed_meanwhile", "what was ordered comes and goes: try again").outcome;
+    return refuses(
+      "changed_meanwhile",
+      "the ordered products kept changing while the order was being placed: try again",
+    ).outcome;
   }
 
   async #withProduct(created: NewOrder): Promise<CreateOrder | Outcome> {
@@ -131,7 +137,7 @@ export class OrdersBackend implements OrdersPort {
     }
     const unpriced = asked.lines.findIndex(({ unitPrice }) => unitPrice === undefined);
     if (unpriced !== -1 && currency !== "" && currency !== asked.currency) {
-      const expected = `an amount in ${asked.currency}, since prices in stock are in ${currency}`;
+      const expected = `an amount in ${asked.currency}, because inventory prices are in ${currency}`;
       return refuses("invalid", `lines[${unpriced}].unit_price: expected ${expected}`).outcome;
     }
     const wares = await this.#parts.findProducts(asked.lines);

@@ -83,7 +83,11 @@ export class SalesJournal implements KnownSales {
    */
   async add(sold: Omit<Sale, "number">, settled: number): Promise<void> {
     if (this.#sales.length >= SALES_MAX) {
-      throw new OperatingFailure("NOT_EXECUTED", `${SALES_MAX} sales wait to be settled: no more can be kept`, 10_000);
+      throw new OperatingFailure(
+        "NOT_EXECUTED",
+        `the store has reached its limit of ${SALES_MAX} offline sales waiting to sync`,
+        10_000,
+      );
     }
     const number = Math.max(this.#last, settled) + 1;
     this.#last = number;

@@ -31,7 +31,7 @@ const PARTS_UNDER_WAY = 2;
  */
 const LIST_DEADLINES = 2;
 const COUNT_ATTEMPTS_MAX = 20;
-const NOT_REACHED = "this call failed at an earlier item and never reached this one: send it again, unchanged";
+const NOT_REACHED = "this item was not processed because an earlier item failed: retry the request unchanged";
 
 interface StockBackendOptions {
   readonly replica: Pick<Replica, "propose" | "read" | "level">;

@@ -153,7 +153,7 @@ export class StoreBackend implements StorePort {
       if (isOpen) await this.#propose({ $case: "openStore", value: { storeId, journal: journal.id, closes: true } });
     } catch (error) {
       if (!(error instanceof OperatingFailure)) throw error;
-      logger.warn({ reason: error.message }, "the cluster does not know that this node is no store any more");
+      logger.warn({ reason: error.message }, "failed to notify the cluster that this node is no longer a store");
     }
     return this.unsettledSales === 0;
   }
@@ -207,7 +207,7 @@ export class StoreBackend implements StorePort {
   /** A store reads its rows without the cluster, so it must itself keep from showing rows that may be wrong. */
   #requireTrusted(): void {
     if (this.#options.replica.isDistrusted !== true) return;
-    throw new OperatingFailure("NOT_EXECUTED", "This node's state may be wrong; /ready says why.", 1000);
+    throw new OperatingFailure("NOT_EXECUTED", "This node's state may be wrong; see /ready for details.", 1000);
   }
 
   product(productId: string): Product | undefined {
@@ -251,7 +251,7 @@ export class StoreBackend implements StorePort {
       changes.map(async (change, place) => {
         const problem = problems[place];
         if (problem !== undefined) return readable(problem);
-        const outcome = outcomes[place] ?? refused("server_error", "this store is cut off from the others");
+        const outcome = outcomes[place] ?? refused("server_error", "this store is cut off from the cluster");
         if (UNANSWERED.has(outcome.refusal)) return this.#fromShare(change, outcome, by);
         // An unauthenticated update is refused before its key is looked up, so it settles no doubt.
         if (outcome.refusal !== "unauthenticated") this.#doubted.delete(change.idempotencyKey);
@@ -320,7 +320,7 @@ export class StoreBackend implements StorePort {
       await this.#settle();
     } catch (error) {
       if (!(error instanceof OperatingFailure)) throw error;
-      logger.warn({ reason: error.message }, "what this store sold from its shares is settled later");
+      logger.warn({ reason: error.message }, "failed to sync this store's offline sales; they will be synced later");
     }
   }
 
@@ -333,7 +333,10 @@ export class StoreBackend implements StorePort {
     if (!this.#isTaken) {
       await this.#propose({ $case: "openStore", value: { storeId, journal: journal.id, closes: false } });
     } else if (!wasTaken) {
-      logger.warn({ storeId }, "another node is this store and has stock set aside for it: this one has none to sell");
+      logger.warn(
+        { storeId },
+        "another node is running with this store id and holds its allocated stock, so this node has none to sell",
+      );
     }
   }
 
@@ -355,10 +358,13 @@ export class StoreBackend implements StorePort {
       const outcomes = await this.#propose({ $case: "settle", value });
       // Without progress, an immediate retry would get the same result. The next contact tries again.
       if (this.#settled <= settled) return;
-      logger.info({ sales: sales.length }, "what this store sold while it was cut off is settled");
+      logger.info({ sales: sales.length }, "synced the sales that this store made while offline");
       for (const [place, { detail }] of outcomes.entries()) {
         if (detail === "") continue;
-        logger.error({ sale: sales[place], reason: detail }, "a sale of this store lacks stock: count the product");
+        logger.error(
+          { sale: sales[place], reason: detail },
+          "an offline sale at this store exceeded the available stock: do a stock count for the product",
+        );
       }
     }
   }

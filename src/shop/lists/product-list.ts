@@ -48,7 +48,7 @@ export async function readProductList(file: Buffer, options: ListReading = {}): 
     return columns === undefined ? [] : [{ sheet, columns }];
   });
   if (lists.length === 0) {
-    const fault = "no column is named product_id, sku or the like: the first row must name the columns";
+    const fault = "no column is named product_id, sku or similar: the first row must contain the column names";
     throw new ListError(hint === undefined ? fault : `${fault}. ${hint}`);
   }
   if (hint !== undefined) options.onHint?.(hint);
@@ -58,12 +58,13 @@ export async function readProductList(file: Buffer, options: ListReading = {}): 
       const place = lists.length > 1 ? lineInSheet(sheet.name, line) : line;
       const { product_id: id } = product;
       const other = lines.get(id);
-      if (other !== undefined) throw new ListError(`${id} stands in line ${other}, too: keep one of them`, place);
+      if (other !== undefined)
+        throw new ListError(`${id} also appears on line ${other}: remove one of the duplicates`, place);
       lines.set(id, place);
       return product;
     }),
   );
-  if (products.length === 0) throw new ListError("no product stands below the names of its columns");
+  if (products.length === 0) throw new ListError("the file has no products below its header row");
   return products;
 }
 
@@ -92,7 +93,7 @@ function columnsIn({ cells, line }: Row): Columns | undefined {
     const [place = 0, other] = fitting;
     if (other !== undefined) {
       throw new ListError(
-        `both ${cells[place]} and ${cells[other]} may be the ${role}: rename one of them`,
+        `both ${cells[place]} and ${cells[other]} could be the ${role} column: rename one of them`,
         line || undefined,
       );
     }
@@ -143,7 +144,7 @@ function readerOf(role: Role, texts: readonly string[], isExact: boolean): Reade
   if (kind === "amount") return isExact ? exactAmount : writtenAmount;
   return (text) =>
     role === "product_id" && SHORTENED.test(text)
-      ? { expected: "all of its digits, which a spreadsheet has shortened: format the column as text" }
+      ? { expected: "the full id, not a spreadsheet's scientific notation (format the column as text)" }
       : text.replace(MARKED, "");
 }
 
@@ -153,13 +154,14 @@ const AMOUNT = /^(?:(\d+)(?:[.,](\d+))?|(\d{1,3}([.,'’ ])\d{3}(?:\4\d{3})*)(?:
 const CURRENCY = /^(?:\p{Sc}|[A-Z]{3})?(.*?)(?:\p{Sc}|[A-Z]{3})?$/u;
 
 function exactAmount(text: string): ReturnType<Reader> {
-  return Number(text) >= 0 ? Number(text) : { expected: "an amount from 0 on" };
+  return Number(text) >= 0 ? Number(text) : { expected: "a non-negative amount" };
 }
 
 function writtenAmount(text: string): ReturnType<Reader> {
   const written = text.normalize("NFKC").replace(/^'/, "").trim();
   const amount = (CURRENCY.exec(written)?.[1] ?? "").trim();
-  if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(amount)) return { expected: "two decimals, as it may be a thousand" };
+  if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(amount))
+    return { expected: "two decimal places, because the separator could be a thousands separator" };
   const [, plain, fraction, grouped = "", , rest] = AMOUNT.exec(amount) ?? [];
   const whole = (plain ?? grouped).replace(/\D/g, "");
   return whole === "" ? { expected: "an amount such as 39.90" } : Number(`${whole}.${fraction ?? rest ?? 0}`);

@@ -23,7 +23,7 @@ export const orderVariables = {
   ),
   ORDERS_STOCK_ONLY: flag(false),
   ORDERS_CURRENCY: described(Type.String({ default: "", pattern: "^([A-Z]{3})?$" }), "a currency code, such as EUR"),
-  ORDERS_SELLER: described(Type.String({ default: "", maxLength: 1000 }), "a text of at most 1000 characters"),
+  ORDERS_SELLER: described(Type.String({ default: "", maxLength: 1000 }), "a string of at most 1000 characters"),
   USER_SERVICE_RATE_LIMIT: integer(1, 1_000_000, 100),
   ORDER_SERVICE_RATE_LIMIT: integer(1, 1_000_000, 100),
   AUDIT_LOG_SERVICE_RATE_LIMIT: integer(1, 1_000_000, 100),

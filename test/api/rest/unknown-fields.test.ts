@@ -49,7 +49,7 @@ t.test("other unknown fields are accepted, as are fields sent back unchanged", a
 
 t.test("both the number of unknown fields and the number of errors about them are limited", async (t) => {
   const many = Object.fromEntries(Array.from({ length: 5000 }, (_, place) => [`field${place}`, 1]));
-  t.same(refusals(many).messages, ["the request has over 1000 unknown fields"]);
+  t.same(refusals(many).messages, ["the request has more than 1000 unknown fields"]);
   const errors = unknownFieldCheck(Type.Object({ age: Type.Integer() }), (field) => t.fail(field), {
     rejects: () => true,
   })(many);

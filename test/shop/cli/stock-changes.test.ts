@@ -45,7 +45,7 @@ t.test("the CLI adds, removes, counts and transfers stock, and the history recor
     "changed 5 0 15",
     "created 10 0 10",
   ]);
-  t.match(await stock("move", "A-1", "3", "--from", "s1"), { code: 4, stderr: /may have sold some of it/ });
+  t.match(await stock("move", "A-1", "3", "--from", "s1"), { code: 4, stderr: /may have sold some of them/ });
   t.match(await stock("move", "A-1", "3", "--from", "s1", "--force"), { code: 0 });
   t.match(await stock("history", ...table), { stdout: /3 from s1.*4 to s1/s });
 });
@@ -78,11 +78,11 @@ t.test("a list that was exported can be changed and read again, as CSV, xlsx and
 t.test("an ambiguous list is rejected with the line number", async (t) => {
   const { load, write } = await start(t);
   for (const [list, message] of [
-    ["sku,price\nA,1.234\n", /line 2: product A: price: expected two decimals.*found 1.234/],
+    ["sku,price\nA,1.234\n", /line 2: product A: price: expected two decimal places.*found 1.234/],
     ["sku,stock\nA,many\n", /line 2: product A: available: expected a non-negative integer, found many/],
-    ["sku,stock,quantity\nA,1,2\n", /both stock and quantity may be the available/],
-    ["sku,name\nA,one\nB,two\nA,three\n", /line 4: A stands in line 2, too/],
-    ["sku,name\n1.23E+12,one\n", /spreadsheet has shortened/],
+    ["sku,stock,quantity\nA,1,2\n", /both stock and quantity could be the available column/],
+    ["sku,name\nA,one\nB,two\nA,three\n", /line 4: A also appears on line 2/],
+    ["sku,name\n1.23E+12,one\n", /spreadsheet's scientific notation/],
     ["one,two\nA,B\n", /no column is named product_id/],
   ] as const) {
     t.match(await load(await write("list.csv", list)), { code: 2, stderr: message }, list);

@@ -110,7 +110,7 @@ export function allotmentEndpoints(stock: StockPort): readonly DialectEndpoint[]
       ...administration,
       route: "PUT /v1/admin/allotments/set",
       summary: "Set stock aside for stores",
-      description: "A store can keep selling its share while it is offline. This request is idempotent.",
+      description: "A store can keep selling its allocated stock while it is offline. This request is idempotent.",
       body: allotmentsBody,
       responses: RESPONSES.administration,
       handler: async (request, reply) => {

@@ -91,7 +91,7 @@ const older: OlderService = {
   ],
   instead: {
     delta: "to change a quantity by a delta, use POST /v1/inventory/updates",
-    setAside: "to set a store's share, use PUT /v1/admin/allotments/set",
+    setAside: "to set a store's allocated stock, use PUT /v1/admin/allotments/set",
     productId: "put it in a list item or, to read one product, in the path after /inventory/",
   },
 };
@@ -164,7 +164,7 @@ const allotment = Type.Object({
   force: Type.Optional(
     described(
       Type.Boolean(),
-      "true to allow lowering the share, even though the store may have sold some of it while offline",
+      "true to allow reducing the store's allocated stock, even though the store may have sold some of it while offline",
     ),
   ),
 });
@@ -189,7 +189,7 @@ export const pageQuery = open({
 
 export const productParams = Type.Object({ productId: Type.String() });
 
-export const shareQuery = Type.Object({ storeId: query("only the shares of this store") });
+export const shareQuery = Type.Object({ storeId: query("only list the stock allocated to this store") });
 
 export const eventQuery = open({
   offset: query("the offset of the first event to return, starting at 0 (required)"),

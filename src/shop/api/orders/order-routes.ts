@@ -67,7 +67,7 @@ function placeEndpoint(parts: OrderParts): DialectEndpoint {
     config: { tokenRoles: ["admin", "user"] },
     tag: "orders",
     summary:
-      "Place an order for one product or several lines; drawing the invoice number and reducing stock happen atomically",
+      "Place an order for one product or several line items; the invoice number is drawn and stock is reduced atomically",
     headers: keyFields.headers,
     body: withUnknownFields(either, rules.created),
     status: 201,

@@ -17,7 +17,7 @@ const VOLATILE = {
 };
 const SYNONYMS = { user: [], order: ["status state", "idempotency_key key"] };
 const ELSEWHERE = {
-  hold_seconds: "only a new order with lines can be held",
+  hold_seconds: "only a new order with line items can be held",
   idempotency_key: "only a new order accepts an idempotency key",
 };
 

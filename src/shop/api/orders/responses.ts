@@ -85,7 +85,7 @@ const changedStock = Type.Object({
   updated_at: timeField(),
   pieces: Type.Optional(Type.Integer({ description: "For a stock count: the difference from the recorded quantity" })),
   held: Type.Optional(
-    Type.Integer({ description: "For a stock count: how many pieces belong to orders that have not shipped" }),
+    Type.Integer({ description: "For a stock count: how many units belong to orders that have not shipped" }),
   ),
 });
 const pieces = (description: string) => Type.Union([Type.Integer(), Type.Null()], { description });
@@ -103,7 +103,7 @@ const stockChange = Type.Object({
   reference: Type.String({ description: "What the change was for, such as order 7" }),
   reason: Type.String(),
   document_number: Type.String({ description: "The number that was drawn in the same transaction" }),
-  moved: Type.Optional(Type.Integer({ description: "How many pieces were moved from from_store to to_store" })),
+  moved: Type.Optional(Type.Integer({ description: "How many units were moved from from_store to to_store" })),
   from_store: Type.Optional(Type.String()),
   to_store: Type.Optional(Type.String()),
 });

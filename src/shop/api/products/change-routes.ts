@@ -41,13 +41,13 @@ const changeBody = Type.Object(
     subtract_unshipped: Type.Optional(
       described(
         Type.Boolean(),
-        "true or false: whether counted includes sold pieces that haven't shipped yet (default: true once any order has shipped)",
+        "true or false: whether counted includes sold units that haven't shipped yet (default: true once any order has shipped)",
       ),
     ),
-    from_store: storeId("the store to move the pieces from; omit it to take them from central stock"),
-    to_store: storeId("the store to move the pieces to; omit it to return them to central stock"),
+    from_store: storeId("the source store; omit it to transfer from central stock"),
+    to_store: storeId("the destination store; omit it to transfer to central stock"),
     force: Type.Optional(
-      described(Type.Boolean(), "true to move the pieces even if from_store may have sold them offline"),
+      described(Type.Boolean(), "true to transfer the units even if from_store may have sold them offline"),
     ),
     version: Type.Optional(
       described(

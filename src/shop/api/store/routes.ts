@@ -51,7 +51,7 @@ function readEndpoints(store: StorePort): readonly DialectEndpoint[] {
       route: "GET /inventory",
       access: "reader",
       summary: "List products from this store's copy, sorted by id",
-      description: "The Age header has the seconds since the store last heard from the cluster.",
+      description: "The Age header gives the number of seconds since the store last heard from the cluster.",
       query: pageQuery,
       responses: RESPONSES.page,
       handler: ({ query }, reply) => {

@@ -46,7 +46,7 @@ const BASICS = {
   available: {
     name: "available",
     kind: "count",
-    purpose: "how many pieces can be sold",
+    purpose: "how many units can be sold",
     label: "Pieces",
     columns: [
       /^(?:available|quantity|qty|stock|instock|onhand|pieces)$/,

@@ -35,8 +35,11 @@ t.test("a transfer requires known stores, and force to lower a share; its histor
   const allotments = ["hamburg", "berlin"].map((storeId) => ({ storeId, productId: "LAMP", quantity: 5 }));
   await stock.call("PUT", "/v1/admin/allotments/set", { allotments });
   const move = { pieces: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" };
-  t.match(await change(move), refused(409, /may have sold some of it offline: use force/));
-  t.match(await change({ ...move, to_store: undefined }), refused(409, /may have sold some of it offline: use force/));
+  t.match(await change(move), refused(409, /may have sold some of them offline: use force/));
+  t.match(
+    await change({ ...move, to_store: undefined }),
+    refused(409, /may have sold some of them offline: use force/),
+  );
   t.match(await change({ ...move, force: true, to_store: "berlim" }), refused(404, /no store berlim/));
   t.match(await change({ ...move, force: true, from_store: "hamburk" }), refused(404, /no store hamburk/));
   t.match(await change({ pieces: 1, force: true }), refused(400, /^force/));

@@ -145,7 +145,7 @@ t.test("after delivery an order is credited, line by line and never by more than
   t.equal((await orders("POST", notes, { ...broken, reason: "another" }, key)).status, 409);
   t.match(await orders("POST", notes, { lines: [{ line: 1, quantity: 2 }] }), {
     status: 409,
-    body: { error: { message: "line 1 of order 1 has only 1 pieces left to credit" } },
+    body: { error: { message: "line 1 of order 1 has only 1 units left to credit" } },
   });
   // Longer than any list can be.
   const nowhere = await orders("POST", notes, { lines: [{ line: 5_000_000_000, quantity: 1 }] });
@@ -163,7 +163,7 @@ t.test("after delivery an order is credited, line by line and never by more than
   t.match((await orders("GET", `${notes}/2`)).body, { data: { number: "INV000003" } });
   await orders("POST", "/api/v1/orders", { user_id: 1, product_id: "LAMP", quantity: 1, total_price: 1 });
   t.match((await orders("POST", "/api/v1/orders/2/credit-notes", { lines: [{ line: 1, quantity: 2 }] })).body, {
-    error: { message: /without lines.*in full/ },
+    error: { message: /without line items.*in full/ },
   });
 });
 

@@ -9,7 +9,7 @@ t.test("prices from stock only apply in the shop's currency", async (t) => {
   const { orders, place } = await openShop(t, { currency: "EUR" });
   t.match(await orders("POST", "/api/v1/orders", { ...CART, currency: "JPY" }), {
     status: 400,
-    body: { error: { message: "lines[0].unit_price: expected an amount in JPY, since prices in stock are in EUR" } },
+    body: { error: { message: "lines[0].unit_price: expected an amount in JPY, because inventory prices are in EUR" } },
   });
   await place();
   await place({ ...CART, currency: "JPY", lines: [{ ...CART.lines[0], unit_price: 160 }] });
