@@ -127,7 +127,7 @@ async function everythingWrong(cluster: LocalCluster, id: number): Promise<strin
 t.test("invalid requests and node shutdowns", async (t) => {
   const cluster = await inProcessCluster(t, { env: { REQUEST_DEADLINE_MS: "1500" } });
 
-  await t.test("every node rejects invalid input, without moving a counter or crashing", async (t) => {
+  await t.test("every node rejects invalid input, without advancing a counter or crashing", async (t) => {
     for (const id of cluster.ids) {
       // Keeps half a request open meanwhile.
       const slow = connectSocket({ host: "127.0.0.1", port: Number(new URL(cluster.rest(id)).port) });
@@ -157,7 +157,7 @@ t.test("invalid requests and node shutdowns", async (t) => {
     await cluster.restart(leader);
   });
 
-  await t.test("without a quorum, every call ends with an accurate outcome", async (t) => {
+  await t.test("without a quorum, every call fails with an error that says whether it may have executed", async (t) => {
     const leader = await agreedLeader(cluster);
     const others = cluster.ids.filter((id) => id !== leader);
     const api = `${cluster.rest(leader)}/api/v1`;

@@ -2,6 +2,6 @@ import t from "tap";
 import { draws } from "../../bench/endurance/draws.js";
 import { endures } from "./harness/endurance.js";
 
-t.test("64 callers on all nodes get unique, gapless, audited numbers in real-time order", (t) =>
+t.test("64 concurrent callers across all nodes get unique, gapless, audited numbers in real-time order", (t) =>
   endures(t, draws, { clients: 64, thinkMs: 0, draws: 640 }),
 );

@@ -62,84 +62,91 @@ async function said(origin: string, request: string): Promise<string> {
   return text(socket);
 }
 
-t.test("a node with worker processes responds like one without, and shuts down cleanly", async (t) => {
-  const { node, origin, grpcAddress, asked, lines } = await nodeWithWorkers(t);
-  await t.test("REST requests get the same responses through workers", async (t) => {
-    t.match(await asked("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
-    const keyed = { headers: { "idempotency-key": "order-1" } };
-    t.match(await asked("/api/v1/next/SG", "key-of-erp", keyed), { body: { full_number: "SG000002" } });
-    const again = await asked("/api/v1/next/SG", "key-of-erp", keyed);
-    t.match(again.body, { full_number: "SG000002" });
-    t.equal(again.headers.get("idempotency-replayed"), "true");
-    t.match(
-      await asked("/api/v1/next/SG", "key-of-ops", keyed),
-      { body: { full_number: "SG000003" } },
-      "another caller's key",
-    );
-    const batch = {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: '{"prefix":"SG","count":3}',
-    };
-    t.match(await asked("/api/v1/batch", "key-of-erp", batch), { body: { first_counter: 4, last_counter: 6 } });
-    t.match(await asked("/api/v1/next/SG", "made-up"), { status: 401, body: { code: "UNAUTHENTICATED" } });
-    t.match(await asked("/api/v1/next/SG", ""), { status: 401, body: { code: "UNAUTHENTICATED" } });
-    t.match(await asked("/api/v1/next/S%20G"), { status: 400, body: { errors: [{ field: "prefix" }] } });
-    t.match(await asked("/api/v1/next/SG", "key-of-erp", { method: "POST" }), { status: 405 });
-    t.match(await asked("/api/v1/status/SG"), { status: 200, body: { current_counter: 6 } });
-    t.match(await asked("/api/v1/audit/SG?limit=10"), {
-      status: 200,
-      body: { records: [{ principal: "erp" }, { principal: "erp" }, { principal: "ops" }, { principal: "erp" }] },
+t.test(
+  "a node with worker processes returns the same responses as a node without them, and shuts down cleanly",
+  async (t) => {
+    const { node, origin, grpcAddress, asked, lines } = await nodeWithWorkers(t);
+    await t.test("REST requests get the same responses through workers", async (t) => {
+      t.match(await asked("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
+      const keyed = { headers: { "idempotency-key": "order-1" } };
+      t.match(await asked("/api/v1/next/SG", "key-of-erp", keyed), { body: { full_number: "SG000002" } });
+      const again = await asked("/api/v1/next/SG", "key-of-erp", keyed);
+      t.match(again.body, { full_number: "SG000002" });
+      t.equal(again.headers.get("idempotency-replayed"), "true");
+      t.match(
+        await asked("/api/v1/next/SG", "key-of-ops", keyed),
+        { body: { full_number: "SG000003" } },
+        "another caller's key",
+      );
+      const batch = {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: '{"prefix":"SG","count":3}',
+      };
+      t.match(await asked("/api/v1/batch", "key-of-erp", batch), { body: { first_counter: 4, last_counter: 6 } });
+      t.match(await asked("/api/v1/next/SG", "made-up"), { status: 401, body: { code: "UNAUTHENTICATED" } });
+      t.match(await asked("/api/v1/next/SG", ""), { status: 401, body: { code: "UNAUTHENTICATED" } });
+      t.match(await asked("/api/v1/next/S%20G"), { status: 400, body: { errors: [{ field: "prefix" }] } });
+      t.match(await asked("/api/v1/next/SG", "key-of-erp", { method: "POST" }), { status: 405 });
+      t.match(await asked("/api/v1/status/SG"), { status: 200, body: { current_counter: 6 } });
+      t.match(await asked("/api/v1/audit/SG?limit=10"), {
+        status: 200,
+        body: { records: [{ principal: "erp" }, { principal: "erp" }, { principal: "ops" }, { principal: "erp" }] },
+      });
+      t.match(await asked("/api/v1/config/SG", "key-of-erp", batch), { status: 403 });
+      t.match((await asked("/")).body["text"], /<!doctype html>/i);
     });
-    t.match(await asked("/api/v1/config/SG", "key-of-erp", batch), { status: 403 });
-    t.match((await asked("/")).body["text"], /<!doctype html>/i);
-  });
-  await t.test("requests from other programs and from browser pages", async (t) => {
-    t.match(await said(origin, "GET /livez HTTP/1.0\r\n\r\n"), "HTTP/1.1 200 OK");
-    const trailer = "GET /livez HTTP/1.1\r\nHost: node\r\nTrailer: x\r\nConnection: close\r\n\r\n";
-    t.match(await said(origin, trailer), "HTTP/1.1 200 OK");
-    const image =
-      "GET /api/v1/next/SG HTTP/1.1\r\nHost: node\r\nReferer: http://elsewhere.example/\r\nConnection: close\r\n\r\n";
-    t.match(await said(origin, image), "HTTP/1.1 403 Forbidden");
-  });
-  await t.test("gRPC calls get the same responses through workers", async (t) => {
-    const client = new FolioClient({ addresses: [grpcAddress], apiKey: "key-of-erp" });
-    t.equal((await client.next("SG")).fullNumber, "SG000007");
-    const many = await Promise.all(Array.from({ length: 100 }, () => client.next("MANY")));
-    t.equal(new Set(many.map(({ counter }) => counter)).size, 100);
-    t.match(await client.status("MANY"), { currentCounter: 100 });
-    await t.rejects(client.status("NONE"), { code: "NOT_FOUND" });
-    for await (const event of client.events({ prefix: "MANY" })) {
-      t.match(event, { prefix: "MANY" });
-      break;
-    }
-    client.close();
-  });
-  await t.test("calls through worker processes are counted as usual, and recorded with their callers", async (t) => {
-    const counted = async () => String((await asked("/metrics")).body["text"]);
-    await until(async () =>
-      /http_requests_total\{method="GET",route="\/api\/v1\/next\/:prefix",status="200"\} 4/.test(await counted()),
+    await t.test("workers accept unusual HTTP requests, and reject cross-site draws from browsers", async (t) => {
+      t.match(await said(origin, "GET /livez HTTP/1.0\r\n\r\n"), "HTTP/1.1 200 OK");
+      const trailer = "GET /livez HTTP/1.1\r\nHost: node\r\nTrailer: x\r\nConnection: close\r\n\r\n";
+      t.match(await said(origin, trailer), "HTTP/1.1 200 OK");
+      const image =
+        "GET /api/v1/next/SG HTTP/1.1\r\nHost: node\r\nReferer: http://elsewhere.example/\r\nConnection: close\r\n\r\n";
+      t.match(await said(origin, image), "HTTP/1.1 403 Forbidden");
+    });
+    await t.test("gRPC calls get the same responses through workers", async (t) => {
+      const client = new FolioClient({ addresses: [grpcAddress], apiKey: "key-of-erp" });
+      t.equal((await client.next("SG")).fullNumber, "SG000007");
+      const many = await Promise.all(Array.from({ length: 100 }, () => client.next("MANY")));
+      t.equal(new Set(many.map(({ counter }) => counter)).size, 100);
+      t.match(await client.status("MANY"), { currentCounter: 100 });
+      await t.rejects(client.status("NONE"), { code: "NOT_FOUND" });
+      for await (const event of client.events({ prefix: "MANY" })) {
+        t.match(event, { prefix: "MANY" });
+        break;
+      }
+      client.close();
+    });
+    await t.test(
+      "calls through worker processes are counted in metrics and recorded with the caller's identity",
+      async (t) => {
+        const counted = async () => String((await asked("/metrics")).body["text"]);
+        await until(async () =>
+          /http_requests_total\{method="GET",route="\/api\/v1\/next\/:prefix",status="200"\} 4/.test(await counted()),
+        );
+        const answered = (route: string) =>
+          lines().find((line) => line["msg"] === "answered" && line["route"] === route);
+        t.match(answered("/api/v1/status/:prefix"), { caller: HOST, pid: node.pid });
+        t.match(answered("/api/v1/next/:prefix"), { caller: HOST });
+      },
     );
-    const answered = (route: string) => lines().find((line) => line["msg"] === "answered" && line["route"] === route);
-    t.match(answered("/api/v1/status/:prefix"), { caller: HOST, pid: node.pid });
-    t.match(answered("/api/v1/next/:prefix"), { caller: HOST });
-  });
-  await t.test("a worker process that exits is replaced, and clients keep working", async (t) => {
-    const front = lines().find((line) => line["msg"] === "answered" && line["pid"] !== node.pid)?.["pid"];
-    process.kill(Number(front), "SIGKILL");
-    await until(() => lines().some((line) => String(line["msg"]).startsWith("a worker process exited")));
-    // The worker's clients reconnect.
-    await until(() => serves(origin));
-    t.match(await asked("/api/v1/next/SG"), { body: { full_number: "SG000008" } });
-  });
-  const events = await fetch(`${origin}/api/v1/events`, {
-    headers: { accept: "text/event-stream", "x-api-key": "key-of-erp" },
-  });
-  const seen = events.text();
-  const toldAt = performance.now();
-  node.signal("SIGTERM");
-  t.equal((await node.exited).code, 0);
-  t.match(await seen, "id: ", "whoever follows events is let go in order");
-  t.comment(`stopped after ${Math.round(performance.now() - toldAt)} ms`);
-  await t.rejects(fetch(`${origin}/livez`));
-});
+    await t.test("a worker process that exits is replaced, and clients keep working", async (t) => {
+      const front = lines().find((line) => line["msg"] === "answered" && line["pid"] !== node.pid)?.["pid"];
+      process.kill(Number(front), "SIGKILL");
+      await until(() => lines().some((line) => String(line["msg"]).startsWith("a worker process exited")));
+      // The worker's clients reconnect.
+      await until(() => serves(origin));
+      t.match(await asked("/api/v1/next/SG"), { body: { full_number: "SG000008" } });
+    });
+    const events = await fetch(`${origin}/api/v1/events`, {
+      headers: { accept: "text/event-stream", "x-api-key": "key-of-erp" },
+    });
+    const seen = events.text();
+    const toldAt = performance.now();
+    node.signal("SIGTERM");
+    t.equal((await node.exited).code, 0);
+    t.match(await seen, "id: ", "whoever follows events is let go in order");
+    t.comment(`stopped after ${Math.round(performance.now() - toldAt)} ms`);
+    await t.rejects(fetch(`${origin}/livez`));
+  },
+);

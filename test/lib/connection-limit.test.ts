@@ -55,19 +55,22 @@ function scriptedCap(logIntervalMs: number) {
   return { cap, told, drop: () => server.emit("drop") };
 }
 
-t.test("the first dropped connection is logged at once, and later ones in a periodic summary", async (t) => {
-  const { cap, told, drop } = scriptedCap(20);
-  for (let connection = 0; connection < 5; connection += 1) drop();
-  t.strictSame(told, [1]);
-  await until(() => told.length === 2);
-  t.strictSame(told, [1, 4]);
-  drop();
-  await until(() => told.length === 3);
-  t.strictSame(told, [1, 4, 1]);
-  cap.close();
-});
+t.test(
+  "the first dropped connection is logged immediately, and later drops are logged in a periodic summary",
+  async (t) => {
+    const { cap, told, drop } = scriptedCap(20);
+    for (let connection = 0; connection < 5; connection += 1) drop();
+    t.strictSame(told, [1]);
+    await until(() => told.length === 2);
+    t.strictSame(told, [1, 4]);
+    drop();
+    await until(() => told.length === 3);
+    t.strictSame(told, [1, 4, 1]);
+    cap.close();
+  },
+);
 
-t.test("unreported dropped connections are logged on close", async (t) => {
+t.test("dropped connections that haven't been logged yet are logged on close", async (t) => {
   const { cap, told, drop } = scriptedCap(3_600_000);
   for (let connection = 0; connection < 5; connection += 1) drop();
   cap.close();

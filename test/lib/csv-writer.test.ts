@@ -12,7 +12,7 @@ t.test("values are quoted according to RFC 4180", (t) => {
   t.end();
 });
 
-t.test("numbers stay numbers, and text that looks like a formula stays text", (t) => {
+t.test("numbers are written as numbers, and text that looks like a formula is escaped", (t) => {
   t.same([csvField(-5), csvField(17), csvField(false)], ["-5", "17", "false"]);
   for (const text of ["=1+1", "+49 30 1234", "-5", "@SUM(A1)", "＝1+1"]) t.equal(csvField(text), `'${text}`);
   for (const text of ["\t=1", "\r=1", "\n=1"]) t.match(csvField(text), /^"'?[\t\r\n]'=1"$/);

@@ -20,7 +20,7 @@ async function bound(port: number, attempts: Readonly<Record<string, Attempt>>) 
   return { result, tried };
 }
 
-t.test("if one address can't be bound, the others still are", async (t) => {
+t.test("if one address can't be bound, the server still listens on the others", async (t) => {
   for (const code of ["EADDRNOTAVAIL", "EAFNOSUPPORT", "EINVAL", "EACCES", "ENODEV"]) {
     t.match(await bound(0, { "::2": code, "127.0.0.2": 4711, "::3": code, "127.0.0.3": 4711 }), {
       result: 4711,
@@ -29,12 +29,12 @@ t.test("if one address can't be bound, the others still are", async (t) => {
   }
 });
 
-t.test("a port that another process holds on one of the addresses is rejected", async (t) => {
+t.test("listening fails if another process is using the port on any of the addresses", async (t) => {
   t.match(await bound(7, { "127.0.0.2": 7, "127.0.0.3": "EADDRINUSE" }), { result: "EADDRINUSE at 127.0.0.3" });
   t.match(await bound(7, { "127.0.0.2": "EADDRINUSE", "127.0.0.3": 7 }), { result: "EADDRINUSE at 127.0.0.2" });
 });
 
-t.test("port 0 succeeds even if the chosen port is free on only one address", async (t) => {
+t.test("listening on port 0 succeeds even if the first port chosen is free on only one address", async (t) => {
   t.match(await bound(0, { "127.0.0.2": 4711, "127.0.0.3": "EADDRINUSE" }), { result: 4711 });
 });
 

@@ -10,8 +10,11 @@ t.test("message values are rendered unchanged, including in nested messages and 
   t.match(renderMessage({}, range), /range.*1.*3/, "an unknown id still shows its values");
 });
 
-t.test("a stored message id is rendered with the current wording, and stored text is unchanged", async (t) => {
-  t.equal(renderStored({ range: "from {first} up to {last}" }, encodeMessage(range)), "from 1 up to 3");
-  t.equal(renderStored(CATALOG, '{"id":"range"} was never drawn'), '{"id":"range"} was never drawn');
-  t.equal(encodeMessage({ values: { last: 3, first: 1 }, id: "range" }), encodeMessage(range));
-});
+t.test(
+  "a stored message id is rendered with the current wording, and stored plain text is rendered unchanged",
+  async (t) => {
+    t.equal(renderStored({ range: "from {first} up to {last}" }, encodeMessage(range)), "from 1 up to 3");
+    t.equal(renderStored(CATALOG, '{"id":"range"} was never drawn'), '{"id":"range"} was never drawn');
+    t.equal(encodeMessage({ values: { last: 3, first: 1 }, id: "range" }), encodeMessage(range));
+  },
+);

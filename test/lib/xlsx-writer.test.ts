@@ -35,7 +35,7 @@ t.test("rows beyond the sheet limit continue on a new sheet, with their values u
   ]);
 });
 
-t.test("a multi-page export is one workbook, even if no record matches", async (t) => {
+t.test("a paginated export produces a single workbook, even if no records match", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const documents = Array.from({ length: 300 }, (_, place) => `order-${place}`);

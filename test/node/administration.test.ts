@@ -72,46 +72,55 @@ function administration(
 
 const add = { kind: "add", id: 4, address: "10.0.0.4:7070", voter: false } as const;
 
-t.test("a follower forwards the change to the leader, with the store id found at the address", async (t) => {
-  const known = [...members, { id: 4, address: "10.0.0.4:7070" }];
-  const { asked, subject } = administration({ members: () => known });
-  t.match(await subject.changeMembers(add), { kind: "done", leaderId: 2, members: [{ id: 1 }, { id: 2 }] });
-  await subject.changeMembers({ kind: "promote", id: 4 });
-  const by = { principal: "ops", requestId: "r-1" };
-  await subject.changeMembers({ kind: "remove", id: 4 }, undefined, by);
-  await subject.changeMembers({ kind: "transfer", id: undefined });
-  t.same(asked, [
-    { kind: "add", nodeId: 4, storeId: "s4", address: "10.0.0.4:7070", level: 1 },
-    { kind: "promote", nodeId: 4 },
-    { kind: "remove", nodeId: 4, by },
-    { kind: "transfer", nodeId: undefined },
-  ]);
-});
+t.test(
+  "a follower forwards a membership change to the leader, along with the storage id of the node being added",
+  async (t) => {
+    const known = [...members, { id: 4, address: "10.0.0.4:7070" }];
+    const { asked, subject } = administration({ members: () => known });
+    t.match(await subject.changeMembers(add), { kind: "done", leaderId: 2, members: [{ id: 1 }, { id: 2 }] });
+    await subject.changeMembers({ kind: "promote", id: 4 });
+    const by = { principal: "ops", requestId: "r-1" };
+    await subject.changeMembers({ kind: "remove", id: 4 }, undefined, by);
+    await subject.changeMembers({ kind: "transfer", id: undefined });
+    t.same(asked, [
+      { kind: "add", nodeId: 4, storeId: "s4", address: "10.0.0.4:7070", level: 1 },
+      { kind: "promote", nodeId: 4 },
+      { kind: "remove", nodeId: 4, by },
+      { kind: "transfer", nodeId: undefined },
+    ]);
+  },
+);
 
-t.test("an unreachable, misidentified or foreign node is rejected without asking the leader", async (t) => {
-  const cases: [Description | PeerCallFailure, RegExp][] = [
-    [nobody, /cannot be reached; a node started with JOIN joins/],
-    [{ ...newcomer, nodeId: 5 }, /at 10\.0\.0\.4:7070 is node 5, not node 4/],
-    [{ ...newcomer, clusterId: "d", empty: false }, /node 4 at 10\.0\.0\.4:7070 belongs to another cluster, d/],
-    [{ ...newcomer, empty: false }, /is not empty: its store may belong to another cluster/],
-    // Found by the simulator (seed 7001135).
-    [
-      {
-        ...newcomer,
-        clusterId: "c",
-        empty: false,
-        configuration: { clusterId: "c", members: [{ id: 4, kind: "voter", storeId: "s9", address: "10.0.0.4:7070" }] },
-      },
-      /node 4 at 10\.0\.0\.4:7070 holds store s4, and knows that its id was given to another store: .*folio repair --rejoin/,
-    ],
-  ];
-  for (const [found, sentence] of cases) {
-    const { asked, subject } = administration({ found, deadlineMs: 300 });
-    const outcome = await subject.changeMembers(add);
-    t.match(outcome, { kind: "refused", detail: sentence });
-    t.same(asked, []);
-  }
-});
+t.test(
+  "adding a node that is unreachable, has the wrong id or belongs to another cluster fails without contacting the leader",
+  async (t) => {
+    const cases: [Description | PeerCallFailure, RegExp][] = [
+      [nobody, /cannot be reached; a node started with JOIN joins/],
+      [{ ...newcomer, nodeId: 5 }, /at 10\.0\.0\.4:7070 is node 5, not node 4/],
+      [{ ...newcomer, clusterId: "d", empty: false }, /node 4 at 10\.0\.0\.4:7070 belongs to another cluster, d/],
+      [{ ...newcomer, empty: false }, /is not empty: its store may belong to another cluster/],
+      // Found by the simulator (seed 7001135).
+      [
+        {
+          ...newcomer,
+          clusterId: "c",
+          empty: false,
+          configuration: {
+            clusterId: "c",
+            members: [{ id: 4, kind: "voter", storeId: "s9", address: "10.0.0.4:7070" }],
+          },
+        },
+        /node 4 at 10\.0\.0\.4:7070 holds store s4, and knows that its id was given to another store: .*folio repair --rejoin/,
+      ],
+    ];
+    for (const [found, sentence] of cases) {
+      const { asked, subject } = administration({ found, deadlineMs: 300 });
+      const outcome = await subject.changeMembers(add);
+      t.match(outcome, { kind: "refused", detail: sentence });
+      t.same(asked, []);
+    }
+  },
+);
 
 t.test("adding a node that is still starting waits longer than the usual call timeout", async (t) => {
   const { described, subject } = administration({ silences: 2, deadlineMs: 300 });
@@ -119,7 +128,7 @@ t.test("adding a node that is still starting waits longer than the usual call ti
   t.equal(described.length, 3);
 });
 
-t.test("a member of this cluster can be added again, because its store is known", async (t) => {
+t.test("an existing member can be added again, because its storage id is already known", async (t) => {
   const { asked, subject } = administration({ found: { ...newcomer, clusterId: "c", empty: false } });
   t.match(await subject.changeMembers(add), { kind: "done" });
   t.equal(asked.length, 1);
@@ -137,7 +146,7 @@ t.test("a node added as a voter is promoted once caught up, or stays a learner o
   t.match(await late.subject.changeMembers({ ...add, voter: true }), { kind: "done" });
 });
 
-t.test("an added node is reported even if its promotion runs into the deadline", async (t) => {
+t.test("adding a node is reported as successful even if its promotion times out", async (t) => {
   const lost = reply("notLeader", { leaderAddress: "" });
   const doubtful = reply("unknown", { reason: "not committed yet" });
   for (const fate of [lost, doubtful]) {
@@ -147,14 +156,17 @@ t.test("an added node is reported even if its promotion runs into the deadline",
   }
 });
 
-t.test("promoting, removing or transferring to a non-member fails without asking the leader", async (t) => {
-  const { subject, asked } = administration();
-  for (const kind of ["promote", "remove", "transfer"] as const) {
-    const outcome = await subject.changeMembers({ kind, id: 99 });
-    t.same(outcome, { kind: "absent", detail: "node 99 is not a member; members are 1, 2" });
-  }
-  t.same(asked, []);
-});
+t.test(
+  "promoting, removing or transferring leadership to a non-member fails without contacting the leader",
+  async (t) => {
+    const { subject, asked } = administration();
+    for (const kind of ["promote", "remove", "transfer"] as const) {
+      const outcome = await subject.changeMembers({ kind, id: 99 });
+      t.same(outcome, { kind: "absent", detail: "node 99 is not a member; members are 1, 2" });
+    }
+    t.same(asked, []);
+  },
+);
 
 t.test("removing a member that this node only just learned of succeeds, even after a retry", async (t) => {
   const seen: { readonly id: number; readonly address: string }[] = [...members];
@@ -164,20 +176,23 @@ t.test("removing a member that this node only just learned of succeeds, even aft
   t.match(await removal, { kind: "done" });
 });
 
-t.test("a rejection is passed on, and errors distinguish no leader from an unknown outcome", async (t) => {
-  const refused = administration({ answers: [reply("refused", { reason: "the last voter" })] });
-  t.match(await refused.subject.changeMembers({ kind: "remove", id: 2 }), {
-    kind: "refused",
-    detail: "the last voter",
-  });
-  const leaderless = administration({ answers: [reply("notLeader", { leaderAddress: "" })], deadlineMs: 300 });
-  await t.rejects(leaderless.subject.changeMembers({ kind: "remove", id: 2 }), { code: "NOT_EXECUTED" });
-  const doubtful = administration({ answers: [reply("unknown", { reason: "not committed yet" })], deadlineMs: 300 });
-  await t.rejects(doubtful.subject.changeMembers({ kind: "remove", id: 2 }), {
-    code: "OUTCOME_UNKNOWN",
-    message: /not committed yet/,
-  });
-});
+t.test(
+  'the leader\'s rejection is returned to the caller, and "no leader" and "unknown outcome" are distinct errors',
+  async (t) => {
+    const refused = administration({ answers: [reply("refused", { reason: "the last voter" })] });
+    t.match(await refused.subject.changeMembers({ kind: "remove", id: 2 }), {
+      kind: "refused",
+      detail: "the last voter",
+    });
+    const leaderless = administration({ answers: [reply("notLeader", { leaderAddress: "" })], deadlineMs: 300 });
+    await t.rejects(leaderless.subject.changeMembers({ kind: "remove", id: 2 }), { code: "NOT_EXECUTED" });
+    const doubtful = administration({ answers: [reply("unknown", { reason: "not committed yet" })], deadlineMs: 300 });
+    await t.rejects(doubtful.subject.changeMembers({ kind: "remove", id: 2 }), {
+      code: "OUTCOME_UNKNOWN",
+      message: /not committed yet/,
+    });
+  },
+);
 
 t.test("a caller's shorter deadline is honoured, and a longer one is capped", async (t) => {
   const nobody = new PeerCallFailure("unreachable", "10.0.0.4:7070 cannot be reached");
@@ -208,29 +223,35 @@ function source(chunks: readonly string[], failure?: Error) {
   return { seen, answer };
 }
 
-t.test("a backup streams the node's own copy, and is closed exactly once however it ends", async (t) => {
-  const whole = source(["one", "two"]);
-  const pieces: Uint8Array[] = [];
-  for await (const piece of administration({ snapshot: whole.answer }).subject.backup()) pieces.push(piece);
-  t.equal(Buffer.concat(pieces).toString("latin1"), "folio snapshot 1\n\0\0\0\u0003one\0\0\0\u0003two");
-  t.equal(whole.seen.closed, 1);
+t.test(
+  "a backup streams the node's local state, and is closed exactly once whether it succeeds or fails",
+  async (t) => {
+    const whole = source(["one", "two"]);
+    const pieces: Uint8Array[] = [];
+    for await (const piece of administration({ snapshot: whole.answer }).subject.backup()) pieces.push(piece);
+    t.equal(Buffer.concat(pieces).toString("latin1"), "folio snapshot 1\n\0\0\0\u0003one\0\0\0\u0003two");
+    t.equal(whole.seen.closed, 1);
 
-  const left = source(["one", "two"]);
-  for await (const _ of administration({ snapshot: left.answer }).subject.backup()) break;
-  t.equal(left.seen.closed, 1, "also when nobody reads on, right at the beginning");
+    const left = source(["one", "two"]);
+    for await (const _ of administration({ snapshot: left.answer }).subject.backup()) break;
+    t.equal(left.seen.closed, 1, "also when nobody reads on, right at the beginning");
 
-  const broken = source(["one"], new Error("a row is damaged"));
-  const read = async () => {
-    for await (const _ of administration({ snapshot: broken.answer }).subject.backup());
-  };
-  await t.rejects(read(), { message: "a row is damaged" });
-  t.equal(broken.seen.closed, 1);
+    const broken = source(["one"], new Error("a row is damaged"));
+    const read = async () => {
+      for await (const _ of administration({ snapshot: broken.answer }).subject.backup());
+    };
+    await t.rejects(read(), { message: "a row is damaged" });
+    t.equal(broken.seen.closed, 1);
 
-  const refused = async () => {
-    for await (const _ of administration().subject.backup());
-  };
-  await t.rejects(refused(), { code: "NOT_EXECUTED", message: /Cannot take a backup now: this node is not a member/ });
-});
+    const refused = async () => {
+      for await (const _ of administration().subject.backup());
+    };
+    await t.rejects(refused(), {
+      code: "NOT_EXECUTED",
+      message: /Cannot take a backup now: this node is not a member/,
+    });
+  },
+);
 
 t.test("a backup waits until the node has caught up, and goes ahead if there is no leader", async (t) => {
   for (const hasLeader of [true, false]) {

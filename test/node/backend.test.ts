@@ -44,7 +44,7 @@ function roleOf(backend: NodeBackend, id: number): MemberView["role"] | undefine
   return backend.cluster().nodes.find((node) => node.id === id)?.role;
 }
 
-t.test("an unreachable node's role is unknown, whatever it was last", async (t) => {
+t.test("an unreachable node's role is reported as unknown, regardless of its last known role", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -69,7 +69,7 @@ t.test("an unreachable node's role is unknown, whatever it was last", async (t) 
   cluster.time.until(() => rolesOf().toSorted().join(" ") === "follower follower leader");
 });
 
-t.test("a command waits until every member supports it", async (t) => {
+t.test("a command isn't available until every member supports it", async (t) => {
   const cluster = new VirtualCluster(3, 1);
   const [, , old] = cluster.nodes;
   if (old === undefined) throw new Error("there are three nodes");
@@ -95,7 +95,7 @@ t.test("number lookups have no concurrency limit, but searches across all sequen
 });
 
 t.test(
-  "a new cluster that hasn't raised its level yet reports that it is starting, not that it needs an upgrade",
+  'a new cluster that hasn\'t raised its feature level yet reports "starting" instead of "upgrade needed"',
   async (t) => {
     const refusals: Promise<unknown>[] = [];
     const command = { machine: 1, payload: new Uint8Array() };

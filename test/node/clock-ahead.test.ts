@@ -5,7 +5,7 @@ import { serves, until } from "../cluster/harness/wait.js";
 
 const YEAR_MS = 365 * 86_400_000;
 
-t.test("a cluster whose clocks ran ahead warns until its clock is set back", async (t) => {
+t.test("after the clocks have run fast, the cluster warns until the cluster clock is set back", async (t) => {
   const now = Date.now;
   t.teardown(() => {
     Date.now = now;

@@ -80,7 +80,7 @@ async function draw(node: RunningNode): Promise<number> {
 }
 
 for (const name of ["port", "grpcPort", "peerPort"] as const) {
-  t.test(`a node whose ${name} is in use reports that port and leaves nothing open`, async (t) => {
+  t.test(`a node whose ${name} is in use reports the port conflict and releases all its resources`, async (t) => {
     const config = await configOf(await directoryOf(t));
     const taken = await takenPort(t);
     await t.rejects(start({ ...config, [name]: taken }), { message: new RegExp(String(taken)) });
@@ -119,7 +119,7 @@ t.test("a second node on the same data directory doesn't start, and the first ke
   await node.stop(1000);
 });
 
-t.test("a state that cannot be opened leaves the log unlocked", async (t) => {
+t.test("if the state store can't be opened, the log store's lock is released", async (t) => {
   const directory = await directoryOf(t);
   const own = { directory: join(directory, "log"), nodeId: 1, randomId: () => "f".repeat(32) };
   await (await openLevelLogStore(own)).close();
@@ -204,7 +204,7 @@ for (const variable of ["peers", "join"] as const) {
   });
 }
 
-t.test("a node opens a stock port when configured to", async (t) => {
+t.test("a node opens the inventory port when configured to", async (t) => {
   const config = await configOf(await directoryOf(t));
   const [taken, portsOf] = [await takenPort(t), await freePorts(1, HOST)];
   const stock = {

@@ -57,7 +57,7 @@ async function surfacesOf(test: Test): Promise<{ readonly sell: Sell; readonly v
 }
 
 t.test(
-  "two changes with the same idempotency key are deduplicated or rejected, whichever ports they use",
+  "two writes with the same idempotency key are deduplicated or rejected, even if they arrive on different ports",
   async (t) => {
     const { sell, version } = await surfacesOf(t);
     const asked = fc

@@ -67,7 +67,7 @@ t.test("the shop plugin adds its routes, RPCs, metrics and pages", async (t) => 
   });
 });
 
-t.test("tools that apply the log without a node mount the machines of every plugin", async (t) => {
+t.test("offline tools that replay the log load every plugin's state machines", async (t) => {
   const { state, machines } = new MemoryState({ now: Date.now, defer: queueMicrotask });
   const { sequence, ...offline } = machines;
   const mounted = PLUGINS.flatMap((plugin) => plugin.mount(state, sequence.senderProblem).machines);
@@ -77,7 +77,7 @@ t.test("tools that apply the log without a node mount the machines of every plug
   );
 });
 
-t.test("a node doesn't ask to join while a port of a plugin is taken", async (t) => {
+t.test("a node doesn't ask to join a cluster while one of its plugins' ports is in use", async (t) => {
   const server = createServer().listen(0, HOST);
   t.teardown(() => void server.close());
   await once(server, "listening");

@@ -47,7 +47,7 @@ t.test("loopback-only listeners cause no warning", async (t) => {
   t.ok(notes.every(({ isExposed }) => !isExposed));
 });
 
-t.test("unprotected draw and peer ports on a network show up in a metric", async (t) => {
+t.test("unprotected draw and peer ports that are exposed to the network are reported in a metric", async (t) => {
   const shown = async (env: NodeJS.ProcessEnv) => {
     const registry = new Registry();
     registerSafetyGauge(registry, () => notesOf(env));

@@ -27,10 +27,13 @@ function accepts(retry: { readonly version: number; readonly steadyTime: number 
   return !findings.includes("one key, one result");
 }
 
-t.test("a reused key with a different version is rejected only after two minutes (seed 857512)", async (t) => {
-  const accepted = (version: number, steadyTime: number) =>
-    [SOLD, REJECTED].filter((outcome) => accepts({ version, steadyTime }, outcome));
-  t.same(accepted(2, 119_999), [SOLD]);
-  t.same(accepted(2, 120_000), [REJECTED]);
-  t.same(accepted(1, 120_000), [SOLD]);
-});
+t.test(
+  "a reused idempotency key with a different version is rejected only after two minutes (seed 857512)",
+  async (t) => {
+    const accepted = (version: number, steadyTime: number) =>
+      [SOLD, REJECTED].filter((outcome) => accepts({ version, steadyTime }, outcome));
+    t.same(accepted(2, 119_999), [SOLD]);
+    t.same(accepted(2, 120_000), [REJECTED]);
+    t.same(accepted(1, 120_000), [SOLD]);
+  },
+);

@@ -49,7 +49,7 @@ const ruleOf = (operations: readonly Operation[], step = 1) => {
   return verdict.kind === "broken" ? verdict.rule : "linearizable";
 };
 
-t.test("each rule catches the smallest history that violates it", async (t) => {
+t.test("each history checker rule catches the smallest history that violates it", async (t) => {
   const early = { invoked: 0, returned: 1 };
   const late = { invoked: 2, returned: 3 };
   t.equal(ruleOf([draw("a", 1, early), draw("b", 1, late)]), "no number twice");
@@ -61,7 +61,7 @@ t.test("each rule catches the smallest history that violates it", async (t) => {
 });
 
 t.test(
-  "a gap in a history is only explained by a draw of the same size with an unknown outcome that started in time",
+  "a gap is accepted only if a draw of the same size with an unknown outcome started early enough to explain it",
   async (t) => {
     const around = [draw("a", 1, { invoked: 0, returned: 1 }), draw("b", 3, { invoked: 2, returned: 5 })];
     t.equal(ruleOf([...around, unknown("u", 1, 4)]), "linearizable");
@@ -75,27 +75,30 @@ t.test(
   },
 );
 
-t.test("after a step change, a gap may be explained under any step that could have been in effect", async (t) => {
-  const stepped = (id: string, first: number, last: number, step: number, invoked: number): DrawAttempt => ({
-    kind: "draw",
-    id,
-    count: (last - first) / step + 1,
-    invoked,
-    returned: invoked + 1,
-    outcome: { kind: "drawn", epoch: 0, first, last, step },
-  });
-  const rule = (operations: readonly Operation[]) => {
-    const verdict = judge({ start: 2, step: 1, otherSteps: [3, 5], operations });
-    return verdict.kind === "broken" ? verdict.rule : "linearizable";
-  };
-  const known = [stepped("a", 2, 2, 1, 0), stepped("b", 5, 11, 3, 2)];
-  t.equal(rule(known), "linearizable", "steps follow each other");
-  t.equal(rule([...known, stepped("c", 17, 17, 5, 6)]), "no unexplained gap", "11 and 5 are 16");
-  t.equal(rule([...known, stepped("c", 17, 17, 5, 6), unknown("u", 1, 3)]), "linearizable", "12, then 17");
-  t.equal(rule([...known, stepped("c", 18, 18, 5, 6), unknown("u", 1, 3)]), "no unexplained gap", "no step is 2");
-  t.equal(rule([...known, stepped("c", 19, 19, 5, 6), unknown("u", 1, 3)]), "linearizable", "14, then 19");
-  t.equal(rule([...known, stepped("c", 13, 13, 3, 6)]), "no number twice", "13 begins behind 10, where 11 was drawn");
-});
+t.test(
+  "after a sequence's step changes, a gap can be explained by any step that could have been in effect",
+  async (t) => {
+    const stepped = (id: string, first: number, last: number, step: number, invoked: number): DrawAttempt => ({
+      kind: "draw",
+      id,
+      count: (last - first) / step + 1,
+      invoked,
+      returned: invoked + 1,
+      outcome: { kind: "drawn", epoch: 0, first, last, step },
+    });
+    const rule = (operations: readonly Operation[]) => {
+      const verdict = judge({ start: 2, step: 1, otherSteps: [3, 5], operations });
+      return verdict.kind === "broken" ? verdict.rule : "linearizable";
+    };
+    const known = [stepped("a", 2, 2, 1, 0), stepped("b", 5, 11, 3, 2)];
+    t.equal(rule(known), "linearizable", "steps follow each other");
+    t.equal(rule([...known, stepped("c", 17, 17, 5, 6)]), "no unexplained gap", "11 and 5 are 16");
+    t.equal(rule([...known, stepped("c", 17, 17, 5, 6), unknown("u", 1, 3)]), "linearizable", "12, then 17");
+    t.equal(rule([...known, stepped("c", 18, 18, 5, 6), unknown("u", 1, 3)]), "no unexplained gap", "no step is 2");
+    t.equal(rule([...known, stepped("c", 19, 19, 5, 6), unknown("u", 1, 3)]), "linearizable", "14, then 19");
+    t.equal(rule([...known, stepped("c", 13, 13, 3, 6)]), "no number twice", "13 begins behind 10, where 11 was drawn");
+  },
+);
 
 t.test("the history checker accepts a linearizable read and rejects a stale one", async (t) => {
   const read = (current: number, invoked: number, returned: number): Operation => ({
@@ -117,31 +120,34 @@ t.test("the history checker accepts a linearizable read and rejects a stale one"
   );
 });
 
-t.test("a reset must be ordered after all draws of one epoch and before all of the next", async (t) => {
-  const inEpoch = (id: string, epoch: number, first: number, invoked: number): Operation => ({
-    kind: "draw",
-    id,
-    count: 1,
-    invoked,
-    returned: invoked + 1,
-    outcome: { kind: "drawn", epoch, first, last: first },
-  });
-  const reset = (oldValue: number, invoked: number): Operation => ({
-    kind: "reset",
-    id: "reset",
-    newValue: 0,
-    force: true,
-    invoked,
-    returned: invoked + 1,
-    outcome: { kind: "reset", epoch: 1, oldValue },
-  });
-  t.equal(ruleOf([inEpoch("a", 0, 1, 0), reset(1, 2), inEpoch("b", 1, 1, 4)]), "linearizable");
-  t.equal(ruleOf([inEpoch("a", 0, 1, 6), reset(1, 2), inEpoch("b", 1, 1, 4)]), "real time");
-  t.equal(ruleOf([inEpoch("a", 0, 1, 0), reset(2, 2), inEpoch("b", 1, 1, 4)]), "no unexplained gap");
-  t.equal(ruleOf([inEpoch("a", 0, 1, 0), inEpoch("b", 1, 1, 4)]), "resets explained");
-});
+t.test(
+  "a counter reset must be ordered after all draws from the previous epoch and before all draws from the next",
+  async (t) => {
+    const inEpoch = (id: string, epoch: number, first: number, invoked: number): Operation => ({
+      kind: "draw",
+      id,
+      count: 1,
+      invoked,
+      returned: invoked + 1,
+      outcome: { kind: "drawn", epoch, first, last: first },
+    });
+    const reset = (oldValue: number, invoked: number): Operation => ({
+      kind: "reset",
+      id: "reset",
+      newValue: 0,
+      force: true,
+      invoked,
+      returned: invoked + 1,
+      outcome: { kind: "reset", epoch: 1, oldValue },
+    });
+    t.equal(ruleOf([inEpoch("a", 0, 1, 0), reset(1, 2), inEpoch("b", 1, 1, 4)]), "linearizable");
+    t.equal(ruleOf([inEpoch("a", 0, 1, 6), reset(1, 2), inEpoch("b", 1, 1, 4)]), "real time");
+    t.equal(ruleOf([inEpoch("a", 0, 1, 0), reset(2, 2), inEpoch("b", 1, 1, 4)]), "no unexplained gap");
+    t.equal(ruleOf([inEpoch("a", 0, 1, 0), inEpoch("b", 1, 1, 4)]), "resets explained");
+  },
+);
 
-t.test("local reads never go back within a session", async (t) => {
+t.test("local reads within a session are monotonic", async (t) => {
   const local = (id: string, appliedIndex: number, current: number, invoked: number): Operation => ({
     kind: "localRead",
     id,
@@ -166,27 +172,30 @@ t.test("the history checker handles 50,000 draws, 1,000 of them with unknown out
   t.equal(ruleOf(operations), "linearizable");
 });
 
-t.test("the history checker saves large unknown draws for gaps that nothing else explains (seed 200523)", (t) => {
-  const draws: UnknownDraw[] = [];
-  const invoke = (invoked: number, sizes: Readonly<Record<number, number>>): void => {
-    for (const [size, times] of Object.entries(sizes)) {
-      for (let time = 0; time < times; time++) draws.push({ id: `u${draws.length}`, count: Number(size), invoked });
-    }
-  };
-  invoke(1, { 1: 17, 2: 1, 3: 1, 4: 1, 6: 1, 234: 1 });
-  invoke(3, { 1: 2 });
-  invoke(5, { 1: 157, 2: 2, 3: 1, 4: 4, 5: 6, 6: 3, 7: 2, 8: 1, 9: 1, 234: 3, 333: 2, 1132: 3, 2632: 1, 3341: 1 });
-  const holes: Hole[] = [];
-  const need = (deadline: number, ...lengths: readonly number[]): void => {
-    for (const to of lengths) holes.push({ epoch: 0, isAtLeast: false, from: 0, to, deadline });
-  };
-  need(2, 1, 1, 1, 263);
-  need(4, 1, 1);
-  need(6, 3836, 4, 2, 1, 234, 1, 1, 2, 1, 3, 333, 1, 1, 2);
-  need(7, 3341, 1, 1);
-  t.equal(fillHoles(holes, [1], { draws, jumps: [] }), "filled");
-  t.end();
-});
+t.test(
+  "the history checker reserves large draws with unknown outcomes for gaps that nothing else explains (seed 200523)",
+  (t) => {
+    const draws: UnknownDraw[] = [];
+    const invoke = (invoked: number, sizes: Readonly<Record<number, number>>): void => {
+      for (const [size, times] of Object.entries(sizes)) {
+        for (let time = 0; time < times; time++) draws.push({ id: `u${draws.length}`, count: Number(size), invoked });
+      }
+    };
+    invoke(1, { 1: 17, 2: 1, 3: 1, 4: 1, 6: 1, 234: 1 });
+    invoke(3, { 1: 2 });
+    invoke(5, { 1: 157, 2: 2, 3: 1, 4: 4, 5: 6, 6: 3, 7: 2, 8: 1, 9: 1, 234: 3, 333: 2, 1132: 3, 2632: 1, 3341: 1 });
+    const holes: Hole[] = [];
+    const need = (deadline: number, ...lengths: readonly number[]): void => {
+      for (const to of lengths) holes.push({ epoch: 0, isAtLeast: false, from: 0, to, deadline });
+    };
+    need(2, 1, 1, 1, 263);
+    need(4, 1, 1);
+    need(6, 3836, 4, 2, 1, 234, 1, 1, 2, 1, 3, 333, 1, 1, 2);
+    need(7, 3341, 1, 1);
+    t.equal(fillHoles(holes, [1], { draws, jumps: [] }), "filled");
+    t.end();
+  },
+);
 
 t.test("the history checker doesn't try small draws for gaps that only large ones can explain (seed 40019533)", (t) => {
   const draws: UnknownDraw[] = [];

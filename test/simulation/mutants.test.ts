@@ -9,7 +9,7 @@ import { QUICK } from "./mutants/quick.js";
 
 const COMPILED = join(dirname(fileURLToPath(import.meta.url)), "../..");
 
-t.test("every mutant still applies to its source file", async (t) => {
+t.test("every mutant's patch still applies to its source file", async (t) => {
   for (const { name, patches } of [...MUTANTS, ...RULE_MUTANTS]) {
     for (const { file, find, replace } of patches) {
       const text = readFileSync(join(COMPILED, file), "utf8");

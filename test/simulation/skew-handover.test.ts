@@ -1,7 +1,7 @@
 import t from "tap";
 import { VirtualCluster } from "../raft/replica/harness/virtual-cluster.js";
 
-t.test("a leader with clock skew hands over to a node that it can reach (seed 900)", async (t) => {
+t.test("a leader with clock skew transfers leadership to a node that it can reach (seed 900)", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -16,7 +16,7 @@ t.test("a leader with clock skew hands over to a node that it can reach (seed 90
   t.equal(ended.length, 1, "at the first attempt");
 });
 
-t.test("a node that never takes over isn't asked forever (seed 5805)", async (t) => {
+t.test("the leader stops trying to transfer leadership to a node that never takes over (seed 5805)", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;

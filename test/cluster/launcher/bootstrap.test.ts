@@ -5,7 +5,7 @@ import { saveMembers, saveOrCheckLayout } from "../../../src/cli/launcher/contro
 import { LaunchError } from "../../../src/cli/launcher/errors.js";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
 
-t.test("a cluster folder is initialised once, and can be reused with the same layout", async (t) => {
+t.test("a cluster directory is initialised once, and can be reused with the same nodes and ports", async (t) => {
   const folder = join(t.testdir(), "new");
   await saveOrCheckLayout(folder, { nodes: 3, portOffset: 0 });
   await saveOrCheckLayout(folder, { nodes: 3, portOffset: 0 });
@@ -22,7 +22,7 @@ t.test("added and removed nodes are remembered for the next start", async (t) =>
   t.end();
 });
 
-t.test("a different node count or different ports are rejected with instructions", async (t) => {
+t.test("restarting with a different node count or different ports fails with instructions", async (t) => {
   const folder = t.testdir();
   await saveOrCheckLayout(folder, { nodes: 3, portOffset: 10 });
   const refusal = new LaunchError(
@@ -50,7 +50,7 @@ t.test("a damaged cluster record fails startup instead of being overwritten", as
   t.end();
 });
 
-t.test("a local cluster has the documented ports", async (t) => {
+t.test("a local cluster uses the documented ports", async (t) => {
   t.strictSame(localPorts(1), { rest: 8080, grpc: 9090, peer: 7070 });
   t.strictSame(localPorts(5), { rest: 8084, grpc: 9094, peer: 7074 });
   t.strictSame(localPorts(2, 100), { rest: 8181, grpc: 9191, peer: 7171 });

@@ -23,9 +23,12 @@ async function takeElsewhere(): Promise<number[]> {
   return JSON.parse(stdout) as number[];
 }
 
-t.test("no port is allocated twice, within or across processes, or used for outgoing connections", async (t) => {
-  const taken = (await Promise.all([take(), take(), takeElsewhere()])).flat();
-  t.equal(taken.length, 3 * 3 * NODES);
-  t.equal(new Set(taken).size, taken.length);
-  t.ok(taken.every((port) => port < 32_768));
-});
+t.test(
+  "a port is never allocated twice, even across processes, and is never one used for outgoing connections",
+  async (t) => {
+    const taken = (await Promise.all([take(), take(), takeElsewhere()])).flat();
+    t.equal(taken.length, 3 * 3 * NODES);
+    t.equal(new Set(taken).size, taken.length);
+    t.ok(taken.every((port) => port < 32_768));
+  },
+);

@@ -39,7 +39,7 @@ function exists(pid: number): boolean {
   }
 }
 
-t.test("start resolves when every node serves, and stop shuts them all down cleanly", async (t) => {
+t.test("start() resolves once every node is serving, and stop() shuts them all down cleanly", async (t) => {
   const cluster = await fakeCluster(t);
   await cluster.start();
   t.strictSame(cluster.ids, [1, 2, 3]);
@@ -53,7 +53,7 @@ t.test("start resolves when every node serves, and stop shuts them all down clea
   }
 });
 
-t.test("each node gets its id, its folder and all initial members", async (t) => {
+t.test("each node is started with its id, its data directory and the list of initial members", async (t) => {
   const ports = await freePorts(3, host);
   const cluster = await fakeCluster(t, { ports });
   await cluster.start();
@@ -95,7 +95,7 @@ t.test("a killed node exits at once, and restarts with a new process id", async 
   await cluster.stop();
 });
 
-t.test("a paused node's process stays alive, and stop still terminates it", async (t) => {
+t.test("a paused node's process stays alive, and stop() still terminates it", async (t) => {
   const cluster = await fakeCluster(t);
   await cluster.start();
   await cluster.kill(3, "SIGSTOP");
@@ -125,21 +125,24 @@ t.test("a node that exits on its own is reported with its last log lines", async
   await cluster.stop();
 });
 
-t.test("a node that dies while starting fails the start with its last lines, and the others are stopped", async (t) => {
-  const cluster = await fakeCluster(t, { env: (id) => ({ FAKE_NODE: id === 2 ? "dies" : "" }) });
-  await t.rejects(cluster.start(), {
-    name: "LaunchError",
-    message: /^node 2 exited with code 3: the disk is made of cheese; its log is .*node-2\.log$/,
-  });
-  for (const id of cluster.ids) t.equal(cluster.pid(id), undefined);
-});
+t.test(
+  "when a node dies during startup, start() fails with its last log lines and stops the other nodes",
+  async (t) => {
+    const cluster = await fakeCluster(t, { env: (id) => ({ FAKE_NODE: id === 2 ? "dies" : "" }) });
+    await t.rejects(cluster.start(), {
+      name: "LaunchError",
+      message: /^node 2 exited with code 3: the disk is made of cheese; its log is .*node-2\.log$/,
+    });
+    for (const id of cluster.ids) t.equal(cluster.pid(id), undefined);
+  },
+);
 
-t.test("a node that never serves fails the start with the reason", async (t) => {
+t.test("when a node never becomes ready, start() fails and reports why", async (t) => {
   const cluster = await fakeCluster(t, { behaviour: "never ready", readyMs: 300 });
   await t.rejects(cluster.start(), { name: "LaunchError", message: /^node \d failed to serve: / });
 });
 
-t.test("an existing cluster starts with a majority if one node dies or is late", async (t) => {
+t.test("an existing cluster starts with a majority if one node dies or is slow to start", async (t) => {
   const failing = async (behaviours: Readonly<Record<number, string>>, folders: readonly string[] = ["node-1"]) => {
     const cluster = await fakeCluster(t, { lateMs: 50, env: (id) => ({ FAKE_NODE: behaviours[id] ?? "" }) });
     for (const folder of folders) mkdirSync(join(t.testdirName, folder));
@@ -175,27 +178,30 @@ t.test("an existing cluster starts with a majority if one node dies or is late",
   await t.rejects(founding.startMajority(), { name: "LaunchError", message: /^node 2 exited with code 3/ });
 });
 
-t.test("initial members that exit are forgotten once a serving node no longer lists them", async (t) => {
-  const leftOut: number[] = [];
-  const remembered: Members[] = [];
-  const cluster = await fakeCluster(t, {
-    env: (id) => (id === 2 ? { FAKE_MEMBERS: "2" } : { FAKE_NODE: "dies" }),
-    onLeftOut: (id) => leftOut.push(id),
-    onMembers: (members) => remembered.push(members),
-  });
-  for (const folder of ["node-1", "node-2", "node-3"]) mkdirSync(join(t.testdirName, folder));
-  t.strictSame(await cluster.startMajority(), []);
-  t.strictSame(cluster.ids, [2]);
-  t.strictSame(leftOut.sort(), [1, 3]);
-  t.strictSame(remembered.at(-1), { ids: [2], joined: [] });
-  t.strictSame(
-    [1, 2, 3].map((id) => cluster.pid(id) !== undefined),
-    [false, true, false],
-  );
-  await cluster.stop();
-});
+t.test(
+  "the launcher drops an initial member that exited once a running node no longer lists it as a member",
+  async (t) => {
+    const leftOut: number[] = [];
+    const remembered: Members[] = [];
+    const cluster = await fakeCluster(t, {
+      env: (id) => (id === 2 ? { FAKE_MEMBERS: "2" } : { FAKE_NODE: "dies" }),
+      onLeftOut: (id) => leftOut.push(id),
+      onMembers: (members) => remembered.push(members),
+    });
+    for (const folder of ["node-1", "node-2", "node-3"]) mkdirSync(join(t.testdirName, folder));
+    t.strictSame(await cluster.startMajority(), []);
+    t.strictSame(cluster.ids, [2]);
+    t.strictSame(leftOut.sort(), [1, 3]);
+    t.strictSame(remembered.at(-1), { ids: [2], joined: [] });
+    t.strictSame(
+      [1, 2, 3].map((id) => cluster.pid(id) !== undefined),
+      [false, true, false],
+    );
+    await cluster.stop();
+  },
+);
 
-t.test("a late node that is no longer a member is also dropped and stopped", async (t) => {
+t.test("the launcher drops and stops a slow-starting node that is no longer a member", async (t) => {
   const leftOut: number[] = [];
   const cluster = await fakeCluster(t, {
     lateMs: 50,
@@ -210,7 +216,7 @@ t.test("a late node that is no longer a member is also dropped and stopped", asy
   await cluster.stop();
 });
 
-t.test("startup fails at once if the remaining node still needs the nodes that exited", async (t) => {
+t.test("startup fails immediately if the remaining node has no quorum without the nodes that exited", async (t) => {
   const leftOut: number[] = [];
   const cluster = await fakeCluster(t, {
     // Longer than this test may take.

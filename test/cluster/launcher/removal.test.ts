@@ -4,18 +4,21 @@ import { folio } from "../../cli/harness/command-line.js";
 import { next } from "../harness/folio-cluster.js";
 import { ADMIN_KEY, inProcessCluster } from "../harness/real-cluster.js";
 
-t.test("a node isn't removed if too few voters would remain, until the dead one is removed first", async (t) => {
-  const cluster = await inProcessCluster(t);
-  const lives = () => readFileSync(cluster.logPath(1), "utf8").split('"msg":"folio node listens"').length - 1;
-  await cluster.kill(3, "SIGTERM");
-  const sentence = /^node 1 was not removed: only 1 of the 2 remaining voters is reachable.*start node 3/;
-  await t.rejects(cluster.removeNode(1), { name: "LaunchError", message: sentence });
-  t.equal(lives(), 1, "nobody stopped it");
-  t.equal(await next(cluster.rest(1), "SG"), "SG000001", "and there is a quorum still");
-  t.same(await cluster.removeNode(3), [1, 2]);
-  t.same(await cluster.removeNode(1), [2], "of two voters, too: it is removed first");
-  t.equal(await next(cluster.rest(2), "SG"), "SG000002");
-});
+t.test(
+  "removing a node is rejected if too few live voters would remain, and succeeds after the dead node is removed",
+  async (t) => {
+    const cluster = await inProcessCluster(t);
+    const lives = () => readFileSync(cluster.logPath(1), "utf8").split('"msg":"folio node listens"').length - 1;
+    await cluster.kill(3, "SIGTERM");
+    const sentence = /^node 1 was not removed: only 1 of the 2 remaining voters is reachable.*start node 3/;
+    await t.rejects(cluster.removeNode(1), { name: "LaunchError", message: sentence });
+    t.equal(lives(), 1, "nobody stopped it");
+    t.equal(await next(cluster.rest(1), "SG"), "SG000001", "and there is a quorum still");
+    t.same(await cluster.removeNode(3), [1, 2]);
+    t.same(await cluster.removeNode(1), [2], "of two voters, too: it is removed first");
+    t.equal(await next(cluster.rest(2), "SG"), "SG000002");
+  },
+);
 
 t.test("a cluster that requires API keys can add and remove nodes", async (t) => {
   const cluster = await inProcessCluster(t, { nodesMax: 4, env: { API_KEYS: "a-client" } });

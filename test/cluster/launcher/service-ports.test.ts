@@ -3,7 +3,7 @@ import { localPorts, ServicePorts } from "../../../src/cli/launcher/ports.js";
 
 const IDS = [1, 2, 3, 4, 5];
 
-t.test("each local node gets its own non-REST ports, whichever the environment sets", (t) => {
+t.test("each local node gets its own port for every extra service port set in the environment", (t) => {
   const alone = new ServicePorts({ USERS_PORT: "8091" }, 0);
   t.same(
     IDS.map((id) => alone.variables(id)),
@@ -24,12 +24,15 @@ t.test("each local node gets its own non-REST ports, whichever the environment s
   t.end();
 });
 
-t.test("an invalid port is left for the node to reject, and a node's own port isn't reassigned", async (t) => {
-  t.same(new ServicePorts({ USERS_PORT: "0", ORDERS_PORT: "x", AUDIT_LOGS_PORT: "" }, 100).variables(2), {
-    USERS_PORT: "0",
-    ORDERS_PORT: "x",
-  });
-  const ports = (id: number) => localPorts(id, 41_000);
-  const taken = new ServicePorts({ USERS_PORT: "8081" }, 41_000);
-  await t.rejects(taken.require([1, 2, 3], ports, "127.0.0.1"), { message: /port 49081 \(USERS_PORT of node 1\) / });
-});
+t.test(
+  "an invalid service port is passed on for the node to reject, and one that clashes with a node's port is reported",
+  async (t) => {
+    t.same(new ServicePorts({ USERS_PORT: "0", ORDERS_PORT: "x", AUDIT_LOGS_PORT: "" }, 100).variables(2), {
+      USERS_PORT: "0",
+      ORDERS_PORT: "x",
+    });
+    const ports = (id: number) => localPorts(id, 41_000);
+    const taken = new ServicePorts({ USERS_PORT: "8081" }, 41_000);
+    await t.rejects(taken.require([1, 2, 3], ports, "127.0.0.1"), { message: /port 49081 \(USERS_PORT of node 1\) / });
+  },
+);

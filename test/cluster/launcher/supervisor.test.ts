@@ -40,7 +40,7 @@ t.test("a node that exits is restarted every time, as long as it becomes ready",
   t.strictSame(told, Array(6).fill("3 was killed by SIGKILL"), "one line each time");
 });
 
-t.test("a node that needs several restarts is reported once it serves", async (t) => {
+t.test("a node that needs several restarts is reported as recovered once it is serving", async (t) => {
   const { supervisor, told, end } = supervised({ endsAtStarts: 2 });
   end("was killed by SIGKILL");
   await until(() => !supervisor.isBusy);
@@ -79,7 +79,7 @@ t.test("a node isn't restarted while it is being removed, but is if the removal 
   t.notOk(runs());
 });
 
-t.test("an exit reason is a readable sentence, whatever the process printed", async (t) => {
+t.test("a node's exit reason is a readable sentence, regardless of what the process printed", async (t) => {
   const info = '{"level":"info","msg":"folio node listens"}';
   const fatal = '{"level":"fatal","msg":"this node is exiting: the log fails its checksum."}';
   t.equal(findExitReason([info, fatal, info]), "this node is exiting: the log fails its checksum");

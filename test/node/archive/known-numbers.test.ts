@@ -14,7 +14,7 @@ async function withPort() {
   return { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest) };
 }
 
-t.test("`folio recover` skips the numbers that BACKUP_TO holds", async (t) => {
+t.test("`folio recover` skips the numbers recorded in the BACKUP_TO archive", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "node", 5);
   await cp(world.path("node"), world.path("snapshot"), { recursive: true });
@@ -31,7 +31,7 @@ t.test("`folio recover` skips the numbers that BACKUP_TO holds", async (t) => {
   t.equal(await recovered.draw("NEW"), 8);
 });
 
-t.test("a second --until skips the numbers of every cluster since that time", async (t) => {
+t.test("a second restore with --until skips the numbers issued by every cluster since that time", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "first", 1);
   const time = await instantBetween();
@@ -48,7 +48,7 @@ t.test("a second --until skips the numbers of every cluster since that time", as
   t.equal(await third.draw("INV"), 3);
 });
 
-t.test("--until never frees a reserved number that was confirmed later", async (t) => {
+t.test("a restore with --until never releases a reserved number that was confirmed after that time", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "old", 1);
   const old = await world.start("old", await withPort());
@@ -64,22 +64,25 @@ t.test("--until never frees a reserved number that was confirmed later", async (
   t.equal(await drawAndStop(world, "new", 1), 3, "the reservation has expired");
 });
 
-t.test("--until after the archive's end restores everything, even if the clock was once ahead", async (t) => {
-  const world = await archiveWorld(t);
-  await drawAndStop(world, "old", 5);
-  const now = Date.now;
-  const fast = t.capture(Date, "now", () => now() + 3_600_000);
-  await drawAndStop(world, "old", 5);
-  fast.restore();
-  const node = await world.start("old", await withPort());
-  t.match(await node.folio("clock", "set-back", "--reason", "a wrong time server"), { code: 0 });
-  await node.draw("INV");
-  await node.stop();
+t.test(
+  "a restore with --until set past the end of the archive restores everything, even if the clock once ran fast",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "old", 5);
+    const now = Date.now;
+    const fast = t.capture(Date, "now", () => now() + 3_600_000);
+    await drawAndStop(world, "old", 5);
+    fast.restore();
+    const node = await world.start("old", await withPort());
+    t.match(await node.folio("clock", "set-back", "--reason", "a wrong time server"), { code: 0 });
+    await node.draw("INV");
+    await node.stop();
 
-  const options = ["--until", await instantBetween(), "--safety-distance", "0"];
-  t.match(await world.restore(world.archive, "new", ...options), { code: 0 });
-  t.equal(await drawAndStop(world, "new", 1), 12);
-});
+    const options = ["--until", await instantBetween(), "--safety-distance", "0"];
+    t.match(await world.restore(world.archive, "new", ...options), { code: 0 });
+    t.equal(await drawAndStop(world, "new", 1), 12);
+  },
+);
 
 t.test("a restored node waits if the old cluster kept running after the restore", async (t) => {
   const world = await archiveWorld(t);
@@ -96,7 +99,7 @@ t.test("a restored node waits if the old cluster kept running after the restore"
   await until(() => early.backend.cluster().ready);
 });
 
-t.test("a slow start doesn't count towards the archive's response timeout", async (t) => {
+t.test("a slow node startup doesn't count towards the timeout for archive requests", async (t) => {
   let now = 0;
   const gates: (Closure | undefined)[] = [];
   const archiver = new Archiver({

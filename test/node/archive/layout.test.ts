@@ -21,7 +21,7 @@ import { checkTarget } from "./target-contract.js";
 const ID = "c".repeat(32);
 const markAt = (index: number) => ({ index, time: index, journalHash: "a".repeat(32), entryHash: "b".repeat(16) });
 
-t.test("a folder works as an archive target, and is never created", async (t) => {
+t.test("a directory works as an archive target, and is never created automatically", async (t) => {
   const { archive, path } = await archiveWorld(t);
   await checkTarget(t, await openTarget({ kind: "folder", path: archive }));
   const missing = await openTarget({ kind: "folder", path: path("unmounted") });
@@ -67,30 +67,33 @@ t.test("an archive segment round-trips, and any change to its bytes or name is d
   await t.resolves(fc.assert(property, { seed: 1, numRuns: 200 }));
 });
 
-t.test("pruning keeps what a restore to the cutoff needs, and always the newest full backup", async (t) => {
-  const { archive } = await archiveWorld(t);
-  const target = await openTarget({ kind: "folder", path: archive });
-  for (const index of [10, 1500, 2_000_000]) {
-    await target.write(nameFull(ID, 1, { index, takenAt: index, mark: markAt(index) }).key, []);
-  }
-  for (const index of [900, 1400, 1600, 1_999_000, 2_000_100]) {
-    await target.write(nameSegment(ID, { first: index, base: 10, mark: markAt(index) }).key, []);
-  }
-  await writeFile(join(archive, ID, "full", "notes.txt"), "");
-  const after = async (cutoff: number) => {
-    const cluster = async () => (await readCatalog(target)).clusters[0] ?? Promise.reject(new Error("it is gone"));
-    await prune(target, await cluster(), cutoff);
-    const { fulls, end } = await cluster();
-    const segments = await listSegments(target, ID, 0);
-    return [fulls.map(({ index }) => index), segments.map(({ mark }) => mark.index), end.index];
-  };
-  t.same(await after(1499), [[10, 1500, 2_000_000], [900, 1400, 1600, 1_999_000, 2_000_100], 2_000_100]);
-  t.same(await after(1500), [[1500, 2_000_000], [1600, 1_999_000, 2_000_100], 2_000_100]);
-  t.same(await after(Number.MAX_SAFE_INTEGER), [[2_000_000], [2_000_100], 2_000_100]);
-  t.ok((await readdir(join(archive, ID, "full"))).includes("notes.txt"), "other files stay");
-});
+t.test(
+  "pruning keeps everything needed to restore to the retention cutoff, and always keeps the newest full backup",
+  async (t) => {
+    const { archive } = await archiveWorld(t);
+    const target = await openTarget({ kind: "folder", path: archive });
+    for (const index of [10, 1500, 2_000_000]) {
+      await target.write(nameFull(ID, 1, { index, takenAt: index, mark: markAt(index) }).key, []);
+    }
+    for (const index of [900, 1400, 1600, 1_999_000, 2_000_100]) {
+      await target.write(nameSegment(ID, { first: index, base: 10, mark: markAt(index) }).key, []);
+    }
+    await writeFile(join(archive, ID, "full", "notes.txt"), "");
+    const after = async (cutoff: number) => {
+      const cluster = async () => (await readCatalog(target)).clusters[0] ?? Promise.reject(new Error("it is gone"));
+      await prune(target, await cluster(), cutoff);
+      const { fulls, end } = await cluster();
+      const segments = await listSegments(target, ID, 0);
+      return [fulls.map(({ index }) => index), segments.map(({ mark }) => mark.index), end.index];
+    };
+    t.same(await after(1499), [[10, 1500, 2_000_000], [900, 1400, 1600, 1_999_000, 2_000_100], 2_000_100]);
+    t.same(await after(1500), [[1500, 2_000_000], [1600, 1_999_000, 2_000_100], 2_000_100]);
+    t.same(await after(Number.MAX_SAFE_INTEGER), [[2_000_000], [2_000_100], 2_000_100]);
+    t.ok((await readdir(join(archive, ID, "full"))).includes("notes.txt"), "other files stay");
+  },
+);
 
-t.test("BACKUP_TO is a folder or an S3 URL, and AWS settings only matter for the URL", async (t) => {
+t.test("BACKUP_TO accepts a directory or an S3 URL, and AWS settings only apply to S3", async (t) => {
   const keys = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret", AWS_ENDPOINT_URL: "http://127.0.0.1:1" };
   t.match(loadConfig({ BACKUP_TO: "s3://backups/a/b/", ...keys }).archive, {
     bucket: "backups",

@@ -9,7 +9,7 @@ import { archiveWorld, drawAndStop } from "./archived-node.js";
 const IMPATIENT = { REQUEST_DEADLINE_MS: "500" };
 const STATUS = { kind: "definition", prefix: "INV" } as const;
 
-t.test("an empty node with an existing archive waits until an operator starts afresh", async (t) => {
+t.test("an empty node that finds an existing archive waits until an operator runs `folio start-afresh`", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "lost", 5);
   const before = await world.objects();
@@ -34,25 +34,28 @@ t.test("an empty node with an existing archive waits until an operator starts af
   await (await world.start("third", IMPATIENT)).waitsWith(/holds the numbers of cluster/);
 });
 
-t.test("a rolled-back disk issues nothing, even once its log is as long as the archive", async (t) => {
-  const world = await archiveWorld(t);
-  await drawAndStop(world, "node", 5);
-  await cp(world.path("node"), world.path("snapshot"), { recursive: true });
-  await drawAndStop(world, "node", 5);
-  const before = await world.objects();
+t.test(
+  "a node whose disk was rolled back issues no numbers, even after its log grows as long as the archive",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "node", 5);
+    await cp(world.path("node"), world.path("snapshot"), { recursive: true });
+    await drawAndStop(world, "node", 5);
+    const before = await world.objects();
 
-  // The restart writes an entry with the index and term at which the archive ends.
-  await drawAndStop(world, "snapshot", 1, { BACKUP_TO: "" });
-  const node = await world.start("snapshot");
-  await node.waitsWith(/differs from the one in the archive .*rolled back.*`folio restore /);
-  await t.rejects(node.draw("INV"), { code: "NOT_EXECUTED" });
-  await t.rejects(node.backend.query(STATUS, "linearizable"), { code: "NOT_EXECUTED" });
-  await t.resolves(node.backend.query(STATUS, "local"));
-  await node.stop();
-  t.same(await world.objects(), before);
-});
+    // The restart writes an entry with the index and term at which the archive ends.
+    await drawAndStop(world, "snapshot", 1, { BACKUP_TO: "" });
+    const node = await world.start("snapshot");
+    await node.waitsWith(/differs from the one in the archive .*rolled back.*`folio restore /);
+    await t.rejects(node.draw("INV"), { code: "NOT_EXECUTED" });
+    await t.rejects(node.backend.query(STATUS, "linearizable"), { code: "NOT_EXECUTED" });
+    await t.resolves(node.backend.query(STATUS, "local"));
+    await node.stop();
+    t.same(await world.objects(), before);
+  },
+);
 
-t.test("a disk that is behind the archive says so, and `folio recover` continues the archive", async (t) => {
+t.test("a node whose disk is behind the archive reports it, and archiving resumes after `folio recover`", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "node", 5);
   await cp(world.path("node"), world.path("snapshot"), { recursive: true });
@@ -84,19 +87,22 @@ t.test("if the archive is unreachable, a node with data warns and an empty node 
   t.equal(await drawAndStop(world, "restored", 1), 7, "the archive has caught up");
 });
 
-t.test("an idle cluster writes nothing, and a draw is archived without another call", async (t) => {
-  const world = await archiveWorld(t);
-  const node = await world.start("node");
-  await node.draw("INV");
-  const isArchived = () => node.backend.cluster().archive?.end?.index === node.backend.cluster().appliedIndex;
-  await until(isArchived);
-  await node.draw("INV");
-  await until(isArchived);
-  const before = await world.objects();
-  // Stopping makes the leader write whatever it has left.
-  await node.stop();
-  t.same(await world.objects(), before);
-});
+t.test(
+  "an idle cluster writes nothing to the archive, and a draw is archived even if no other request follows",
+  async (t) => {
+    const world = await archiveWorld(t);
+    const node = await world.start("node");
+    await node.draw("INV");
+    const isArchived = () => node.backend.cluster().archive?.end?.index === node.backend.cluster().appliedIndex;
+    await until(isArchived);
+    await node.draw("INV");
+    await until(isArchived);
+    const before = await world.objects();
+    // Stopping makes the leader write whatever it has left.
+    await node.stop();
+    t.same(await world.objects(), before);
+  },
+);
 
 t.test("a cluster can't use another cluster's archive unless that cluster was abandoned", async (t) => {
   const world = await archiveWorld(t);
@@ -109,15 +115,18 @@ t.test("a cluster can't use another cluster's archive unless that cluster was ab
   t.equal(await second.draw("INV"), 2);
 });
 
-t.test("no cluster is created if the archive has backup files, or a restore moved data aside", async (t) => {
-  const world = await archiveWorld(t);
-  await writeFile(join(world.archive, "folio-20260101T000000Z.backup"), "");
-  await (await world.start("beside-files", IMPATIENT)).waitsWith(/holds folio-20260101T000000Z.backup/);
+t.test(
+  "no new cluster is created if the archive contains backup files or a restore has moved the old data aside",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await writeFile(join(world.archive, "folio-20260101T000000Z.backup"), "");
+    await (await world.start("beside-files", IMPATIENT)).waitsWith(/holds folio-20260101T000000Z.backup/);
 
-  const aside = join(world.path("node"), "before-restore-20260101T000000Z");
-  await mkdir(aside, { recursive: true });
-  const node = await world.start("node", { BACKUP_TO: "" });
-  await node.waitsWith(/before-restore-20260101T000000Z holds data from before a restore/);
-  await rm(aside, { recursive: true });
-  t.equal(await node.draw("INV"), 1);
-});
+    const aside = join(world.path("node"), "before-restore-20260101T000000Z");
+    await mkdir(aside, { recursive: true });
+    const node = await world.start("node", { BACKUP_TO: "" });
+    await node.waitsWith(/before-restore-20260101T000000Z holds data from before a restore/);
+    await rm(aside, { recursive: true });
+    t.equal(await node.draw("INV"), 1);
+  },
+);

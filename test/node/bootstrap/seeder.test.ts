@@ -114,7 +114,7 @@ t.test("an initial member that joins later doesn't add its sequences to the clus
   await oldest.stop(1000);
 });
 
-t.test("a new cluster has the time zone of its configuration, and keeps it", async (t) => {
+t.test("a new cluster takes its time zone from the configuration, and keeps it afterwards", async (t) => {
   const config = await configOf(t, YEARLY, { TIME_ZONE: "Asia/Singapore" });
   const node = await start(config);
   await drawEagerly(node);
@@ -142,7 +142,7 @@ for (const [content, message] of [
     /line 4: C10 and C1 could both produce numbers such as 10\d{7}/,
   ],
 ] as const) {
-  t.test(`a new node doesn't start with an invalid file: ${message.source}`, async (t) => {
+  t.test(`a new node doesn't start with an invalid sequences file: ${message.source}`, async (t) => {
     const config = await configOf(t, content);
     const expected = { name: "ConfigError", variable: "SEQUENCES_FILE", message };
     await t.rejects(start(config), expected);

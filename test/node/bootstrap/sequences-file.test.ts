@@ -20,7 +20,7 @@ const SAMPLE = `sequences:
   SG:
 `;
 
-t.test("YAML and JSON files are equivalent, in any order and encoding", async (t) => {
+t.test("YAML and JSON sequences files give the same result, regardless of order or encoding", async (t) => {
   const { sequences, hash } = parseSequences(SAMPLE);
   t.match(sequences, [
     {

@@ -1,7 +1,7 @@
 import t from "tap";
 import { loadConfig } from "../../../src/node/config/config.js";
 
-t.test("ADVERTISE_ADDRESS=auto is the first IPv4 address of the machine that is not loopback", (t) => {
+t.test("ADVERTISE_ADDRESS=auto resolves to the machine's first non-loopback IPv4 address", (t) => {
   const interfaces = {
     lo: [{ address: "127.0.0.1", internal: true }],
     eth0: [

@@ -66,7 +66,7 @@ t.test("an empty environment gives a single node on loopback with the documented
   t.end();
 });
 
-t.test("every variable reaches the configuration", (t) => {
+t.test("every environment variable is applied to the configuration", (t) => {
   const config = loadConfig({
     NODE_ID: "2",
     HOST: "0.0.0.0",
@@ -181,14 +181,14 @@ t.test("every variable reaches the configuration", (t) => {
   t.end();
 });
 
-t.test("the advertised address defaults to HOST, and the default folder includes the node id", (t) => {
+t.test("the advertised address defaults to HOST, and the default data directory includes the node id", (t) => {
   const config = loadConfig({ NODE_ID: "3", PEERS: "3=10.0.0.3:7070", HOST: "10.0.0.3" });
   t.equal(config.advertiseAddress, "10.0.0.3");
   t.equal(config.dataDir, "./data/node-3");
   t.end();
 });
 
-t.test("brackets around an IPv6 address are optional, and are added before a port", (t) => {
+t.test("brackets around an IPv6 address are optional, and are added when a port is appended", (t) => {
   const peers = { PEERS: "1=[2001:db8::1]:7070" };
   for (const address of ["2001:db8::1", "[2001:db8::1]"]) {
     const expected = { host: "2001:db8::1", advertiseAddress: "2001:db8::1" };
@@ -252,7 +252,7 @@ t.test("a parse error names the variable, its value and what was expected", (t) 
   t.end();
 });
 
-t.test("each variable has its own limits", (t) => {
+t.test("each environment variable is validated against its own allowed range", (t) => {
   const wrong: Record<string, readonly string[]> = {
     NODE_ID: ["0", "-1", "1.5", "one", "65536", "Auto", "01"],
     HOST: [
@@ -307,7 +307,7 @@ t.test("each variable has its own limits", (t) => {
   t.end();
 });
 
-t.test("PEERS is id=host:port, comma-separated, with each member once", (t) => {
+t.test("PEERS must be a comma-separated list of id=host:port with no duplicate members", (t) => {
   const wrong = [
     "127.0.0.1:7070",
     "1=127.0.0.1",
@@ -329,7 +329,7 @@ t.test("PEERS is id=host:port, comma-separated, with each member once", (t) => {
   t.end();
 });
 
-t.test("a node must be among the initial members", (t) => {
+t.test("a node's own id must be listed in PEERS", (t) => {
   t.strictSame(fault({ NODE_ID: "4", PEERS: "1=a:1,2=b:1" }), {
     variable: "NODE_ID",
     message: "NODE_ID is 4; expected one of the ids in PEERS (1, 2).",
@@ -339,7 +339,7 @@ t.test("a node must be among the initial members", (t) => {
 
 const joining = { NODE_ID: "4", JOIN: "10.0.0.1:7070", HOST: "10.0.0.4" };
 
-t.test("JOIN is host:port, comma-separated", (t) => {
+t.test("JOIN must be a comma-separated list of host:port", (t) => {
   for (const value of ["10.0.0.1", "1=10.0.0.1:7070", "a:0", "a:65536", "a:1,", "a b:1", ":7070"]) {
     t.equal(fault({ ...joining, JOIN: value }).variable, "JOIN", `${value} is refused`);
   }
@@ -347,7 +347,7 @@ t.test("JOIN is host:port, comma-separated", (t) => {
   t.end();
 });
 
-t.test("settings that conflict with joining, or require it, are rejected with a reason", (t) => {
+t.test("settings that conflict with JOIN, or that require it, are rejected with an explanation", (t) => {
   const cases: [NodeJS.ProcessEnv, string, RegExp][] = [
     [{ ...joining, PEERS: "4=10.0.0.4:7070" }, "PEERS", /PEERS creates a cluster, JOIN joins an existing one/],
     [{ NODE_ID: "auto" }, "NODE_ID", /JOIN is empty/],

@@ -23,7 +23,7 @@ function limits(soft: string): string {
   ].join("\n");
 }
 
-t.test("the soft limit is read from the system's limits table", (t) => {
+t.test("the soft file descriptor limit is read from the system's limits table", (t) => {
   t.equal(parseDescriptorLimit(limits("1024")), 1024);
   t.equal(parseDescriptorLimit(limits("unlimited")), Number.POSITIVE_INFINITY);
   t.equal(parseDescriptorLimit("Max processes 31450"), undefined);
@@ -31,7 +31,7 @@ t.test("the soft limit is read from the system's limits table", (t) => {
   t.end();
 });
 
-t.test("the connection limit is a share of the file descriptor limit, up to a fixed maximum", (t) => {
+t.test("the connection limit is a fraction of the file descriptor limit, up to a fixed maximum", (t) => {
   t.strictSame(connectionsMaxFor(200), { rest: 75, grpc: 50 });
   t.strictSame(connectionsMaxFor(1024), { rest: 384, grpc: 256 });
   t.strictSame(connectionsMaxFor(1_048_576), { rest: 10_000, grpc: 10_000 });
@@ -90,7 +90,7 @@ function statusOf(port: number, path: string, agent: Agent): Promise<number | un
 }
 
 t.test(
-  "idle connections can't use up the file descriptors that the stores need",
+  "idle connections can't use up the file descriptors that storage needs",
   { skip: existsSync("/proc/self/fd") && existsSync("/bin/bash") ? false : "needs bash and /proc" },
   async (t) => {
     const { child, rest, grpc, descriptors } = await limitedNode(t);

@@ -5,7 +5,7 @@ import { loadConfig } from "../../../src/node/config/config.js";
 import { secretVariables, withSecretFiles } from "../../../src/node/config/secret-files.js";
 import { fault } from "./config-fault.js";
 
-t.test("keys never appear in messages, and empty keys or keys with spaces are rejected", (t) => {
+t.test("API keys never appear in error messages, and keys that are empty or contain spaces are rejected", (t) => {
   for (const name of ["API_KEYS", "ADMIN_API_KEYS", "MONITORING_KEYS"]) {
     for (const value of [
       "good,se cret",

@@ -3,29 +3,32 @@ import { loadConfig } from "../../../src/node/config/config.js";
 import { founderWarnings } from "../../../src/node/config/single-node-check.js";
 import { fault } from "./config-fault.js";
 
-t.test("a node meant to have peers creates no single-node cluster if PEERS or JOIN is missing or misspelt", (t) => {
-  const evidence: readonly [NodeJS.ProcessEnv, string][] = [
-    [{ NODE_ID: "2" }, 'NODE_ID is "2"'],
-    [{ NODE_ID: "4", PEER: "4=10.0.0.4:7070" }, "PEER is set"],
-    [{ ADVERTISE_ADDRESS: "folio-1" }, 'ADVERTISE_ADDRESS is "folio-1"'],
-    [{ ADVERTISE_ADDRESS: "auto" }, 'ADVERTISE_ADDRESS is "auto"'],
-    [{ NODE_ID: "1", PEERS: "", PEER: "1=10.0.0.1:7070,2=10.0.0.2:7070" }, "PEER is set"],
-    [{ FOLIO_PEERS: "1=10.0.0.1:7070,2=10.0.0.2:7070" }, "FOLIO_PEERS is set"],
-    [{ JION: "10.0.0.1:7070" }, "JION is set"],
-  ];
-  for (const [env, why] of evidence) {
-    const { variable, message } = fault(env);
-    t.equal(variable, "PEERS", why);
-    t.match(message, `PEERS and JOIN are empty, but ${why}; expected all nodes of a new cluster in PEERS`);
-  }
-  t.match(
-    fault({ NODE_ID: "2" }).message,
-    /To run a single node, list only the node itself: PEERS=1=127\.0\.0\.1:7070, with its own/,
-  );
-  t.end();
-});
+t.test(
+  "a node that appears to have peers doesn't create a single-node cluster when PEERS or JOIN is missing or misspelt",
+  (t) => {
+    const evidence: readonly [NodeJS.ProcessEnv, string][] = [
+      [{ NODE_ID: "2" }, 'NODE_ID is "2"'],
+      [{ NODE_ID: "4", PEER: "4=10.0.0.4:7070" }, "PEER is set"],
+      [{ ADVERTISE_ADDRESS: "folio-1" }, 'ADVERTISE_ADDRESS is "folio-1"'],
+      [{ ADVERTISE_ADDRESS: "auto" }, 'ADVERTISE_ADDRESS is "auto"'],
+      [{ NODE_ID: "1", PEERS: "", PEER: "1=10.0.0.1:7070,2=10.0.0.2:7070" }, "PEER is set"],
+      [{ FOLIO_PEERS: "1=10.0.0.1:7070,2=10.0.0.2:7070" }, "FOLIO_PEERS is set"],
+      [{ JION: "10.0.0.1:7070" }, "JION is set"],
+    ];
+    for (const [env, why] of evidence) {
+      const { variable, message } = fault(env);
+      t.equal(variable, "PEERS", why);
+      t.match(message, `PEERS and JOIN are empty, but ${why}; expected all nodes of a new cluster in PEERS`);
+    }
+    t.match(
+      fault({ NODE_ID: "2" }).message,
+      /To run a single node, list only the node itself: PEERS=1=127\.0\.0\.1:7070, with its own/,
+    );
+    t.end();
+  },
+);
 
-t.test("a node with no sign of peers runs alone by default, on its own peer port, and says so", (t) => {
+t.test("a node with no peer settings defaults to a single-node cluster on its own peer port, and reports this", (t) => {
   const alone = [{ NODE_ID: "1" }, { HOST: "localhost" }, { HOST: "0.0.0.0" }, { ADVERTISE_ADDRESS: "::1" }];
   for (const env of [...alone, { PEER_PORT: "0" }, { PORT: "8081", GRPC_PORT: "9091", DATA_DIR: "/data" }]) {
     const config = loadConfig(env);

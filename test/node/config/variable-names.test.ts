@@ -1,7 +1,7 @@
 import t from "tap";
 import { variableNames } from "../../../src/node/config/config.js";
 
-t.test("the deployment file checks know every variable name", (t) => {
+t.test("the checks for deployment files recognise every environment variable name", (t) => {
   t.equal(variableNames.length, 94);
   t.ok(variableNames.includes("PEERS"));
   t.end();

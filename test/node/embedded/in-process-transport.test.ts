@@ -18,7 +18,7 @@ function failingFirst(codes: string[]): InProcessTransport {
   });
 }
 
-t.test("a stream is opened again while the cluster has no leader", async (t) => {
+t.test("an in-process stream is retried while the cluster has no leader", async (t) => {
   const { signal } = new AbortController();
   const stream = await failingFirst(["NOT_EXECUTED", "NOT_EXECUTED"]).open("exportRecords", REQUEST, { signal });
   const pages: unknown[] = [];

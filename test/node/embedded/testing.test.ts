@@ -16,7 +16,7 @@ t.test("a test can simulate the year rollover in one line", async (t) => {
   }, /can't go back/);
 });
 
-t.test("every call returns the same results and errors as a real cluster", async (t) => {
+t.test("every call to the test instance returns the same results and errors as a real cluster", async (t) => {
   const folio = new TestFolio({ now: "2026-11-20T08:00:00Z" });
   const batch = await folio.nextBatch("SG", 3);
   t.equal(batch.fullNumbers.length, 3);

@@ -78,26 +78,29 @@ t.test("a node with an explicit id needs no identity file", async (t) => {
   t.equal(await readClaim(dataDir), undefined);
 });
 
-t.test("with NODE_ID=auto, the leader assigns the id once, and it is saved with the store id", async (t) => {
-  const { cluster, dataDir, joining } = joiner(t);
-  t.equal(await isIdentityKnown(dataDir, "auto"), false);
-  t.same(await claimIdentity(joining, "auto"), { nodeId: 4, store: { id: STORE, exists: false } });
-  t.equal(await isIdentityKnown(dataDir, "auto"), true);
-  t.same(cluster.asked, [
-    { kind: "add", nodeId: 0, storeId: STORE, address: "10.0.0.4:7070", level: NEWEST_LEVEL, leastId: 10_000 },
-  ]);
-  t.same(await readClaim(dataDir), { nodeId: 4, storeId: STORE, stage: "claimed" });
-  t.same(
-    await claimIdentity(joining, "auto"),
-    { nodeId: 4, store: { id: STORE, exists: false } },
-    "a restart asks nobody",
-  );
-  t.equal(cluster.asked.length, 1);
-  await writeClaim(dataDir, { nodeId: 4, storeId: STORE, stage: "opened" });
-  t.same(await claimIdentity(joining, "auto"), { nodeId: 4, store: { id: STORE, exists: true } });
-  await writeClaim(dataDir, { nodeId: 4, storeId: STORE, stage: "leaving" });
-  t.equal(await isIdentityKnown(dataDir, 4), false, "it has to make sure first that it has left");
-});
+t.test(
+  "with NODE_ID=auto, the leader assigns the node id once, and the node saves it along with its storage id",
+  async (t) => {
+    const { cluster, dataDir, joining } = joiner(t);
+    t.equal(await isIdentityKnown(dataDir, "auto"), false);
+    t.same(await claimIdentity(joining, "auto"), { nodeId: 4, store: { id: STORE, exists: false } });
+    t.equal(await isIdentityKnown(dataDir, "auto"), true);
+    t.same(cluster.asked, [
+      { kind: "add", nodeId: 0, storeId: STORE, address: "10.0.0.4:7070", level: NEWEST_LEVEL, leastId: 10_000 },
+    ]);
+    t.same(await readClaim(dataDir), { nodeId: 4, storeId: STORE, stage: "claimed" });
+    t.same(
+      await claimIdentity(joining, "auto"),
+      { nodeId: 4, store: { id: STORE, exists: false } },
+      "a restart asks nobody",
+    );
+    t.equal(cluster.asked.length, 1);
+    await writeClaim(dataDir, { nodeId: 4, storeId: STORE, stage: "opened" });
+    t.same(await claimIdentity(joining, "auto"), { nodeId: 4, store: { id: STORE, exists: true } });
+    await writeClaim(dataDir, { nodeId: 4, storeId: STORE, stage: "leaving" });
+    t.equal(await isIdentityKnown(dataDir, 4), false, "it has to make sure first that it has left");
+  },
+);
 
 t.test("an assigned id that the node's certificate doesn't cover is released", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
@@ -114,7 +117,7 @@ t.test("an assigned id that the node's certificate doesn't cover is released", a
   t.match(await claimIdentity({ ...joining, hasCertificate: true }, "auto"), { nodeId: 10_000 });
 });
 
-t.test("a lost store is never recreated under the same store id", async (t) => {
+t.test("lost storage is never recreated with the same storage id", async (t) => {
   const dataDir = t.testdir();
   const notice = () => undefined;
   const fresh = { dataDir, nodeId: 4, store: { id: STORE, exists: false }, notice };
@@ -128,7 +131,7 @@ t.test("a lost store is never recreated under the same store id", async (t) => {
   await t.rejects(openStores(known), { code: "DAMAGED", message: /existed before, but is now missing.*--rejoin/ });
 });
 
-t.test("after a crash before the reply was saved, the same store retries and gets the same id", async (t) => {
+t.test("a node that crashes before saving the join response retries and gets the same node id", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
   await writeClaim(dataDir, { storeId: STORE, nodeId: undefined, stage: "claimed" });
   cluster.members.set(7, STORE);
@@ -136,7 +139,7 @@ t.test("after a crash before the reply was saved, the same store retries and get
   t.same(await claimIdentity(another, "auto"), { nodeId: 7, store: { id: STORE, exists: false } });
 });
 
-t.test("a rejection is logged once, and the node retries until it is admitted", async (t) => {
+t.test("a rejected join request is logged once, and the node retries until it is admitted", async (t) => {
   const { cluster, joining, notices } = joiner(t);
   let refusals = 3;
   const decide = cluster.answer;
@@ -161,7 +164,7 @@ t.test("a stopping node doesn't retry its join request", async (t) => {
   t.same(await readClaim(dataDir), { nodeId: undefined, storeId: STORE, stage: "claimed" }, "and may go on later");
 });
 
-t.test("an id assigned during shutdown is saved, and the join goes no further", async (t) => {
+t.test("a node id assigned during shutdown is saved, and the node doesn't continue joining", async (t) => {
   const stopping = new AbortController();
   const { cluster, joining, dataDir } = joiner(t);
   const decide = cluster.answer;
@@ -200,7 +203,7 @@ t.test("a learner that crashes while leaving finishes leaving, and its directory
   }
 });
 
-t.test("the node keeps its directory and retries until its removal is confirmed", async (t) => {
+t.test("a leaving node keeps its data directory and retries until its removal is confirmed", async (t) => {
   const { cluster, dataDir, joining, notices } = joiner(t);
   cluster.members.set(4, STORE);
   await writeClaim(dataDir, { storeId: STORE, nodeId: 4, stage: "leaving" });
@@ -265,7 +268,7 @@ t.test("a damaged identity file fails startup with instructions", async (t) => {
   }
 });
 
-t.test("a learner requests promotion until it is a voter", async (t) => {
+t.test("a learner keeps requesting promotion until it becomes a voter", async (t) => {
   const { cluster, joining, notices } = joiner(t);
   let refusals = 2;
   cluster.answer = () => (refusals-- > 0 ? reply("refused", { reason: "it has not caught up" }) : reply("done"));
@@ -311,7 +314,7 @@ t.test("if every JOIN node was replaced, the learner asks the known members for 
   t.same(node.cluster.asked, [{ kind: "promote", nodeId: 4 }]);
 });
 
-t.test("a learner with LEAVE leaves the cluster, or makes sure that it has; a voter stays", async (t) => {
+t.test("with LEAVE set, a learner leaves the cluster or confirms that it already has, but a voter stays", async (t) => {
   const own = (kind: "voter" | "learner") => [{ id: 4, kind, address: "10.0.0.4:7070" }, other] as const;
   const removal = { kind: "remove", nodeId: 4, storeId: STORE };
   for (const members of [own("learner"), [other], []]) {
@@ -326,7 +329,7 @@ t.test("a learner with LEAVE leaves the cluster, or makes sure that it has; a vo
   t.equal(await readClaim(voter.dataDir), undefined);
 });
 
-t.test("a voter requests no promotion, and a stopping node stops asking", async (t) => {
+t.test("a voter doesn't request promotion, and a node that is shutting down stops requesting it", async (t) => {
   const { cluster, joining } = joiner(t);
   void becomeVoter(asking(joining), 4, () => "voter");
   cluster.answer = () => reply("refused", { reason: "not caught up" });

@@ -30,7 +30,7 @@ function nodes(script: Readonly<Record<string, readonly (ChangeMembersReply | Pe
 
 const unanswered = new PeerCallFailure("unanswered", "it did not answer");
 
-t.test("any node redirects to the leader, and the leader decides", async (t) => {
+t.test("the client follows a redirect from any node to the leader, and returns the leader's response", async (t) => {
   const { asked, ask } = nodes({ a: [reply("notLeader", { leaderAddress: "c" })], c: [reply("done")] });
   t.match(await askLeader(promote, { ask, addresses: ["a", "b"], deadlineMs: 5000 }), { kind: "done" });
   t.same(asked, ["a", "c"]);
@@ -43,7 +43,7 @@ t.test("a node that is unreachable or knows no leader is skipped", async (t) => 
   t.same(asked, ["a", "b", "c"]);
 });
 
-t.test("during an election, the addresses are retried in rounds", async (t) => {
+t.test("during an election, the client keeps cycling through the addresses", async (t) => {
   const { asked, ask } = nodes({ a: [reply("notLeader"), reply("notLeader"), reply("done")], b: [reply("notLeader")] });
   t.match(await askLeader(promote, { ask, addresses: ["a", "b"], deadlineMs: 5000 }), { kind: "done" });
   t.same(asked, ["a", "b", "a", "b", "a"]);
@@ -59,7 +59,7 @@ t.test("two nodes that redirect to each other don't trap the client in a loop", 
   t.ok(asked.length <= 6, asked.join());
 });
 
-t.test("with no leader before the deadline, the request certainly wasn't executed", async (t) => {
+t.test("if no leader is found before the deadline, the request is reported as not executed", async (t) => {
   const { ask } = nodes({ a: [reply("notLeader")] });
   t.match(await askLeader(promote, { ask, addresses: ["a"], deadlineMs: 150 }), {
     kind: "unheard",
@@ -71,18 +71,21 @@ t.test("with no leader before the deadline, the request certainly wasn't execute
   });
 });
 
-t.test("a request in doubt is retried until it is decided, or else reported as unknown", async (t) => {
-  const decided = nodes({ a: [unanswered, reply("unknown"), reply("done")] });
-  t.match(await askLeader(promote, { ask: decided.ask, addresses: ["a"], deadlineMs: 5000 }), { kind: "done" });
-  const never = nodes({ a: [unanswered, reply("notLeader")] });
-  t.match(
-    await askLeader(promote, { ask: never.ask, addresses: ["a"], deadlineMs: 250 }),
-    { kind: "unknown", why: "it did not answer" },
-    "and why is what left it open, not what was heard afterwards",
-  );
-});
+t.test(
+  "a request with an unknown outcome is retried until it gets a definite response, or else is reported as unknown",
+  async (t) => {
+    const decided = nodes({ a: [unanswered, reply("unknown"), reply("done")] });
+    t.match(await askLeader(promote, { ask: decided.ask, addresses: ["a"], deadlineMs: 5000 }), { kind: "done" });
+    const never = nodes({ a: [unanswered, reply("notLeader")] });
+    t.match(
+      await askLeader(promote, { ask: never.ask, addresses: ["a"], deadlineMs: 250 }),
+      { kind: "unknown", why: "it did not answer" },
+      "and why is what left it open, not what was heard afterwards",
+    );
+  },
+);
 
-t.test("no request is sent with too little time left for a reply", async (t) => {
+t.test("a request isn't sent if too little time remains to receive a response", async (t) => {
   const times: number[] = [];
   const ask: AskNode = async (_address, _request, deadlineMs) => {
     times.push(deadlineMs);
@@ -92,7 +95,7 @@ t.test("no request is sent with too little time left for a reply", async (t) => 
   t.ok(times.length > 0 && times.every((ms) => ms > 350 / 4), times.join());
 });
 
-t.test("leadership is not handed over twice", async (t) => {
+t.test("a leadership transfer is never performed twice", async (t) => {
   const { asked, ask } = nodes({ a: [unanswered, reply("done")] });
   const transfer: ChangeMembersRequest = { kind: "transfer", nodeId: undefined };
   t.match(await askLeader(transfer, { ask, addresses: ["a", "b"], deadlineMs: 5000 }), { kind: "unknown" });
@@ -115,7 +118,7 @@ t.test("a retried removal that is in effect but not confirmed by a leader has an
   );
 });
 
-t.test("an unexpected error isn't treated as a reply", async (t) => {
+t.test("an unexpected error isn't treated as a response", async (t) => {
   const ask = async () => {
     throw new TypeError("a mistake");
   };

@@ -1,7 +1,7 @@
 import t from "tap";
 import { withReminders } from "../../../src/node/join/membership.js";
 
-t.test("a node waiting to join logs JOIN and the latest reason repeatedly, until the wait ends", async (t) => {
+t.test("a node waiting to join periodically logs its JOIN addresses and why it is still waiting", async (t) => {
   const notices: string[] = [];
   const warnings: string[] = [];
   let letIn: () => void = () => undefined;

@@ -4,7 +4,7 @@ import t from "tap";
 import { StartupServer } from "../../../src/node/join/startup-server.js";
 import { certify, testAuthority, watched } from "../../lib/certificates.js";
 
-t.test("close frees the port during a TLS handshake", async (t) => {
+t.test("closing the startup server frees its port, even during a TLS handshake", async (t) => {
   const { authority, cert } = await testAuthority();
   const { watch } = await watched(t, "certs", await certify(authority, "127.0.0.1"), cert);
   const at = { host: "127.0.0.1", port: await freePort() };

@@ -62,7 +62,7 @@ t.test("an unusable renewed certificate logs a warning, and the previous one sta
   t.equal(watch.current.cert, next.cert);
 });
 
-t.test("an exposed peer port without TLS gets a warning with advice", (t) => {
+t.test("an exposed peer port without TLS triggers a warning that explains how to secure it", (t) => {
   const doubt = (env: NodeJS.ProcessEnv) => plainPeersWarning(loadConfig(env));
   const beyond = { HOST: "10.0.0.1" };
   t.match(doubt(beyond), {

@@ -130,7 +130,7 @@ const LOSSES: Readonly<Record<string, (log: string) => Promise<void>>> = {
   },
 };
 
-t.test("a lost log isn't recreated if its state exists, and nothing is removed", async (t) => {
+t.test("if the log is lost but the state store exists, the log isn't recreated and nothing is deleted", async (t) => {
   const folder = await temporaryFolder(t);
   const parts = await backedUp(join(folder, "first"));
   const restored = await openStores(join(folder, "later"));
@@ -175,7 +175,7 @@ t.test("a log that lost everything but its identity doesn't cause the state to b
   t.same((await readdir(dataDir)).sort(), ["log", "old", "state-1"]);
 });
 
-t.test("a node starts after a crash at any point of its first start", async (t) => {
+t.test("a node can restart after a crash at any point during its first startup", async (t) => {
   const folder = await temporaryFolder(t);
   const nothing = async () => undefined;
   const emptyLog = (dataDir: string) => mkdir(join(dataDir, "log"));
@@ -209,7 +209,7 @@ t.test("a node starts after a crash at any point of its first start", async (t) 
   }
 });
 
-t.test("partly restored stores are rejected, and the interrupted restore can be repeated", async (t) => {
+t.test("a partly restored data directory is rejected, and the interrupted restore can be rerun", async (t) => {
   const folder = await temporaryFolder(t);
   const parts = await backedUp(join(folder, "old"));
   const filled = (dataDir: string, then: () => Promise<void>) => {
@@ -241,7 +241,7 @@ t.test("partly restored stores are rejected, and the interrupted restore can be 
   t.same((await readdir(interrupted)).sort(), ["log", "state-1"]);
 });
 
-t.test("a failed restore leaves the folder unchanged", async (t) => {
+t.test("a failed restore leaves the data directory unchanged", async (t) => {
   const folder = await temporaryFolder(t);
   const full = new Error("no space left on device");
   const fail = async () => {

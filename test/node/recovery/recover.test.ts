@@ -74,7 +74,7 @@ function checkChain({ state }: OpenStores, last: number): number {
   return blocks;
 }
 
-t.test("recovery reports what the survivor has before changing anything", async (t) => {
+t.test("recovery reports the surviving node's data before changing anything", async (t) => {
   const { directory, log, stores } = await survivor();
   const known = survey(stores, 1);
   t.match(known, {
@@ -96,7 +96,7 @@ t.test("recovery reports what the survivor has before changing anything", async 
   await close(stores);
 });
 
-t.test("a recovered cluster keeps its data's age, and doesn't count as one that started empty", async (t) => {
+t.test("a recovered cluster keeps its original creation time, and isn't marked as having started empty", async (t) => {
   const directory = new Directory();
   const configuration = { ...members(directory), history: { ...NO_HISTORY, createdAt: 7, startedEmpty: true } };
   const { entries } = history(configuration, YEARLY);
@@ -107,28 +107,31 @@ t.test("a recovered cluster keeps its data's age, and doesn't count as one that 
   await close(stores);
 });
 
-t.test("the survivor of a lost quorum keeps its whole log, and leads alone after a restart", async (t) => {
-  const { directory, log, stores } = await survivor();
-  const report = await recoverNewCluster(stores, CLUSTER, directory.planKeeper());
-  const configuration = {
-    clusterId: "facade",
-    members: [{ id: 1, kind: "voter", storeId: directory.storeId, address: "here:7070" }],
-  };
-  t.match(report, { before: { applied: { index: 4 } }, configuration, end: { index: 11, term: 5 }, series: [] });
-  await close(stores);
+t.test(
+  "after quorum loss, the recovered node keeps its whole log and becomes the sole leader on restart",
+  async (t) => {
+    const { directory, log, stores } = await survivor();
+    const report = await recoverNewCluster(stores, CLUSTER, directory.planKeeper());
+    const configuration = {
+      clusterId: "facade",
+      members: [{ id: 1, kind: "voter", storeId: directory.storeId, address: "here:7070" }],
+    };
+    t.match(report, { before: { applied: { index: 4 } }, configuration, end: { index: 11, term: 5 }, series: [] });
+    await close(stores);
 
-  const next = directory.open();
-  t.match(survey(next, 1), { configuration, kind: "voter", term: 5, applied: { index: 11, term: 5 } });
-  const { replicated, machine } = replicatedOf(next);
-  t.same(replicated.configuration, configuration, "it is committed: the old cluster is not heard any more");
-  t.equal(replicated.isSessionOpen(2), false, "a session of a node that is lost acts no more");
-  t.equal(machine.tables.series("INV", "2026", "")?.current, 6, "what was in the log is applied");
-  t.equal(checkChain(next, 8), 5);
-  const core = await leadAlone(next);
-  t.same([core.roleName, core.term, core.applicableIndex], ["leader", 6, 12]);
-  t.equal(log.entries.length, 7);
-  await close(next);
-});
+    const next = directory.open();
+    t.match(survey(next, 1), { configuration, kind: "voter", term: 5, applied: { index: 11, term: 5 } });
+    const { replicated, machine } = replicatedOf(next);
+    t.same(replicated.configuration, configuration, "it is committed: the old cluster is not heard any more");
+    t.equal(replicated.isSessionOpen(2), false, "a session of a node that is lost acts no more");
+    t.equal(machine.tables.series("INV", "2026", "")?.current, 6, "what was in the log is applied");
+    t.equal(checkChain(next, 8), 5);
+    const core = await leadAlone(next);
+    t.same([core.roleName, core.term, core.applicableIndex], ["leader", 6, 12]);
+    t.equal(log.entries.length, 7);
+    await close(next);
+  },
+);
 
 /** How far two days were skipped: one between the newest entry and the first run, and one that already had numbers. */
 function skippedIn(stores: OpenStores): { readonly between: number; readonly known: number } {
@@ -137,7 +140,7 @@ function skippedIn(stores: OpenStores): { readonly between: number; readonly kno
   return { between: counterOf("INV", "2026-11-21"), known: counterOf("PO", "") };
 }
 
-t.test("a recovery killed at any point is all or nothing, and a retry skips the full distance", async (t) => {
+t.test("a recovery killed at any point is atomic, and a retry skips the full safety distance", async (t) => {
   const seen = new Set<string>();
   for (let work = 0; work < 1000; work++) {
     const { directory, stores } = await survivor({ daily: true });
@@ -170,7 +173,7 @@ t.test("a recovery killed at any point is all or nothing, and a retry skips the 
   t.same([...seen].sort(), ["died c0ffee", "died facade", "done facade"]);
 });
 
-t.test("a safety distance is skipped in every series, and the journal says so", async (t) => {
+t.test("recovery skips the safety distance in every series, and records this in the journal", async (t) => {
   const { directory, stores } = await survivor();
   const report = await recoverNewCluster(stores, { ...CLUSTER, safetyDistance: 20 }, directory.planKeeper());
   t.match(report.series, [
@@ -244,17 +247,20 @@ t.test("recovery doesn't trust a log that lost entries the state has applied", a
   await close(short);
 });
 
-t.test("a state older than the start of its log is reported as such, not as lost log entries", async (t) => {
-  const { directory, stores } = await survivor({ applied: 7 });
-  const base = { position: { index: 6, term: 4 }, configuration: members(directory), keepsTail: true };
-  await writeLog(stores.log, { base, entries: [] });
-  await close(stores);
-  directory.stateDisks.remove(0);
-  const old = directory.open();
-  t.throws(() => survey(old, 1), {
-    name: "RecoveryRefused",
-    message:
-      /log starts after entry 6, but the state has only applied entry 0: .*Recover another node, or restore a backup/,
-  });
-  await close(old);
-});
+t.test(
+  "a state store that is older than the start of the log is reported as outdated, not as lost log entries",
+  async (t) => {
+    const { directory, stores } = await survivor({ applied: 7 });
+    const base = { position: { index: 6, term: 4 }, configuration: members(directory), keepsTail: true };
+    await writeLog(stores.log, { base, entries: [] });
+    await close(stores);
+    directory.stateDisks.remove(0);
+    const old = directory.open();
+    t.throws(() => survey(old, 1), {
+      name: "RecoveryRefused",
+      message:
+        /log starts after entry 6, but the state has only applied entry 0: .*Recover another node, or restore a backup/,
+    });
+    await close(old);
+  },
+);

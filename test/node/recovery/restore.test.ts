@@ -119,7 +119,7 @@ function brief({ prefix, period, scopeKey, isKnown, outcome }: SkippedSeries): s
   return `${name} ${outcome.range.first}-${outcome.range.last} ${outcome.slots}${outcome.isLast ? " last" : ""}`;
 }
 
-t.test("a key that was revoked after the backup was taken does not work again after a restore", async (t) => {
+t.test("an API key that was revoked after the backup was taken stays revoked after a restore", async (t) => {
   const made = (name: string, digest: string): Command => ({
     kind: "changeKey",
     provenance: { ...NOBODY, principal: "admin" },
@@ -196,7 +196,7 @@ t.test("a restored cluster continues from its backup, with one member and no old
 });
 
 t.test(
-  "a restore skips the safety distance in every known period and scope, and in periods that started since",
+  "a restore skips the safety distance in every known period and scope, and in periods that started after the backup",
   async (t) => {
     const long = "x".repeat(150);
     const site = (name: string) => ({ scope: { ...NOWHERE, site: name } });
@@ -295,28 +295,31 @@ t.test("the audit trail records the skipped range and the reason", async (t) => 
   await close(stores);
 });
 
-t.test("neither a reset nor a new reset rule re-enters the safety distance without force", async (t) => {
-  const old = oldCluster([configure("INV", { template: "%s%d-%04d" }), batch("INV", 3), batch("SG", 3)]);
-  const directory = new Directory();
-  const stores = directory.open();
-  await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 1000 });
-  const results = await goOn(stores, [
-    reset("SG", 3),
-    draw("SG"),
-    configure("INV", { resetRule: "yearly" }),
-    draw("INV"),
-    reset("SG", 3, { force: true }),
-  ]);
-  t.match(results, [
-    { kind: "refused", code: "CONFLICT" },
-    { kind: "drawn", ranges: [{ first: 1004 }] },
-    { kind: "configured" },
-    // The new series starts above the old one, and skips the distance like any that the restore didn't know.
-    { kind: "drawn", ranges: [{ first: 2004 }], period: "2026" },
-    { kind: "reset", epoch: 1 },
-  ]);
-  await close(stores);
-});
+t.test(
+  "neither a reset nor a new reset rule can move a counter back into the skipped range unless forced",
+  async (t) => {
+    const old = oldCluster([configure("INV", { template: "%s%d-%04d" }), batch("INV", 3), batch("SG", 3)]);
+    const directory = new Directory();
+    const stores = directory.open();
+    await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 1000 });
+    const results = await goOn(stores, [
+      reset("SG", 3),
+      draw("SG"),
+      configure("INV", { resetRule: "yearly" }),
+      draw("INV"),
+      reset("SG", 3, { force: true }),
+    ]);
+    t.match(results, [
+      { kind: "refused", code: "CONFLICT" },
+      { kind: "drawn", ranges: [{ first: 1004 }] },
+      { kind: "configured" },
+      // The new series starts above the old one, and skips the distance like any that the restore didn't know.
+      { kind: "drawn", ranges: [{ first: 2004 }], period: "2026" },
+      { kind: "reset", epoch: 1 },
+    ]);
+    await close(stores);
+  },
+);
 
 t.test("a number from before a restore isn't reused if it is released afterwards", async (t) => {
   const old = oldCluster([configure("INV", { gapPolicy: "reuse" }), batch("INV", 3)], 9);
@@ -355,7 +358,7 @@ for (const { lost, draws, safetyDistance, isArchived, next } of [
   });
 }
 
-t.test("timestamps don't go backwards if the clock is behind the backup's", async (t) => {
+t.test("timestamps don't go backwards if the local clock is earlier than the backup's time", async (t) => {
   const old = oldCluster([draw("SG")]);
   const stores = new Directory().open();
   await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 5, now: NOVEMBER - DAY_MS });
@@ -363,14 +366,17 @@ t.test("timestamps don't go backwards if the clock is behind the backup's", asyn
   await close(stores);
 });
 
-t.test("today's series also skip the distance if the cluster's clock was ahead and then set back", async (t) => {
-  const old = oldCluster([configure("DAY", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" }), draw("DAY")]);
-  const stores = new Directory().open();
-  const now = NOVEMBER - 30 * DAY_MS;
-  const report = await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 10, now });
-  t.same(report.series.map(brief).sort(), ["DAY 2026-10-21  (new): 1-10 10", "DAY 2026-11-20 : 2-11 10"]);
-  await close(stores);
-});
+t.test(
+  "a restore also skips the safety distance in the current period if the cluster clock ran fast and was set back",
+  async (t) => {
+    const old = oldCluster([configure("DAY", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" }), draw("DAY")]);
+    const stores = new Directory().open();
+    const now = NOVEMBER - 30 * DAY_MS;
+    const report = await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 10, now });
+    t.same(report.series.map(brief).sort(), ["DAY 2026-10-21  (new): 1-10 10", "DAY 2026-11-20 : 2-11 10"]);
+    await close(stores);
+  },
+);
 
 t.test("a damaged or truncated backup leaves the directory empty", async (t) => {
   const old = oldCluster([draw("SG"), draw("PO")]);
@@ -406,17 +412,20 @@ t.test("a restore into a non-empty directory is rejected", async (t) => {
   await close(again);
 });
 
-t.test("rows that don't match the header's entry, and an implausible clock, are rejected", async (t) => {
-  const old = oldCluster([draw("SG")]);
-  const other = { rows: old.rows, log: oldCluster([draw("SG"), draw("SG")]).log };
-  const stores = new Directory().open();
-  await t.rejects(restore(stores, partsOf(await backupOf(other)), CLUSTER), RecoveryRefused);
-  await close(stores);
-  const next = new Directory().open();
-  const tooFar = { ...CLUSTER, safetyDistance: 1, now: Date.UTC(2060, 0) };
-  await t.rejects(restore(next, partsOf(await backupOf(old)), tooFar), /Correct the clock first/);
-  await close(next);
-});
+t.test(
+  "a restore is rejected if the rows don't match the log entry in the backup header, or if the clock is implausible",
+  async (t) => {
+    const old = oldCluster([draw("SG")]);
+    const other = { rows: old.rows, log: oldCluster([draw("SG"), draw("SG")]).log };
+    const stores = new Directory().open();
+    await t.rejects(restore(stores, partsOf(await backupOf(other)), CLUSTER), RecoveryRefused);
+    await close(stores);
+    const next = new Directory().open();
+    const tooFar = { ...CLUSTER, safetyDistance: 1, now: Date.UTC(2060, 0) };
+    await t.rejects(restore(next, partsOf(await backupOf(old)), tooFar), /Correct the clock first/);
+    await close(next);
+  },
+);
 
 t.test("a restore killed at any point leaves an empty directory or a complete cluster", async (t) => {
   const bytes = await backupOf(oldCluster([draw("SG"), draw("PO"), draw("QUO")]));

@@ -68,27 +68,30 @@ t.test("tables are scrubbed while the node runs, and a flipped bit stops the nod
   t.match(failure.message, /folio repair --rejoin/);
 });
 
-t.test("a directory replaced during a scrub isn't damage, and 0 hours disables scrubbing", async (t) => {
-  const [log = ""] = await storesWithTables(t);
-  let directories = [join(log, "gone")];
-  let ended = () => {};
-  const wentOn = new Promise<void>((resolve) => {
-    ended = resolve;
-  });
-  const fatal = (failure: StorageFailure) => t.fail(failure.message);
-  const finished = () => ended();
-  const list = () => {
-    const now = directories;
-    directories = [log];
-    return now;
-  };
-  const scrub = startScrub({ directories: list, intervalMs: 1, logger, finished, fatal });
-  await wentOn;
-  await scrub.stop();
-  const asked = () => {
-    t.fail("nothing is checked");
-    return [];
-  };
-  const never = startScrub({ directories: asked, intervalMs: 0, logger, finished, fatal });
-  await never.stop();
-});
+t.test(
+  "replacing a directory during a scrub isn't reported as corruption, and an interval of 0 hours disables scrubbing",
+  async (t) => {
+    const [log = ""] = await storesWithTables(t);
+    let directories = [join(log, "gone")];
+    let ended = () => {};
+    const wentOn = new Promise<void>((resolve) => {
+      ended = resolve;
+    });
+    const fatal = (failure: StorageFailure) => t.fail(failure.message);
+    const finished = () => ended();
+    const list = () => {
+      const now = directories;
+      directories = [log];
+      return now;
+    };
+    const scrub = startScrub({ directories: list, intervalMs: 1, logger, finished, fatal });
+    await wentOn;
+    await scrub.stop();
+    const asked = () => {
+      t.fail("nothing is checked");
+      return [];
+    };
+    const never = startScrub({ directories: asked, intervalMs: 0, logger, finished, fatal });
+    await never.stop();
+  },
+);

@@ -5,21 +5,24 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { until } from "../../cluster/harness/wait.js";
 import { draw, World } from "../../sequence/world.js";
 
-t.test("a likely typo in a new prefix is logged once, but a family of prefixes isn't", async (t) => {
-  const world = new World();
-  const warned: string[] = [];
-  const write = (line: string) => warned.push(`${JSON.parse(line).prefix} ${JSON.parse(line).meant}`);
-  const watch = watchTypos(await domainBackend(t, world), pino({ level: "warn" }, { write }));
-  const drawFrom = (...prefixes: readonly string[]) => {
-    for (const prefix of prefixes) {
-      world.time++;
-      watch(world.drawn(draw(prefix)));
-    }
-  };
-  for (const prefix of ["INV", "PO", "TILL1"]) world.configured(prefix, {});
-  drawFrom("SO", "TILL2", "INV2", "SHOP-A", "SHOP-B", "ORDER", "INVV");
-  await until(() => warned.length > 0);
-  drawFrom("INVV", "ODRER");
-  await until(() => warned.length > 1);
-  t.same(warned, ["INVV INV", "ODRER ORDER"]);
-});
+t.test(
+  "a new prefix that looks like a typo is logged once, but similar prefixes such as TILL1 and TILL2 aren't",
+  async (t) => {
+    const world = new World();
+    const warned: string[] = [];
+    const write = (line: string) => warned.push(`${JSON.parse(line).prefix} ${JSON.parse(line).meant}`);
+    const watch = watchTypos(await domainBackend(t, world), pino({ level: "warn" }, { write }));
+    const drawFrom = (...prefixes: readonly string[]) => {
+      for (const prefix of prefixes) {
+        world.time++;
+        watch(world.drawn(draw(prefix)));
+      }
+    };
+    for (const prefix of ["INV", "PO", "TILL1"]) world.configured(prefix, {});
+    drawFrom("SO", "TILL2", "INV2", "SHOP-A", "SHOP-B", "ORDER", "INVV");
+    await until(() => warned.length > 0);
+    drawFrom("INVV", "ODRER");
+    await until(() => warned.length > 1);
+    t.same(warned, ["INVV INV", "ODRER ORDER"]);
+  },
+);

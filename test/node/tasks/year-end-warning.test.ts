@@ -10,7 +10,7 @@ import { World } from "../../sequence/world.js";
 
 const YEARLY = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" } as const;
 
-t.test("a year end in a default time zone triggers a warning the month before", async (t) => {
+t.test("a yearly sequence in the default time zone triggers a warning one month before its year ends", async (t) => {
   const world = new World();
   const backend = await domainBackend(t, world);
   const definitions: Readonly<Record<string, DefinitionChange>> = {
@@ -41,7 +41,7 @@ t.test("a year end in a default time zone triggers a warning the month before", 
   t.equal(zoneWarning(chosen, world.time), "");
 });
 
-t.test("the last day of a range triggers a warning the month before", async (t) => {
+t.test("a number range triggers a warning one month before it expires", async (t) => {
   const world = new World();
   const backend = await domainBackend(t, world);
   const lines: string[] = [];

@@ -16,25 +16,28 @@ const line = (number: number) => `line ${number} ${"x".repeat(90)}\n`;
 const lines = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, place) => line(first + place)).join("");
 
-t.test("logs for a slow reader are buffered, then dropped, counted and replaced by a notice", async (t) => {
-  const pipe = namedPipe(t);
-  let output: LineOutput;
-  const told = (dropped: number) => output.write(`${dropped} dropped\n`);
-  output = new LineOutput(opened(pipe.path, O_WRONLY | O_NONBLOCK, false), told, 200_000);
-  let written = 0;
-  while (output.dropped < 10) output.write(line(written++));
-  const kept = written - 10;
-  t.ok(output.waiting > 1900, "two hundred thousand characters of lines");
-  let text = "";
-  await until(() => {
+t.test(
+  "when the log reader is slow, lines are buffered, then dropped and counted, and a notice reports the loss",
+  async (t) => {
+    const pipe = namedPipe(t);
+    let output: LineOutput;
+    const told = (dropped: number) => output.write(`${dropped} dropped\n`);
+    output = new LineOutput(opened(pipe.path, O_WRONLY | O_NONBLOCK, false), told, 200_000);
+    let written = 0;
+    while (output.dropped < 10) output.write(line(written++));
+    const kept = written - 10;
+    t.ok(output.waiting > 1900, "two hundred thousand characters of lines");
+    let text = "";
+    await until(() => {
+      text += pipe.read();
+      return output.waiting === 0;
+    });
+    output.write(line(written));
     text += pipe.read();
-    return output.waiting === 0;
-  });
-  output.write(line(written));
-  text += pipe.read();
-  t.ok(text === `${lines(0, kept - 1)}10 dropped\n${line(written)}`, "every line is whole and in order");
-  t.equal(output.dropped, 10);
-});
+    t.ok(text === `${lines(0, kept - 1)}10 dropped\n${line(written)}`, "every line is whole and in order");
+    t.equal(output.dropped, 10);
+  },
+);
 
 t.test("logging to a pipe resumes when a new reader attaches", async (t) => {
   const pipe = namedPipe(t);
@@ -59,7 +62,7 @@ t.test("a full disk doesn't block logging calls", { skip: process.platform !== "
   }
 });
 
-t.test("a log file has every line once and in order, including those written just before exit", async (t) => {
+t.test("a log file contains every line once and in order, including those written just before exit", async (t) => {
   const path = join(t.testdir(), "log");
   const output = new LineOutput(opened(path, "a", true), () => undefined);
   for (let number = 0; number < 3000; number++) output.write(line(number));

@@ -25,36 +25,39 @@ t.test("a log line is JSON with the level name, a timestamp and the node id", as
   t.equal(lines.length, 1);
 });
 
-t.test("every transition is counted and logged in a sentence, with its data", async (t) => {
-  const { lines, logger } = collecting("info");
-  const registry = new Registry();
-  const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
-  const told: readonly (readonly [Transition, string])[] = [
-    [
-      { kind: "roleChanged", role: "leader", term: 2, why: "a quorum voted" },
-      "became leader in term 2: a quorum voted",
-    ],
-    [{ kind: "leaderChanged", leader: 1, term: 2 }, "node 1 is the leader in term 2"],
-    [{ kind: "leaderChanged", leader: undefined, term: 3 }, "no leader known in term 3"],
-    [{ kind: "termOpened", term: 2, index: 9 }, "committed the first entry of term 2, at index 9"],
-    [
-      { kind: "configurationChanged", configuration: { clusterId: "c", members: [] }, index: 1 },
-      "configuration changed at entry 1: 0 members",
-    ],
-    [{ kind: "truncated", from: 5, to: 7 }, "removed entries 5 to 7, which never committed"],
-    [{ kind: "transferEnded", target: 2, outcome: "handedOver" }, "transferred leadership to node 2"],
-    [{ kind: "transferEnded", target: 2, outcome: "timedOut" }, "node 2 did not take over leadership in time"],
-  ];
-  for (const [transition] of told) telemetry.transition(transition);
-  t.same(
-    lines.map((line) => line["msg"]),
-    told.map(([, sentence]) => sentence),
-  );
-  t.same(lines[0]?.["transition"], told[0]?.[0]);
-  t.match(await registry.metrics(), /raft_transitions_total\{kind="transferEnded"\} 2/);
-});
+t.test(
+  "every Raft state transition is counted, and logged as a readable sentence with structured fields",
+  async (t) => {
+    const { lines, logger } = collecting("info");
+    const registry = new Registry();
+    const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
+    const told: readonly (readonly [Transition, string])[] = [
+      [
+        { kind: "roleChanged", role: "leader", term: 2, why: "a quorum voted" },
+        "became leader in term 2: a quorum voted",
+      ],
+      [{ kind: "leaderChanged", leader: 1, term: 2 }, "node 1 is the leader in term 2"],
+      [{ kind: "leaderChanged", leader: undefined, term: 3 }, "no leader known in term 3"],
+      [{ kind: "termOpened", term: 2, index: 9 }, "committed the first entry of term 2, at index 9"],
+      [
+        { kind: "configurationChanged", configuration: { clusterId: "c", members: [] }, index: 1 },
+        "configuration changed at entry 1: 0 members",
+      ],
+      [{ kind: "truncated", from: 5, to: 7 }, "removed entries 5 to 7, which never committed"],
+      [{ kind: "transferEnded", target: 2, outcome: "handedOver" }, "transferred leadership to node 2"],
+      [{ kind: "transferEnded", target: 2, outcome: "timedOut" }, "node 2 did not take over leadership in time"],
+    ];
+    for (const [transition] of told) telemetry.transition(transition);
+    t.same(
+      lines.map((line) => line["msg"]),
+      told.map(([, sentence]) => sentence),
+    );
+    t.same(lines[0]?.["transition"], told[0]?.[0]);
+    t.match(await registry.metrics(), /raft_transitions_total\{kind="transferEnded"\} 2/);
+  },
+);
 
-t.test("notices keep their level and details", async (t) => {
+t.test("notices are logged with their log level and details", async (t) => {
   const { lines, logger } = collecting("info");
   const telemetry = new ReplicaTelemetry(new ReplicaMetrics(new Registry()), logger);
   telemetry.notice("warn", "a peer is gone", { peer: 2 });
@@ -77,7 +80,7 @@ t.test("per-entry events are counted but not logged", async (t) => {
   t.equal(lines.length, 1);
 });
 
-t.test("state divergence logs an error and increments a counter that already exists", async (t) => {
+t.test("state divergence logs an error and increments a pre-registered counter", async (t) => {
   const { lines, logger } = collecting("info");
   const registry = new Registry();
   const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);

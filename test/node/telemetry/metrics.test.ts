@@ -35,7 +35,7 @@ async function sample(registry: Registry, line: string): Promise<number | undefi
   return found === undefined ? undefined : Number(found.slice(line.length + 1));
 }
 
-t.test("successful draws are counted in numbers, and failed ones in requests", async (t) => {
+t.test("metrics count successful draws by numbers issued, and failed draws by requests", async (t) => {
   const { backend, edge, registry } = measured();
   const outcomes: readonly (() => Promise<CommandResult>)[] = [
     async () => ({ ...drawn, count: 5 }),
@@ -61,7 +61,7 @@ t.test("successful draws are counted in numbers, and failed ones in requests", a
   t.equal(await sample(registry, 'sequential_id_generation_duration_seconds_count{prefix="SG"}'), 7);
 });
 
-t.test("only configured sequences get a label, and only the first hundred of them", async (t) => {
+t.test("only the first 100 configured sequences get their own metric label", async (t) => {
   const { backend, edge, registry } = measured();
   const drawFrom = async (prefix: string, explicit: boolean) => {
     backend.result = async () => ({ ...drawn, definition: { ...definition, prefix, explicit } });
@@ -76,7 +76,7 @@ t.test("only configured sequences get a label, and only the first hundred of the
   t.equal(await sample(registry, 'sequential_ids_generated_total{prefix="other",status="success"}'), 2);
 });
 
-t.test("numbers are counted by site and by person, up to a hundred labels each", async (t) => {
+t.test("issued numbers are counted by site and by user, with up to 100 label values each", async (t) => {
   const registry = new Registry();
   const backend = new ScriptedBackend();
   const edge = new MeasuredBackend(backend, new DrawMetrics(registry), new DrawOrigins(registry));
@@ -126,7 +126,7 @@ t.test("commands other than draws aren't counted", async (t) => {
   t.equal(await sample(registry, 'sequential_id_generation_duration_seconds_count{prefix="other"}'), undefined);
 });
 
-t.test("the replica's reports become raft_ and storage_ metrics", async (t) => {
+t.test("the replica's events are exported as raft_ and storage_ metrics", async (t) => {
   const { replica, registry } = createMetrics();
   replica.entryPacked({ index: 1, commands: 3, bytes: 100 });
   replica.entryPacked({ index: 2, commands: 5, bytes: 50 });
@@ -149,7 +149,7 @@ t.test("the replica's reports become raft_ and storage_ metrics", async (t) => {
   t.match(await registry.metrics(), /nodejs_eventloop_lag_seconds/);
 });
 
-t.test("gauges show the cluster as it is when they are read", async (t) => {
+t.test("gauges reflect the cluster's state at scrape time", async (t) => {
   const registry = new Registry();
   const member = {
     kind: "voter",
@@ -186,16 +186,19 @@ t.test("gauges show the cluster as it is when they are read", async (t) => {
   t.equal(await sample(registry, 'raft_member_lag_entries{member="2"}'), undefined);
 });
 
-t.test("a scrape includes each draw's duration once, however many there were since the last", async (t) => {
-  const registry = new Registry();
-  const metrics = new DrawMetrics(registry);
-  const series = (part: string) => `sequential_id_generation_duration_seconds_${part}{prefix="SG"}`;
-  let total = 0;
-  for (const draws of [1, 0, 128, 1000]) {
-    for (let drawn = 0; drawn < draws; drawn++) {
-      metrics.record({ prefix: "SG", explicit: true, status: "success", count: 1, durationSeconds: 0.5 });
+t.test(
+  "each draw's duration is recorded exactly once, regardless of how many draws happen between scrapes",
+  async (t) => {
+    const registry = new Registry();
+    const metrics = new DrawMetrics(registry);
+    const series = (part: string) => `sequential_id_generation_duration_seconds_${part}{prefix="SG"}`;
+    let total = 0;
+    for (const draws of [1, 0, 128, 1000]) {
+      for (let drawn = 0; drawn < draws; drawn++) {
+        metrics.record({ prefix: "SG", explicit: true, status: "success", count: 1, durationSeconds: 0.5 });
+      }
+      total += draws;
+      t.same([await sample(registry, series("count")), await sample(registry, series("sum"))], [total, total / 2]);
     }
-    total += draws;
-    t.same([await sample(registry, series("count")), await sample(registry, series("sum"))], [total, total / 2]);
-  }
-});
+  },
+);

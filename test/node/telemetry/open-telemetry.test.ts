@@ -80,19 +80,22 @@ t.test("spans carry the configured resource, and only server errors are marked a
   });
 });
 
-t.test("OTEL_SDK_DISABLED sends nothing, and a sampler that drops everything propagates no trace", async (t) => {
-  const { endpoint, spans } = await collector(t);
-  t.equal(started(t, endpoint, { OTEL_SDK_DISABLED: "true" }), undefined);
-  delete process.env["OTEL_SDK_DISABLED"];
-  const tracing = started(t, endpoint, { OTEL_TRACES_SAMPLER: "always_off" });
-  const span = tracing?.begin("call", undefined);
-  t.equal(span?.traceparent, undefined);
-  span?.end({});
-  await tracing?.stop();
-  t.same(spans(), []);
-});
+t.test(
+  "OTEL_SDK_DISABLED turns off exporting, and no trace is propagated when the sampler drops all spans",
+  async (t) => {
+    const { endpoint, spans } = await collector(t);
+    t.equal(started(t, endpoint, { OTEL_SDK_DISABLED: "true" }), undefined);
+    delete process.env["OTEL_SDK_DISABLED"];
+    const tracing = started(t, endpoint, { OTEL_TRACES_SAMPLER: "always_off" });
+    const span = tracing?.begin("call", undefined);
+    t.equal(span?.traceparent, undefined);
+    span?.end({});
+    await tracing?.stop();
+    t.same(spans(), []);
+  },
+);
 
-t.test("a node does not wait for a collector that is gone", async (t) => {
+t.test("a node doesn't block on an unreachable collector", async (t) => {
   const { rest: port } = (await freePorts(1, "127.0.0.1"))(1);
   const tracing = started(t, `http://127.0.0.1:${port}`);
   tracing?.begin("call", undefined).end({});

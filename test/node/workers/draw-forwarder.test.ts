@@ -91,7 +91,7 @@ t.test("each response tells a worker process whether its node is the leader", as
   }
 });
 
-t.test("a caller's key is sealed before it is used as the principal", (t) => {
+t.test("a caller's API key is encrypted before it is used as the principal", (t) => {
   const credentials = new SealedCredentials(true);
   holds(
     t,
@@ -105,7 +105,7 @@ t.test("a caller's key is sealed before it is used as the principal", (t) => {
   t.end();
 });
 
-t.test("a forwarded draw is rejected outside its token's tenant", async (t) => {
+t.test("a forwarded draw is rejected if it targets a different tenant than its token allows", async (t) => {
   const { credentials, proposed, propose } = joined();
   const sealed = credentials.authorise(undefined, "drawer", await credentials.tokens?.bearer("acme"));
   await t.rejects(propose(sealed.ok ? sealed.principal : ""), { code: "FORBIDDEN" });

@@ -3,7 +3,7 @@ import { heartbeatDeadline } from "../../../src/raft/core/leader.js";
 import { NO_ROUND } from "../../../src/raft/core/types.js";
 import { led } from "./harness/cluster.js";
 
-t.test("a commit is announced at once if no other message is due, without starting a round", (t) => {
+t.test("a commit is announced immediately if no other message is due, without starting a heartbeat round", (t) => {
   const cluster = led();
   const leader = cluster.node(1);
   cluster.propose(leader, "a");

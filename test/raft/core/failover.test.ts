@@ -11,7 +11,7 @@ function killedUnderLoad() {
   return { cluster, followers };
 }
 
-t.test("two followers with simultaneous PreVotes elect one of them without another timeout", (t) => {
+t.test("when two followers start a PreVote simultaneously, one is elected without another timeout", (t) => {
   const { cluster, followers } = killedUnderLoad();
   for (const follower of followers) cluster.tick(follower);
   cluster.settle([2, 3]);

@@ -133,7 +133,7 @@ t.test("the log behaves like a plain array of entries, compacted or not", (t) =>
   t.end();
 });
 
-t.test("the active configuration at every index is the newest one still in the log", (t) => {
+t.test("the active configuration at any index is the most recent one still in the log", (t) => {
   fc.assert(
     fc.property(anyLog, ({ log, model }) => {
       const configurations = model.configurations();
@@ -150,7 +150,7 @@ t.test("the active configuration at every index is the newest one still in the l
   t.end();
 });
 
-t.test("joinedIndex is the start of the member's latest uninterrupted membership", (t) => {
+t.test("joinedIndex is the index at which the member's latest uninterrupted membership began", (t) => {
   fc.assert(
     fc.property(anyLog, ({ log, model }) => {
       const configurations = model.configurations();
@@ -166,16 +166,19 @@ t.test("joinedIndex is the start of the member's latest uninterrupted membership
   t.end();
 });
 
-t.test("lastIndexAtMostTerm is the last entry of at most that term, at or before the index", (t) => {
-  fc.assert(
-    fc.property(anyLog, fc.nat(60), fc.nat(90), ({ log, model: { base, entries } }, above, term) => {
-      const index = base.index + above;
-      const found = entries.filter((entry) => entry.index <= index && entry.term <= term).at(-1)?.index ?? base.index;
-      return log.lastIndexAtMostTerm(index, term) === found;
-    }),
-  );
-  t.end();
-});
+t.test(
+  "lastIndexAtMostTerm finds the last entry at or before the given index whose term doesn't exceed the given term",
+  (t) => {
+    fc.assert(
+      fc.property(anyLog, fc.nat(60), fc.nat(90), ({ log, model: { base, entries } }, above, term) => {
+        const index = base.index + above;
+        const found = entries.filter((entry) => entry.index <= index && entry.term <= term).at(-1)?.index ?? base.index;
+        return log.lastIndexAtMostTerm(index, term) === found;
+      }),
+    );
+    t.end();
+  },
+);
 
 t.test("isUpToDate compares the last term first, then the length (§3.6.1)", (t) => {
   fc.assert(
@@ -187,7 +190,7 @@ t.test("isUpToDate compares the last term first, then the length (§3.6.1)", (t)
   t.end();
 });
 
-t.test("an invalid log operation throws an invariant error", (t) => {
+t.test("an invalid log operation raises an invariant violation", (t) => {
   const log = emptyLog();
   const body = { kind: "noop" } as const;
   log.append({ index: 1, term: 2, body });

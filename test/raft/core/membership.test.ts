@@ -26,7 +26,7 @@ function answer(cluster: CoreCluster, change: MemberChange): string {
   return given.kind === "refused" ? given.reason : given.kind;
 }
 
-t.test("a membership change returns its log position and completes when that commits", (t) => {
+t.test("a membership change returns its log position and completes when that entry commits", (t) => {
   const cluster = led(3);
   const given = cluster.change(cluster.node(1), { kind: "remove", id: 3 });
   t.same(given, { kind: "appended", position: { index: 2, term: 1 } });
@@ -36,7 +36,7 @@ t.test("a membership change returns its log position and completes when that com
   t.end();
 });
 
-t.test("a node id belongs to one store, and a store has one node id", (t) => {
+t.test("node ids and storage ids map one-to-one", (t) => {
   const cluster = led(3, 0, 1);
   const newcomer = memberOf(4, "learner");
   const add = (member: Partial<typeof newcomer>) =>
@@ -64,7 +64,7 @@ t.test("members are sorted by id, regardless of join order", (t) => {
   t.end();
 });
 
-t.test("a voter that is added again under its own store stays a voter", (t) => {
+t.test("a voter that is added again with the same storage id remains a voter", (t) => {
   const cluster = led(3);
   const { kind, ...member } = memberOf(3, "voter");
   t.equal(answer(cluster, { kind: "addLearner", member }), "unchanged");
@@ -104,27 +104,30 @@ t.test("a learner can be removed whether or not the voters respond", (t) => {
 });
 
 // Found by the simulator, like the story "a leader that is new counts on nobody …" (seeds 401464 and 301298).
-t.test("a responsive voter that needs a snapshot doesn't count for a change (seed 302512)", (t) => {
-  const cluster = led(3);
-  const leader = cluster.node(1);
-  cluster.crash(cluster.node(3), "lost");
-  for (let entry = 0; entry < 20; entry++) {
-    cluster.propose(leader, `entry ${entry}`);
+t.test(
+  "a responsive voter that still needs a snapshot doesn't count towards the majority for a membership change (seed 302512)",
+  (t) => {
+    const cluster = led(3);
+    const leader = cluster.node(1);
+    cluster.crash(cluster.node(3), "lost");
+    for (let entry = 0; entry < 20; entry++) {
+      cluster.propose(leader, `entry ${entry}`);
+      cluster.settle();
+    }
+    leader.checkpoint();
+    cluster.compact(leader, leader.core.commitIndex - 1);
     cluster.settle();
-  }
-  leader.checkpoint();
-  cluster.compact(leader, leader.core.commitIndex - 1);
-  cluster.settle();
-  const behind = cluster.node(3);
-  cluster.start(behind);
-  // It is told to fetch a snapshot, and says that it does; its transfer never begins.
-  Object.defineProperty(behind, "fetch", { get: () => undefined, set: () => undefined });
-  run(cluster, 150);
-  t.equal(leader.core.roleName, "leader");
-  t.equal(answer(cluster, { kind: "remove", id: 2 }), "quorumAtRisk");
-  t.equal(answer(cluster, { kind: "remove", id: 3 }), "appended");
-  t.end();
-});
+    const behind = cluster.node(3);
+    cluster.start(behind);
+    // It is told to fetch a snapshot, and says that it does; its transfer never begins.
+    Object.defineProperty(behind, "fetch", { get: () => undefined, set: () => undefined });
+    run(cluster, 150);
+    t.equal(leader.core.roleName, "leader");
+    t.equal(answer(cluster, { kind: "remove", id: 2 }), "quorumAtRisk");
+    t.equal(answer(cluster, { kind: "remove", id: 3 }), "appended");
+    t.end();
+  },
+);
 
 t.test("a new leader doesn't promote a learner that lacks the first entry of its term", (t) => {
   const cluster = led(3, 1);
@@ -142,7 +145,7 @@ t.test("a new leader doesn't promote a learner that lacks the first entry of its
   t.end();
 });
 
-t.test("a learner that is an election timeout behind has not caught up", (t) => {
+t.test("a learner that lags by an election timeout isn't considered caught up", (t) => {
   const cluster = led(3, 1);
   const learner = cluster.node(4);
   // Its disk is stuck: it answers heartbeats, and what it says is durable stays behind.
@@ -176,7 +179,7 @@ t.test("a leader replicates to members, and to a removed node until it learns of
   t.end();
 });
 
-t.test("a departing node that is added again stops departing and starts afresh", (t) => {
+t.test("re-adding a node that is being removed cancels its departure and resets its replication progress", (t) => {
   const cluster = led(3);
   const leader = cluster.node(1);
   cluster.change(leader, { kind: "remove", id: 3 });
@@ -190,29 +193,32 @@ t.test("a departing node that is added again stops departing and starts afresh",
   t.end();
 });
 
-t.test("once its removal commits, a leader rejects proposals and hands over at the end of the turn", (t) => {
-  const cluster = led(3);
-  const leader = cluster.node(1);
-  t.equal(answer(cluster, { kind: "remove", id: 1 }), "appended");
-  t.equal(cluster.propose(leader, "still taken"), true);
-  for (const id of [2, 3]) {
-    for (const message of cluster.take(1, id)) cluster.deliver(message);
-    cluster.completeWrite(cluster.node(id));
-    cluster.completeWrite(cluster.node(id));
-  }
-  for (const message of [...cluster.take(2, 1), ...cluster.take(3, 1)]) leader.core.receive(message, cluster.now);
-  t.equal(leader.core.commitIndex, 3);
-  t.equal(leader.core.roleName, "leader");
-  t.equal(leader.core.acceptsProposals, false);
-  t.same(leader.core.changeMembers({ kind: "remove", id: 2 }, cluster.now), { kind: "refused", reason: "notLeader" });
-  cluster.turn(leader);
-  t.equal(leader.core.roleName, "follower");
-  const told = cluster.mail.filter(({ type }) => type === "timeoutNow");
-  t.equal(told.length, 1, "one voter is told to stand");
-  cluster.settle();
-  t.equal(cluster.leader?.id, told[0]?.to);
-  t.end();
-});
+t.test(
+  "once its own removal commits, a leader rejects proposals and transfers leadership after processing the current input",
+  (t) => {
+    const cluster = led(3);
+    const leader = cluster.node(1);
+    t.equal(answer(cluster, { kind: "remove", id: 1 }), "appended");
+    t.equal(cluster.propose(leader, "still taken"), true);
+    for (const id of [2, 3]) {
+      for (const message of cluster.take(1, id)) cluster.deliver(message);
+      cluster.completeWrite(cluster.node(id));
+      cluster.completeWrite(cluster.node(id));
+    }
+    for (const message of [...cluster.take(2, 1), ...cluster.take(3, 1)]) leader.core.receive(message, cluster.now);
+    t.equal(leader.core.commitIndex, 3);
+    t.equal(leader.core.roleName, "leader");
+    t.equal(leader.core.acceptsProposals, false);
+    t.same(leader.core.changeMembers({ kind: "remove", id: 2 }, cluster.now), { kind: "refused", reason: "notLeader" });
+    cluster.turn(leader);
+    t.equal(leader.core.roleName, "follower");
+    const told = cluster.mail.filter(({ type }) => type === "timeoutNow");
+    t.equal(told.length, 1, "one voter is told to stand");
+    cluster.settle();
+    t.equal(cluster.leader?.id, told[0]?.to);
+    t.end();
+  },
+);
 
 t.test("a leader removed during a transfer doesn't pick a second successor", (t) => {
   const cluster = led(3);
@@ -249,7 +255,7 @@ t.test("a leader whose only peers are learners commits on its own", (t) => {
   t.end();
 });
 
-t.test("an idle cluster with rare heartbeats can remove a member at any moment", (t) => {
+t.test("an idle cluster with infrequent heartbeats can remove a member at any time", (t) => {
   const answers = [100, 200, 300, 400, 500, 600].map((idleMs) => {
     const core = { electionTimeoutMs: 1000, heartbeatMs: 50 };
     const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c", core });

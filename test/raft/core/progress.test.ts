@@ -81,25 +81,28 @@ t.test("0 <= matchIndex < nextIndex <= lastIndex + 1 holds for any replies in an
   t.end();
 });
 
-t.test("a peer waits for a snapshot depending on the log's base and the entry it joined with", (t) => {
-  const progress = startingAt(11, 4);
-  t.equal(progress.floor(2), 4, "a newcomer never replays configurations without itself");
-  t.equal(progress.floor(9), 9);
-  progress.matched(6, 2);
-  progress.sent(8);
-  progress.awaitSnapshot();
-  t.equal(progress.inFlightCount, 0, "nothing is in flight to one that waits for a snapshot");
-  progress.probeOutstanding = true;
-  progress.awaitSnapshot();
-  t.equal(progress.probeOutstanding, true, "told once is told, until the next heartbeat");
-  t.equal(progress.isCurrentRejection(8), false, "it was not asked, so a refusal is an old one");
-  progress.matched(7, 9);
-  t.equal(progress.mode, "snapshot", "what matches lies below the base");
-  t.equal(progress.matchIndex, 7);
-  progress.matched(9, 9);
-  t.match(progress, { mode: "replicate", nextIndex: 10, probeOutstanding: false });
-  t.end();
-});
+t.test(
+  "whether a peer needs a snapshot depends on the log's compaction point and the index at which the peer joined",
+  (t) => {
+    const progress = startingAt(11, 4);
+    t.equal(progress.floor(2), 4, "a newcomer never replays configurations without itself");
+    t.equal(progress.floor(9), 9);
+    progress.matched(6, 2);
+    progress.sent(8);
+    progress.awaitSnapshot();
+    t.equal(progress.inFlightCount, 0, "nothing is in flight to one that waits for a snapshot");
+    progress.probeOutstanding = true;
+    progress.awaitSnapshot();
+    t.equal(progress.probeOutstanding, true, "told once is told, until the next heartbeat");
+    t.equal(progress.isCurrentRejection(8), false, "it was not asked, so a refusal is an old one");
+    progress.matched(7, 9);
+    t.equal(progress.mode, "snapshot", "what matches lies below the base");
+    t.equal(progress.matchIndex, 7);
+    progress.matched(9, 9);
+    t.match(progress, { mode: "replicate", nextIndex: 10, probeOutstanding: false });
+    t.end();
+  },
+);
 
 t.test("an acknowledgement frees the in-flight window up to its index", (t) => {
   const progress = startingAt(1);
@@ -117,7 +120,7 @@ t.test("an acknowledgement frees the in-flight window up to its index", (t) => {
   t.end();
 });
 
-t.test("while probing, only the rejection of the current probe counts", (t) => {
+t.test("while probing a follower, only a rejection of the current probe is acted on", (t) => {
   const progress = startingAt(11);
   t.equal(progress.isCurrentRejection(10), true);
   progress.probeFrom(6);
@@ -128,7 +131,7 @@ t.test("while probing, only the rejection of the current probe counts", (t) => {
   t.end();
 });
 
-t.test("while replicating, a rejection beyond what was sent is ignored", (t) => {
+t.test("while replicating, a rejection for an index that was never sent is ignored", (t) => {
   const progress = startingAt(4);
   progress.matched(3, 0);
   progress.sent(6);
@@ -140,7 +143,7 @@ t.test("while replicating, a rejection beyond what was sent is ignored", (t) => 
   t.end();
 });
 
-t.test("sending entries before the match point is known violates an invariant", (t) => {
+t.test("sending entries before the follower's match index is known raises an invariant violation", (t) => {
   const progress = startingAt(4);
   t.throws(() => progress.sent(4), /only be sent in replicate mode/);
   progress.matched(3, 0);

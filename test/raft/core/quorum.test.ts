@@ -10,7 +10,7 @@ function subsetsOf<T>(items: readonly T[]): T[][] {
 
 const isMajority = (part: number, whole: number) => part > whole - part;
 
-t.test("majority is the smallest size at which any two sets overlap", (t) => {
+t.test("majority() returns the smallest size at which any two sets of voters overlap", (t) => {
   for (let size = 1; size <= 7; size++) {
     const everybody = Array.from({ length: size }, (_, place) => place);
     const overlaps = (count: number) => {
@@ -23,7 +23,7 @@ t.test("majority is the smallest size at which any two sets overlap", (t) => {
   t.end();
 });
 
-t.test("majorityReached is the highest value that a majority has reached", (t) => {
+t.test("majorityReached() returns the highest value that a majority has reached", (t) => {
   fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 7 }), (values) => {
       const reachedBy = subsetsOf(values)
@@ -36,7 +36,7 @@ t.test("majorityReached is the highest value that a majority has reached", (t) =
   t.end();
 });
 
-t.test("tally agrees with enumerating every outcome of the outstanding votes", (t) => {
+t.test("tally() matches a brute-force enumeration of the outstanding votes", (t) => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom(true, false, undefined), { minLength: 1, maxLength: 7 }), (given) => {
       const voters = given.map((_, place) => place + 1);

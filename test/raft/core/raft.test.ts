@@ -32,7 +32,7 @@ function coreAfterSnapshot(): RaftCore {
   );
 }
 
-t.test("only a leader accepts proposals, and it returns the position of the last one", (t) => {
+t.test("only a leader accepts proposals, and it returns the position of the last entry appended", (t) => {
   const cluster = led();
   const payload = new Uint8Array(3);
   t.equal(cluster.node(2).core.propose([payload], cluster.now), undefined);
@@ -74,7 +74,7 @@ t.test("non-members don't count towards a quorum and can't read", (t) => {
   t.end();
 });
 
-t.test("a learner gets the log, but its copies and its votes do not count", (t) => {
+t.test("a learner receives the log, but its acknowledgements and votes don't count towards a quorum", (t) => {
   const cluster = led(2);
   const leader = cluster.node(1);
   cluster.propose(leader, "a");
@@ -114,7 +114,7 @@ t.test("a deposed leader learns the new term from the reply to its heartbeat", (
   t.end();
 });
 
-t.test("an append below the log's base is acknowledged with the committed, durable index", (t) => {
+t.test("an append below the compaction point is acknowledged with the committed, durable index", (t) => {
   const core = coreAfterSnapshot();
   const request: AppendRequest = {
     type: "appendRequest",
@@ -150,7 +150,7 @@ t.test("a leader of a higher term may only truncate uncommitted entries", (t) =>
   t.end();
 });
 
-t.test("misuse of the core by its host stops the node", (t) => {
+t.test("incorrect use of the Raft core's API stops the node", (t) => {
   const cluster = led();
   const { core } = cluster.node(1);
   core.propose([new Uint8Array(1)], cluster.now);
@@ -178,7 +178,7 @@ t.test("a leader stops if it hears from another leader of the same term (Electio
   t.end();
 });
 
-t.test("the next deadline is in the future after every tick and turn, in every role", (t) => {
+t.test("in every role, the next timer deadline is in the future after each tick and each batch of input", (t) => {
   const cluster = new CoreCluster({ voters: 3, learners: 1, seed: 3, clusterId: "c" });
   for (let count = 0; count < 300; count++) {
     for (const node of cluster.nodes) {
@@ -260,7 +260,7 @@ t.test("when the connection to the leader breaks, a follower starts a PreVote wi
   t.end();
 });
 
-t.test("a leader that reconnects counts as alive again with its next request", (t) => {
+t.test("a follower considers a reconnected leader alive again as soon as its next request arrives", (t) => {
   const cluster = led();
   const { core } = cluster.node(2);
   core.peerUnreachable(1, cluster.now);
@@ -273,7 +273,7 @@ t.test("a leader that reconnects counts as alive again with its next request", (
   t.end();
 });
 
-t.test("a leader doesn't count its own stall as silence from its followers", (t) => {
+t.test("a leader doesn't mistake its own stall for unresponsive followers", (t) => {
   const cluster = led();
   const { core } = cluster.node(1);
   cluster.now += 500;
@@ -320,7 +320,7 @@ function patienceOfVoter(writeMs: number): number {
 }
 
 // Found by the simulator (seed 3826): the candidate was gone, and no other node could win.
-t.test("a voter whose disk hung once campaigns soon afterwards", (t) => {
+t.test("a voter can campaign again soon after a temporary disk stall", (t) => {
   const patienceMs = patienceOfVoter(700);
   t.ok(patienceMs >= 100, "the candidate gets the time to say that it leads");
   t.ok(patienceMs < 200, `not longer than that: ${patienceMs} ms`);
@@ -328,20 +328,23 @@ t.test("a voter whose disk hung once campaigns soon afterwards", (t) => {
 });
 
 // Found by the simulator (seed 2237): the process stood still, and the disk's answer was read before the leader's words.
-t.test("a node that learns a term from a PreVote retries after saving it, but reads its input first", (t) => {
-  for (const isLed of [true, false]) {
-    const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c" });
-    const node = cluster.node(1);
-    cluster.timeOut(node);
-    cluster.mail = [];
-    cluster.deliver({ type: "voteReply", from: 2, to: 1, term: 5, preVote: true, granted: false });
-    cluster.completeWrite(node);
-    t.same(cluster.take(1, 2), [], "nothing is asked before input is read");
-    t.equal(node.core.nextDeadline, cluster.now, "and there is no waiting after that");
-    const heartbeat = { prevLogIndex: 0, prevLogTerm: 0, leaderCommit: 0, round: 1, entries: [] };
-    if (isLed) cluster.deliver({ type: "appendRequest", from: 2, to: 1, term: 5, ...heartbeat });
-    cluster.tick(node);
-    t.equal(node.core.roleName, isLed ? "follower" : "preCandidate");
-  }
-  t.end();
-});
+t.test(
+  "a node that learns a newer term from a PreVote reply persists it and processes pending input before retrying",
+  (t) => {
+    for (const isLed of [true, false]) {
+      const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c" });
+      const node = cluster.node(1);
+      cluster.timeOut(node);
+      cluster.mail = [];
+      cluster.deliver({ type: "voteReply", from: 2, to: 1, term: 5, preVote: true, granted: false });
+      cluster.completeWrite(node);
+      t.same(cluster.take(1, 2), [], "nothing is asked before input is read");
+      t.equal(node.core.nextDeadline, cluster.now, "and there is no waiting after that");
+      const heartbeat = { prevLogIndex: 0, prevLogTerm: 0, leaderCommit: 0, round: 1, entries: [] };
+      if (isLed) cluster.deliver({ type: "appendRequest", from: 2, to: 1, term: 5, ...heartbeat });
+      cluster.tick(node);
+      t.equal(node.core.roleName, isLed ? "follower" : "preCandidate");
+    }
+    t.end();
+  },
+);

@@ -9,7 +9,7 @@ function ledByFirst(): CoreCluster {
   return cluster;
 }
 
-t.test("a read at the leader waits for a round that begins after it", (t) => {
+t.test("a read on the leader waits for a heartbeat round that starts after the read arrives", (t) => {
   const cluster = ledByFirst();
   const read = cluster.read(cluster.node(1));
   t.equal(read.outcome, "waiting");
@@ -51,46 +51,49 @@ t.test("the leader rejects reads beyond the limit of pending reads", (t) => {
   t.end();
 });
 
-t.test("a rejection of an old term's request doesn't acknowledge a heartbeat round of a later term", (t) => {
-  const cluster = ledByFirst();
-  const [first, second] = [cluster.node(1), cluster.node(2)];
-  // Rounds of term 1 go up by reading; the last request to node 2 is delayed.
-  for (let count = 0; count < 5; count++) {
+t.test(
+  "a rejection of a request from an old term doesn't count as a heartbeat acknowledgement in a later term",
+  (t) => {
+    const cluster = ledByFirst();
+    const [first, second] = [cluster.node(1), cluster.node(2)];
+    // Rounds of term 1 go up by reading; the last request to node 2 is delayed.
+    for (let count = 0; count < 5; count++) {
+      cluster.read(first);
+      cluster.settle();
+    }
+    cluster.timeOut(first);
+    const [delayed] = cluster.take(1, 2);
+    cluster.mail = [];
+    // Node 2 wins the PreVote with node 3 and comes to term 2; its requests for votes are lost.
+    cluster.now += 200;
+    cluster.tick(second);
+    for (const request of cluster.take(2, 3)) cluster.deliver(request);
+    for (const answer of cluster.take(3, 2)) cluster.deliver(answer);
+    cluster.completeWrite(second);
+    cluster.mail = [];
+    t.equal(second.core.term, 2);
+    // Now the old request arrives: refused, in term 2. The refusal is delayed.
+    if (delayed !== undefined) cluster.deliver(delayed);
+    const refusals = cluster.take(2, 1);
+    t.match(refusals, [{ type: "appendReply", term: 2, outcome: { kind: "conflict" } }]);
+    // Node 1 steps down, stands again and leads term 2 by the vote of node 3.
+    cluster.tick(first);
+    cluster.timeOut(first);
+    cluster.settle([1, 3]);
+    t.equal(first.core.roleName, "leader");
+    t.equal(first.core.term, 2);
+    // The refusal arrives. It proves nothing about node 2 today: the read must wait.
+    for (const refusal of refusals) cluster.deliver(refusal);
+    const read = cluster.read(first);
     cluster.read(first);
-    cluster.settle();
-  }
-  cluster.timeOut(first);
-  const [delayed] = cluster.take(1, 2);
-  cluster.mail = [];
-  // Node 2 wins the PreVote with node 3 and comes to term 2; its requests for votes are lost.
-  cluster.now += 200;
-  cluster.tick(second);
-  for (const request of cluster.take(2, 3)) cluster.deliver(request);
-  for (const answer of cluster.take(3, 2)) cluster.deliver(answer);
-  cluster.completeWrite(second);
-  cluster.mail = [];
-  t.equal(second.core.term, 2);
-  // Now the old request arrives: refused, in term 2. The refusal is delayed.
-  if (delayed !== undefined) cluster.deliver(delayed);
-  const refusals = cluster.take(2, 1);
-  t.match(refusals, [{ type: "appendReply", term: 2, outcome: { kind: "conflict" } }]);
-  // Node 1 steps down, stands again and leads term 2 by the vote of node 3.
-  cluster.tick(first);
-  cluster.timeOut(first);
-  cluster.settle([1, 3]);
-  t.equal(first.core.roleName, "leader");
-  t.equal(first.core.term, 2);
-  // The refusal arrives. It proves nothing about node 2 today: the read must wait.
-  for (const refusal of refusals) cluster.deliver(refusal);
-  const read = cluster.read(first);
-  cluster.read(first);
-  t.equal(read.outcome, "waiting");
-  cluster.settle([1, 3]);
-  t.equal(read.outcome, 2);
-  t.end();
-});
+    t.equal(read.outcome, "waiting");
+    cluster.settle([1, 3]);
+    t.equal(read.outcome, 2);
+    t.end();
+  },
+);
 
-t.test("a sole voter serves reads as soon as its term is established", (t) => {
+t.test("a sole voter serves reads as soon as it has committed an entry in its term", (t) => {
   const cluster = new CoreCluster({ voters: 1, learners: 0, seed: 1, clusterId: "c" });
   const node = cluster.node(1);
   cluster.timeOut(node);

@@ -82,7 +82,7 @@ function written(core: RaftCore): LogWrite | undefined {
   return write?.log;
 }
 
-t.test("a follower asked to fetch a snapshot that it lacks requests it and replies that it is fetching", (t) => {
+t.test("a follower that is offered a snapshot it needs starts fetching it and tells the leader", (t) => {
   const core = coreWith([1, 3], { hardState: { term: 3, votedFor: 2 } });
   core.receive(told(5, 3), 1);
   const { send, snapshotWanted } = core.takeEffects(1);
@@ -96,7 +96,7 @@ t.test("a follower asked to fetch a snapshot that it lacks requests it and repli
   t.end();
 });
 
-t.test("a follower doesn't report that it is fetching before the term is durable", (t) => {
+t.test("a follower doesn't report that it is fetching a snapshot until the term is durable", (t) => {
   const core = coreWith([1]);
   core.receive(told(5, 3), 1);
   const { send, snapshotWanted } = core.takeEffects(1);
@@ -107,23 +107,26 @@ t.test("a follower doesn't report that it is fetching before the term is durable
   t.end();
 });
 
-t.test("a follower that already has the entry skips the snapshot and replies with its durable match", (t) => {
-  const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined } });
-  core.receive(told(2, 1), 1);
-  t.equal(core.commitIndex, 2, "the leader has committed what it has cut away");
-  t.match(core.takeEffects(1), { snapshotWanted: undefined, send: [{ round: 7, outcome: { matchIndex: 2 } }] });
-  core.receive(appended({ index: 3, term: 3 }, [command(4, 3)]), 1);
-  core.receive(told(4, 3), 1);
-  t.equal(core.commitIndex, 4);
-  t.match(
-    core.takeEffects(1).send,
-    [{ round: 7, outcome: { matchIndex: 3 } }],
-    "entry 4 is not on disk, and the heartbeat is answered all the same",
-  );
-  t.end();
-});
+t.test(
+  "a follower that already has the snapshot's last entry skips the snapshot and replies with its durable match index",
+  (t) => {
+    const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined } });
+    core.receive(told(2, 1), 1);
+    t.equal(core.commitIndex, 2, "the leader has committed what it has cut away");
+    t.match(core.takeEffects(1), { snapshotWanted: undefined, send: [{ round: 7, outcome: { matchIndex: 2 } }] });
+    core.receive(appended({ index: 3, term: 3 }, [command(4, 3)]), 1);
+    core.receive(told(4, 3), 1);
+    t.equal(core.commitIndex, 4);
+    t.match(
+      core.takeEffects(1).send,
+      [{ round: 7, outcome: { matchIndex: 3 } }],
+      "entry 4 is not on disk, and the heartbeat is answered all the same",
+    );
+    t.end();
+  },
+);
 
-t.test("a follower fetches the snapshot if its entry at that index has another term", (t) => {
+t.test("a follower fetches the snapshot if its entry at the snapshot's index has a different term", (t) => {
   const core = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined } });
   core.receive(told(2, 2), 1);
   t.same(core.takeEffects(1).snapshotWanted, { from: 2, least: 2 });
@@ -141,7 +144,7 @@ t.test("a snapshot offer from a deposed leader gets only the current term in rep
   t.end();
 });
 
-t.test("the next write includes the compaction, and replies that depend on it wait for that write", (t) => {
+t.test("a compaction is included in the next log write, and replies that depend on it wait for that write", (t) => {
   const core = coreWith([1], { hardState: { term: 3, votedFor: undefined } });
   core.receive(told(5, 3), 1);
   core.takeEffects(1);
@@ -287,15 +290,18 @@ t.test("a snapshot's configuration takes effect at once and is reported", (t) =>
   t.end();
 });
 
-t.test("a snapshot reports divergent entries as truncated, but not a log that is merely shorter", (t) => {
-  const longer = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined }, commitIndex: 1 });
-  longer.installSnapshot(snapshotAt(2, 2), 1);
-  t.match(longer.takeEffects(1).transitions, [{ kind: "truncated", from: 2, to: 3 }]);
-  const shorter = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined }, commitIndex: 1 });
-  shorter.installSnapshot(snapshotAt(4, 2), 1);
-  t.same(shorter.takeEffects(1).transitions, []);
-  t.end();
-});
+t.test(
+  "installing a snapshot reports divergent entries as truncated, but reports no truncation if the log is merely shorter",
+  (t) => {
+    const longer = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined }, commitIndex: 1 });
+    longer.installSnapshot(snapshotAt(2, 2), 1);
+    t.match(longer.takeEffects(1).transitions, [{ kind: "truncated", from: 2, to: 3 }]);
+    const shorter = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined }, commitIndex: 1 });
+    shorter.installSnapshot(snapshotAt(4, 2), 1);
+    t.same(shorter.takeEffects(1).transitions, []);
+    t.end();
+  },
+);
 
 t.test("a snapshot that contradicts the log's configuration or its own term stops the node", (t) => {
   const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined } });
@@ -307,7 +313,7 @@ t.test("a snapshot that contradicts the log's configuration or its own term stop
   t.end();
 });
 
-t.test("the log is compacted once, up to what is applied and durable", (t) => {
+t.test("the log is compacted only once, up to the index that is both applied and durable", (t) => {
   const core = coreWith([1, 1, 3, 3], { commitIndex: 3 });
   const bytes = core.logBytes;
   core.compact(2, 1);
@@ -326,7 +332,7 @@ t.test("the log is compacted once, up to what is applied and durable", (t) => {
 });
 
 t.test(
-  "compactions pending for one write are merged, keeping the later index and generation and any tail removal",
+  "pending compactions are merged into one write that keeps the later index, the later generation and any truncation",
   (t) => {
     const cut = coreWith([1, 1, 3, 3], { commitIndex: 4 });
     cut.compact(1, 1);

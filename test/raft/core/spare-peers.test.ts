@@ -16,7 +16,7 @@ for (const [voters, runToEnd] of [
   [5, [3, 3, 3, 1, 1]],
 ] as const) {
   t.test(
-    `with ${voters} voters, a majority gets each entry at once and the rest get a batch 10 ms later`,
+    `with ${voters} voters, a majority gets each entry immediately and the rest get a batch 10 ms later`,
     async (t) => {
       const { cluster, leader, lastIndexes } = started(voters);
       const startedAt = cluster.now;
@@ -35,20 +35,23 @@ for (const [voters, runToEnd] of [
   );
 }
 
-t.test("a stalled follower delays one entry by 10 ms, and the spare one takes its place", async (t) => {
-  const { cluster, leader } = started(3);
-  const startedAt = cluster.now;
-  cluster.propose(leader, "a", AT_LEADER);
-  cluster.settle([1, 3]);
-  t.equal(leader.core.commitIndex, 1);
-  cluster.timeOut(leader);
-  cluster.settle([1, 3]);
-  cluster.propose(leader, "b", AT_LEADER);
-  cluster.settle([1, 3]);
-  t.same([leader.core.commitIndex, cluster.now - startedAt], [3, 10]);
-});
+t.test(
+  "a stalled follower delays one entry by 10 ms, and then the other follower replaces it in the fast majority",
+  async (t) => {
+    const { cluster, leader } = started(3);
+    const startedAt = cluster.now;
+    cluster.propose(leader, "a", AT_LEADER);
+    cluster.settle([1, 3]);
+    t.equal(leader.core.commitIndex, 1);
+    cluster.timeOut(leader);
+    cluster.settle([1, 3]);
+    cluster.propose(leader, "b", AT_LEADER);
+    cluster.settle([1, 3]);
+    t.same([leader.core.commitIndex, cluster.now - startedAt], [3, 10]);
+  },
+);
 
-t.test("nothing is held back from a follower whose caller waits for the entry or reads", async (t) => {
+t.test("entries are sent without delay to a follower that has a pending write or read", async (t) => {
   const { cluster, leader, lastIndexes } = started(3);
   cluster.propose(leader, "a", new Set([3]));
   cluster.settle();
@@ -59,7 +62,7 @@ t.test("nothing is held back from a follower whose caller waits for the entry or
 });
 
 t.test(
-  "if the spare follower notices the leader's failure first, the up-to-date follower campaigns at once",
+  "if a follower outside the fast majority detects leader failure first, the up-to-date follower campaigns immediately",
   async (t) => {
     const { cluster, leader } = started(3);
     cluster.propose(leader, "a", AT_LEADER);

@@ -23,7 +23,7 @@ function coreWith(seed: number): RaftCore {
   );
 }
 
-t.test("election timeouts are spread evenly over [T, 2T), and a seed repeats them", (t) => {
+t.test("election timeouts are uniformly distributed over [T, 2T), and are reproducible from a seed", (t) => {
   const { state } = coreWith(7);
   const buckets = Array.from({ length: 10 }, () => 0);
   const draws = 20_000;
@@ -61,7 +61,7 @@ function match(matchIndex: number, round: number): AppendReply {
   return { type: "appendReply", from: 2, to: 1, term: 1, round, outcome: { kind: "match", matchIndex } };
 }
 
-t.test("a newer match reply to the same leader replaces the queued one", (t) => {
+t.test("a newer append acknowledgement replaces an older one that is still queued for the same leader", (t) => {
   const { follower } = followerWithPending();
   const { state } = follower.core;
   const queue = state.inFlight?.after ?? [];
@@ -77,7 +77,7 @@ t.test("a newer match reply to the same leader replaces the queued one", (t) => 
   t.end();
 });
 
-t.test("a reply queued behind an in-flight write and a pending write waits for the pending one", (t) => {
+t.test("when one write is in flight and another is pending, a new reply waits for the pending write", (t) => {
   const { cluster, follower } = followerWithPending();
   cluster.propose(cluster.node(1), "b");
   for (const message of cluster.take(1, 2)) cluster.deliver(message);
@@ -88,7 +88,7 @@ t.test("a reply queued behind an in-flight write and a pending write waits for t
   t.end();
 });
 
-t.test("a completed write only counts for entries that are still in the log", (t) => {
+t.test("a completed write only marks entries as durable if they are still in the log", (t) => {
   const { cluster, follower } = followerWithPending();
   t.equal(follower.core.durableIndex, 1);
   // Entries in flight are never truncated (durability.test.ts of the scenarios); the core does not rely on that.

@@ -92,7 +92,7 @@ function longEntry(index: number) {
   );
 }
 
-t.test("a long backlog is applied in slices, completely and in order", async (t) => {
+t.test("a long backlog is applied in batches, completely and in order", async (t) => {
   const list = [entry(1, 1, registrationOf(1, "n"))];
   for (let index = 2; index <= ENTRIES; index++) list.push(entry(index, index, group(1, 1, [[index, "x"]], SLOW)));
   const { applier, turn, now } = slowApplier(t, list);
@@ -104,7 +104,7 @@ t.test("a long backlog is applied in slices, completely and in order", async (t)
   t.ok(turns > 10, `${turns} turns`);
 });
 
-t.test("a slow entry is applied in slices, with the same result as in one go", async (t) => {
+t.test("a slow entry is applied incrementally, with the same result as applying it in one step", async (t) => {
   const list = [entry(1, 1, registrationOf(1, "n")), longEntry(2), longEntry(3)];
   const { world, applier, turn, now, settled } = slowApplier(t, list);
   const paused = { inTheMiddle: 0, turns: 1 };
@@ -125,16 +125,19 @@ t.test("a slow entry is applied in slices, with the same result as in one go", a
   t.same(world.state.get("h/header"), runToEnd.world.state.get("h/header"));
 });
 
-t.test("a slow command is applied in slices, and readers of the full state see it complete", async (t) => {
-  const list = [entry(1, 1, registrationOf(1, "n")), entry(2, 2, group(1, 1, [[1, "x"]], LISTS)), longEntry(3)];
-  const { applier, turn, now, applied, settled } = slowApplier(t, list);
-  for (let turns = 1; turns <= 5; turns++) {
-    t.equal(turn(), true);
-    t.ok(now() <= turns * (LIMITS.applyMsPerTurnMax + COMMAND_MS), `turn ${turns} ended in time`);
-  }
-  t.same([applied, settled], [[1], []]);
-  await applier.reading(async () => t.same([applied, settled], [[1, 2], [1]]));
-});
+t.test(
+  "a slow command is applied incrementally, and readers of the full state only see the finished result",
+  async (t) => {
+    const list = [entry(1, 1, registrationOf(1, "n")), entry(2, 2, group(1, 1, [[1, "x"]], LISTS)), longEntry(3)];
+    const { applier, turn, now, applied, settled } = slowApplier(t, list);
+    for (let turns = 1; turns <= 5; turns++) {
+      t.equal(turn(), true);
+      t.ok(now() <= turns * (LIMITS.applyMsPerTurnMax + COMMAND_MS), `turn ${turns} ended in time`);
+    }
+    t.same([applied, settled], [[1], []]);
+    await applier.reading(async () => t.same([applied, settled], [[1, 2], [1]]));
+  },
+);
 
 t.test("readers of the full state never see a half-applied entry", async (t) => {
   const list = [entry(1, 1, registrationOf(1, "n")), longEntry(2), longEntry(3)];

@@ -2,7 +2,7 @@ import t from "tap";
 import { LIMITS } from "../../../src/raft/replica/options.js";
 import { VirtualCluster } from "./harness/virtual-cluster.js";
 
-t.test("a follower far behind is sent a bounded part of the log at a time, and catches up", async (t) => {
+t.test("a follower that is far behind receives the log in bounded batches, and catches up", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader } = cluster;

@@ -4,7 +4,7 @@ import { Load } from "./harness/load.js";
 
 // The log is cut, and stays bounded.
 
-t.test("the log stays bounded under a long load, on the leader and on its followers", async (t) => {
+t.test("the log size stays bounded under sustained load, on both the leader and the followers", async (t) => {
   const cluster = await clusterOf(3, SMALL);
   const load = new Load(cluster);
   let most = 0;
@@ -23,7 +23,7 @@ t.test("the log stays bounded under a long load, on the leader and on its follow
   t.equal(load.violation(), undefined, "a restart goes on from checkpoint and tail");
 });
 
-t.test("the log also stays within its byte limit with a few large entries", async (t) => {
+t.test("the log stays within its byte limit even when it contains only a few large entries", async (t) => {
   const cluster = await clusterOf(3, { logEntriesMax: 1_000_000, logTailEntries: 500_000, logBytesMax: 1_000_000 });
   const load = new Load(cluster, { lineBytes: 50_000 });
   let most = 0;
@@ -36,7 +36,7 @@ t.test("the log also stays within its byte limit with a few large entries", asyn
   t.equal(load.violation(), undefined);
 });
 
-t.test("entries after a snapshot in transit are kept, but not forever", async (t) => {
+t.test("log entries that follow a snapshot being transferred are retained, but not indefinitely", async (t) => {
   const cluster = await clusterOf(3, { ...SMALL, snapshotBytesPerSecond: 100_000 });
   const load = new Load(cluster, LARGE_LINES);
   const away = aFollower(cluster);

@@ -71,7 +71,7 @@ function trust(cluster: VirtualCluster, node: VirtualNode) {
 }
 
 for (const size of [1, 2, 3]) {
-  t.test(`a command that throws on all of ${size} nodes fails, and no other caller notices`, async (t) => {
+  t.test(`a command that throws on all ${size} nodes fails without affecting other callers`, async (t) => {
     const cluster = await clusterOf(size, {});
     breakRules(cluster.nodes);
     const load = new Load(cluster);
@@ -83,43 +83,49 @@ for (const size of [1, 2, 3]) {
   });
 }
 
-t.test("a node that is the only one to throw in apply returns no results from that entry on", async (t) => {
-  const cluster = await clusterOf(3, {});
-  const wrong = aFollower(cluster);
-  call(cluster, wrong, "before");
-  cluster.time.advance(1000);
-  breakRules([wrong]);
-  const answers = ["doomed", "same entry"].map((line) => wrong.propose(line));
-  cluster.time.until(() => wrong.replica?.isDistrusted === true);
-  answers.push(wrong.propose("later"));
-  cluster.time.until(() => answers.every(({ failure }) => failure !== undefined), 1000);
-  t.same(
-    answers.map(({ failure }) => failure),
-    ["OUTCOME_UNKNOWN", "OUTCOME_UNKNOWN", "NOT_EXECUTED"],
-  );
-  t.match(reasonOf(wrong), OUT);
-  t.match(call(cluster, cluster.leader, "next"), { result: 4 });
-});
-
-t.test("an unconfirmed failure survives a restart, and a voter that applies it later confirms it", async (t) => {
-  const cluster = await clusterOf(3, {});
-  const [node, away] = cluster.followers as [VirtualNode, VirtualNode];
-  const { leader } = cluster;
-  breakRules(cluster.nodes);
-  setApart(cluster, away, true);
-  makeOld(cluster, [leader]);
-  t.equal(call(cluster, node, "doomed").failure, "OUTCOME_UNKNOWN");
-  await node.crash();
-  await node.start();
-  cluster.time.advance(2000);
-  t.match(call(cluster, node, "next"), { failure: "NOT_EXECUTED", reason: /no majority has confirmed the failure/ });
-  setApart(cluster, away, false);
-  cluster.time.until(() => node.isReady);
-  t.match(call(cluster, node, "next"), { result: 1 });
-});
+t.test(
+  "if applying an entry throws on only one node, that node returns no results for that entry or later ones",
+  async (t) => {
+    const cluster = await clusterOf(3, {});
+    const wrong = aFollower(cluster);
+    call(cluster, wrong, "before");
+    cluster.time.advance(1000);
+    breakRules([wrong]);
+    const answers = ["doomed", "same entry"].map((line) => wrong.propose(line));
+    cluster.time.until(() => wrong.replica?.isDistrusted === true);
+    answers.push(wrong.propose("later"));
+    cluster.time.until(() => answers.every(({ failure }) => failure !== undefined), 1000);
+    t.same(
+      answers.map(({ failure }) => failure),
+      ["OUTCOME_UNKNOWN", "OUTCOME_UNKNOWN", "NOT_EXECUTED"],
+    );
+    t.match(reasonOf(wrong), OUT);
+    t.match(call(cluster, cluster.leader, "next"), { result: 4 });
+  },
+);
 
 t.test(
-  "peers on an older version confirm or contradict a failed command at the next multiple of 64 entries",
+  "an unconfirmed command failure survives a restart, and is confirmed when another voter applies the same command",
+  async (t) => {
+    const cluster = await clusterOf(3, {});
+    const [node, away] = cluster.followers as [VirtualNode, VirtualNode];
+    const { leader } = cluster;
+    breakRules(cluster.nodes);
+    setApart(cluster, away, true);
+    makeOld(cluster, [leader]);
+    t.equal(call(cluster, node, "doomed").failure, "OUTCOME_UNKNOWN");
+    await node.crash();
+    await node.start();
+    cluster.time.advance(2000);
+    t.match(call(cluster, node, "next"), { failure: "NOT_EXECUTED", reason: /no majority has confirmed the failure/ });
+    setApart(cluster, away, false);
+    cluster.time.until(() => node.isReady);
+    t.match(call(cluster, node, "next"), { result: 1 });
+  },
+);
+
+t.test(
+  "when peers run an older version, a command failure is confirmed or refuted at the next 64-entry boundary",
   async (t) => {
     for (const isEverywhere of [true, false]) {
       const cluster = await clusterOf(3, {});
@@ -166,7 +172,7 @@ t.test("under load, divergence is detected within a second", async (t) => {
   t.same(load.failed, []);
 });
 
-t.test("a diverged leader hands over, and stays out of service until its state is replaced", async (t) => {
+t.test("a diverged leader transfers leadership, and stays out of service until its state is replaced", async (t) => {
   const cluster = await clusterOf(3, SMALL);
   const wrong = cluster.leader;
   miscount(cluster, wrong);
@@ -199,7 +205,7 @@ t.test("a diverged leader hands over, and stays out of service until its state i
   t.equal(fetched(wrong), 1);
 });
 
-t.test("a diverged node passes its log on if no other node can win an election without it", async (t) => {
+t.test("a diverged node still replicates its log if no other node can win an election without it", async (t) => {
   const cluster = await clusterOf(3, {});
   const { leader } = cluster;
   const [wrong, behind] = cluster.followers as [VirtualNode, VirtualNode];
@@ -227,17 +233,20 @@ t.test(
   },
 );
 
-t.test("an operator can break a tie when the third node can't because it needs a snapshot", async (t) => {
-  const { cluster, leader, wrong, third } = await tie(SMALL);
-  await third.start();
-  cluster.time.advance(10_000);
-  t.same([fetched(third), leader.isReady], [0, false]);
-  t.match(trust(cluster, leader), { outcome: "done" });
-  cluster.time.until(() => leader.isReady && third.isReady && OUT.test(reasonOf(wrong)));
-  t.match(trust(cluster, leader), { outcome: "refused", reason: /nothing to resolve/ });
-});
+t.test(
+  "an operator can break a tie between two states when the third node needs a snapshot and can't break it",
+  async (t) => {
+    const { cluster, leader, wrong, third } = await tie(SMALL);
+    await third.start();
+    cluster.time.advance(10_000);
+    t.same([fetched(third), leader.isReady], [0, false]);
+    t.match(trust(cluster, leader), { outcome: "done" });
+    cluster.time.until(() => leader.isReady && third.isReady && OUT.test(reasonOf(wrong)));
+    t.match(trust(cluster, leader), { outcome: "refused", reason: /nothing to resolve/ });
+  },
+);
 
-t.test("a snapshot copy of a wrong state doesn't outvote the correct one", async (t) => {
+t.test("an incorrect state that was copied by snapshot doesn't outvote the correct state", async (t) => {
   const cluster = await clusterOf(3, SMALL);
   const wrong = cluster.leader;
   const [right, copy] = cluster.followers as [VirtualNode, VirtualNode];
@@ -255,7 +264,7 @@ t.test("a snapshot copy of a wrong state doesn't outvote the correct one", async
   cluster.time.until(() => right.isReady && [wrong, copy].every((node) => OUT.test(reasonOf(node))));
 });
 
-t.test("a copy of a confirmed state counts like any other voter", async (t) => {
+t.test("a voter whose state was copied from a confirmed state counts like any other voter", async (t) => {
   const cluster = await clusterOf(3, SMALL);
   const [wrong, copy] = cluster.followers as [VirtualNode, VirtualNode];
   await copy.crash();
@@ -268,16 +277,19 @@ t.test("a copy of a confirmed state counts like any other voter", async (t) => {
   t.equal(fetched(copy), 1);
 });
 
-t.test("if an operator trusts both sides of a tie, they tie again until the next decision", async (t) => {
-  const { cluster, leader, wrong } = await tie();
-  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
-  for (const node of [leader, wrong]) t.match(trust(cluster, node), { outcome: "done" });
-  cluster.filter = (_from, _to, messages) => messages;
-  cluster.time.advance(5000);
-  t.match([leader, wrong].map(reasonOf), [TIE, TIE]);
-  trust(cluster, leader);
-  cluster.time.until(() => leader.isReady && OUT.test(reasonOf(wrong)));
-});
+t.test(
+  "if an operator trusts both of two conflicting states, they are tied again until the operator's next decision",
+  async (t) => {
+    const { cluster, leader, wrong } = await tie();
+    cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
+    for (const node of [leader, wrong]) t.match(trust(cluster, node), { outcome: "done" });
+    cluster.filter = (_from, _to, messages) => messages;
+    cluster.time.advance(5000);
+    t.match([leader, wrong].map(reasonOf), [TIE, TIE]);
+    trust(cluster, leader);
+    cluster.time.until(() => leader.isReady && OUT.test(reasonOf(wrong)));
+  },
+);
 
 t.test("`members trust` is rejected on a node that can't reach a majority", async (t) => {
   const cluster = await clusterOf(3, {});
@@ -315,7 +327,7 @@ t.test(
   },
 );
 
-t.test("`recover` warns if the survivor's state has diverged or is in doubt", async (t) => {
+t.test("`folio recover` warns if the surviving node's state has diverged or is unconfirmed", async (t) => {
   const lossOf = async (node: VirtualNode) => {
     await node.crash();
     const { id: nodeId, storeId, logDisk, stateDisks } = node;
@@ -333,7 +345,7 @@ t.test("`recover` warns if the survivor's state has diverged or is in doubt", as
   t.notMatch(await lossOf(leader), /in doubt|contradicted/);
 });
 
-t.test("three different states are a tie, and no node is marked as diverged", async (t) => {
+t.test("three different states result in a tie, and no node is marked as diverged", async (t) => {
   const cluster = await clusterOf(3, {});
   const [first, second] = cluster.followers as [VirtualNode, VirtualNode];
   cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
@@ -357,7 +369,7 @@ t.test("a diverged learner goes out of service without stopping the only voter",
   t.match(call(cluster, cluster.leader, "next"), { result: 2 });
 });
 
-t.test("a damaged row that apply never reads is found by the digest of rows", async (t) => {
+t.test("the row digest detects a corrupt row that no command ever reads", async (t) => {
   const cluster = await clusterOf(3, ROWS);
   const load = new Load(cluster);
   load.run(cluster.nodes, 200);
@@ -376,28 +388,31 @@ t.test("a damaged row that apply never reads is found by the digest of rows", as
   t.equal(cluster.nodes.filter(({ isReady }) => isReady).length, 2);
 });
 
-t.test("a copy of damaged rows doesn't outvote the intact ones, although its entries are confirmed", async (t) => {
-  const cluster = await clusterOf(3, SMALL);
-  const wrong = cluster.leader;
-  const [right, copy] = cluster.followers as [VirtualNode, VirtualNode];
-  await copy.crash();
-  new Load(cluster).run([wrong], 300);
-  wrong.machine?.spoil(3);
-  call(cluster, wrong, "saves the damage");
-  await copy.start();
-  cluster.untilReady();
-  cluster.time.advance(1000);
-  for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
-  cluster.time.advance(5000);
-  t.type(call(cluster, cluster.leader, "the next day").result, "number");
-  cluster.time.advance(5000);
-  t.match([fetched(copy), ...cluster.nodes.map(reasonOf)], [1, TIE, TIE, TIE]);
-  trust(cluster, right);
-  cluster.time.advance(2000);
-  t.match([right, wrong, copy].map(reasonOf), [/^$/, OUT, OUT]);
-});
+t.test(
+  "corrupt rows copied by snapshot don't outvote intact rows, even though the log entries are confirmed",
+  async (t) => {
+    const cluster = await clusterOf(3, SMALL);
+    const wrong = cluster.leader;
+    const [right, copy] = cluster.followers as [VirtualNode, VirtualNode];
+    await copy.crash();
+    new Load(cluster).run([wrong], 300);
+    wrong.machine?.spoil(3);
+    call(cluster, wrong, "saves the damage");
+    await copy.start();
+    cluster.untilReady();
+    cluster.time.advance(1000);
+    for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
+    cluster.time.advance(5000);
+    t.type(call(cluster, cluster.leader, "the next day").result, "number");
+    cluster.time.advance(5000);
+    t.match([fetched(copy), ...cluster.nodes.map(reasonOf)], [1, TIE, TIE, TIE]);
+    trust(cluster, right);
+    cluster.time.advance(2000);
+    t.match([right, wrong, copy].map(reasonOf), [/^$/, OUT, OUT]);
+  },
+);
 
-t.test("a snapshot copy's rows count as confirmed once all voters agree on them", async (t) => {
+t.test("rows installed from a snapshot count as confirmed once all voters agree on them", async (t) => {
   const cluster = await clusterOf(3, { ...SMALL, ...ROWS });
   const [wrong, copy] = cluster.followers as [VirtualNode, VirtualNode];
   const load = new Load(cluster);
@@ -413,7 +428,7 @@ t.test("a snapshot copy's rows count as confirmed once all voters agree on them"
   t.match([fetched(copy), ...[wrong, copy, cluster.leader].map(reasonOf)], [1, OUT, /^$/, /^$/]);
 });
 
-t.test("on a quiet cluster, rows are compared at the first entry of each day", async (t) => {
+t.test("on a low-traffic cluster, row digests are compared at the first log entry of each day", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const load = new Load(cluster);
@@ -435,28 +450,31 @@ t.test("on a quiet cluster, rows are compared at the first entry of each day", a
   t.equal(divergences().length, 4, "it differs from both, and both from it");
 });
 
-t.test("a node that was offline at midnight compares rows at the day's first entry when it catches up", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
-  const load = new Load(cluster);
-  load.run(cluster.nodes, 10);
-  const [away] = cluster.followers;
-  away?.machine?.spoil(3);
-  cluster.time.advance(1000);
-  await away?.crash();
-  for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
-  load.run(
-    cluster.nodes.filter((node) => node !== away),
-    100,
-  );
-  await away?.start();
-  cluster.time.until(() => away?.divergences.length === 2);
-  t.same(
-    away?.divergences.map(({ what }) => what),
-    ["rows", "rows"],
-    "it differs from both",
-  );
-});
+t.test(
+  "a node that was offline at midnight compares row digests at that day's first entry when it catches up",
+  async (t) => {
+    const cluster = await new VirtualCluster(3).start();
+    cluster.untilReady();
+    const load = new Load(cluster);
+    load.run(cluster.nodes, 10);
+    const [away] = cluster.followers;
+    away?.machine?.spoil(3);
+    cluster.time.advance(1000);
+    await away?.crash();
+    for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
+    load.run(
+      cluster.nodes.filter((node) => node !== away),
+      100,
+    );
+    await away?.start();
+    cluster.time.until(() => away?.divergences.length === 2);
+    t.same(
+      away?.divergences.map(({ what }) => what),
+      ["rows", "rows"],
+      "it differs from both",
+    );
+  },
+);
 
 t.test("nodes that restart, fall behind and install snapshots reach the same digests", async (t) => {
   const cluster = new VirtualCluster(3);

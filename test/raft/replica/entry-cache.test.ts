@@ -38,7 +38,7 @@ function written(failure: Error | undefined): void {
   if (failure !== undefined) throw failure;
 }
 
-t.test("entries come from memory, from the log, or from both, in order", async (t) => {
+t.test("entries are returned in order, whether they are read from the cache, the log or both", async (t) => {
   const { log, disk } = newLog();
   const cache = new EntryCache(log, { nextIndex: 1, bytesMax: 5 * BYTES });
   for (const entry of entries(1, 20)) cache.add(entry);
@@ -60,7 +60,7 @@ t.test("entries are never evicted before they are applied and durable", async (t
   t.same(told(cache.range(1, 50)), told(entries(1, 50)));
 });
 
-t.test("a divergent tail is dropped, even while the disk is still removing it", async (t) => {
+t.test("a divergent tail is dropped from the cache, even while it is still being removed from disk", async (t) => {
   const { log, disk } = newLog();
   const cache = new EntryCache(log, { nextIndex: 1, bytesMax: 3 * BYTES });
   for (const entry of entries(1, 10)) cache.add(entry);
@@ -74,15 +74,18 @@ t.test("a divergent tail is dropped, even while the disk is still removing it", 
   t.same(told(cache.range(6, 9)), told([...entries(6, 7), ...entries(8, 9, 2)]));
 });
 
-t.test("a tail that starts before the cached entries is replaced, as after a restart", async (t) => {
-  const { log, disk } = newLog();
-  log.write({ hardState: { term: 1, votedFor: 1 }, entries: entries(1, 10) }, written);
-  disk();
-  const cache = new EntryCache(log, { nextIndex: 11, bytesMax: 3 * BYTES });
-  cache.add(entryOf(11));
-  for (const entry of entries(6, 7, 3)) cache.add(entry);
-  log.write({ hardState: { term: 3, votedFor: 1 }, truncateFrom: 6, entries: entries(6, 7, 3) }, written);
-  t.same(told(cache.range(4, 7)), told([...entries(4, 5), ...entries(6, 7, 3)]));
-  t.throws(() => cache.add(entryOf(9)), { name: "InvariantViolation" });
-  t.throws(() => cache.range(6, 8), { name: "InvariantViolation" });
-});
+t.test(
+  "the log tail can be replaced from an index before the first cached entry, which happens after a restart",
+  async (t) => {
+    const { log, disk } = newLog();
+    log.write({ hardState: { term: 1, votedFor: 1 }, entries: entries(1, 10) }, written);
+    disk();
+    const cache = new EntryCache(log, { nextIndex: 11, bytesMax: 3 * BYTES });
+    cache.add(entryOf(11));
+    for (const entry of entries(6, 7, 3)) cache.add(entry);
+    log.write({ hardState: { term: 3, votedFor: 1 }, truncateFrom: 6, entries: entries(6, 7, 3) }, written);
+    t.same(told(cache.range(4, 7)), told([...entries(4, 5), ...entries(6, 7, 3)]));
+    t.throws(() => cache.add(entryOf(9)), { name: "InvariantViolation" });
+    t.throws(() => cache.range(6, 8), { name: "InvariantViolation" });
+  },
+);

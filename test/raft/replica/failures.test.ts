@@ -5,41 +5,44 @@ import { type Answer, VirtualCluster, type VirtualNode } from "./harness/virtual
 
 const FULL = new Error("no space left on device");
 
-t.test("after a failed log write, nothing is answered, sent or applied, and the process must exit", async (t) => {
-  for (const fate of ["lost", "durable"] as const) {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
-    const { leader } = cluster;
-    const answers: Answer[] = [leader.propose("before")];
-    cluster.time.until(() => answers[0]?.result !== undefined);
-    leader.logDisk.failWrites(FULL, fate);
-    answers.push(leader.propose("during"));
-    cluster.time.until(() => leader.failure !== undefined);
-    const applied = leader.replica?.appliedIndex;
-    const sent: number[] = [];
-    cluster.filter = (from, _to, messages) => {
-      sent.push(from);
-      return messages;
-    };
-    // Messages sent before the failure are still in flight.
-    cluster.time.advance(1);
-    sent.length = 0;
-    answers.push(leader.propose("after"));
-    cluster.time.advance(3000);
-    t.same(
-      answers.map(({ failure }) => failure),
-      [undefined, "OUTCOME_UNKNOWN", "NOT_EXECUTED"],
-    );
-    t.equal(leader.failures.length, 1);
-    t.match(leader.failure, { code: "WRITE_FAILED" });
-    t.notOk(sent.includes(leader.id), "it is silent");
-    t.equal(leader.replica?.appliedIndex, applied);
-    await leader.crash();
-    cluster.untilReady();
-  }
-});
+t.test(
+  "after a failed log write, the node stops responding, sending and applying, and the process must exit",
+  async (t) => {
+    for (const fate of ["lost", "durable"] as const) {
+      const cluster = await new VirtualCluster(3).start();
+      cluster.untilReady();
+      const { leader } = cluster;
+      const answers: Answer[] = [leader.propose("before")];
+      cluster.time.until(() => answers[0]?.result !== undefined);
+      leader.logDisk.failWrites(FULL, fate);
+      answers.push(leader.propose("during"));
+      cluster.time.until(() => leader.failure !== undefined);
+      const applied = leader.replica?.appliedIndex;
+      const sent: number[] = [];
+      cluster.filter = (from, _to, messages) => {
+        sent.push(from);
+        return messages;
+      };
+      // Messages sent before the failure are still in flight.
+      cluster.time.advance(1);
+      sent.length = 0;
+      answers.push(leader.propose("after"));
+      cluster.time.advance(3000);
+      t.same(
+        answers.map(({ failure }) => failure),
+        [undefined, "OUTCOME_UNKNOWN", "NOT_EXECUTED"],
+      );
+      t.equal(leader.failures.length, 1);
+      t.match(leader.failure, { code: "WRITE_FAILED" });
+      t.notOk(sent.includes(leader.id), "it is silent");
+      t.equal(leader.replica?.appliedIndex, applied);
+      await leader.crash();
+      cluster.untilReady();
+    }
+  },
+);
 
-t.test("a failed checkpoint stops the node like a failed write", async (t) => {
+t.test("a failed checkpoint stops the node, just as a failed log write does", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [node] = cluster.followers;
@@ -200,47 +203,50 @@ function reconnect(cluster: VirtualCluster, node: VirtualNode): void {
 }
 
 for (const { where, happen } of breaks) {
-  t.test(`an exception ${where} halts the node: nothing more is sent, written or answered`, async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
-    cluster.settledLines();
-    const { leader: node } = cluster;
-    happen(cluster, node);
-    const waiting = node.propose("waiting");
-    const reads: string[] = [];
-    const reader = { ready: () => reads.push("ready"), fail: () => reads.push("failed") };
-    node.replica?.read(10_000, reader);
-    try {
-      cluster.time.until(() => node.failure !== undefined, 250);
-    } catch (error) {
-      // A broken invariant leaves the test's `fatal` as it came; anything else is none of its business.
-      if (error !== node.failure) throw error;
-    }
-    // Messages sent before the failure are still in flight.
-    cluster.time.advance(1);
-    const sent: string[] = [];
-    cluster.filter = (from, _to, messages) => {
-      if (from === node.id) sent.push(...messages.map(({ type }) => type));
-      return messages;
-    };
-    const everything = { gte: "", lt: "\uffff" };
-    const rowsOf = () => [...node.logDisk.rows(everything), ...node.stateDisk.rows(everything)];
-    const rows = rowsOf();
-    const late = node.propose("late");
-    node.replica?.read(10_000, reader);
-    reconnect(cluster, node);
-    cluster.time.advance(3000);
-    t.same(sent, [], "it is silent, on new streams, too");
-    t.same(rowsOf(), rows, "it writes nothing");
-    t.equal(waiting.result, undefined);
-    t.not(waiting.failure, undefined, "who waited was told");
-    t.equal(late.failure, "NOT_EXECUTED");
-    t.same(reads, ["failed", "failed"]);
-    t.equal(node.failures.length, 1, "the process was told to end, once");
-    const others = cluster.nodes.filter((other) => other !== node);
-    t.ok(
-      others.every((other) => other.failure === undefined && other.isReady),
-      "the others go on",
-    );
-  });
+  t.test(
+    `an exception ${where} halts the node, which then sends no messages, writes nothing and returns no responses`,
+    async (t) => {
+      const cluster = await new VirtualCluster(3).start();
+      cluster.untilReady();
+      cluster.settledLines();
+      const { leader: node } = cluster;
+      happen(cluster, node);
+      const waiting = node.propose("waiting");
+      const reads: string[] = [];
+      const reader = { ready: () => reads.push("ready"), fail: () => reads.push("failed") };
+      node.replica?.read(10_000, reader);
+      try {
+        cluster.time.until(() => node.failure !== undefined, 250);
+      } catch (error) {
+        // A broken invariant leaves the test's `fatal` as it came; anything else is none of its business.
+        if (error !== node.failure) throw error;
+      }
+      // Messages sent before the failure are still in flight.
+      cluster.time.advance(1);
+      const sent: string[] = [];
+      cluster.filter = (from, _to, messages) => {
+        if (from === node.id) sent.push(...messages.map(({ type }) => type));
+        return messages;
+      };
+      const everything = { gte: "", lt: "\uffff" };
+      const rowsOf = () => [...node.logDisk.rows(everything), ...node.stateDisk.rows(everything)];
+      const rows = rowsOf();
+      const late = node.propose("late");
+      node.replica?.read(10_000, reader);
+      reconnect(cluster, node);
+      cluster.time.advance(3000);
+      t.same(sent, [], "it is silent, on new streams, too");
+      t.same(rowsOf(), rows, "it writes nothing");
+      t.equal(waiting.result, undefined);
+      t.not(waiting.failure, undefined, "who waited was told");
+      t.equal(late.failure, "NOT_EXECUTED");
+      t.same(reads, ["failed", "failed"]);
+      t.equal(node.failures.length, 1, "the process was told to end, once");
+      const others = cluster.nodes.filter((other) => other !== node);
+      t.ok(
+        others.every((other) => other.failure === undefined && other.isReady),
+        "the others go on",
+      );
+    },
+  );
 }

@@ -1,39 +1,45 @@
 import t from "tap";
 import { aFollower, clusterOf } from "./harness/lagging-node.js";
 
-t.test("a leader that is closed to writes rejects its callers, but serves reads and the other nodes", async (t) => {
-  const cluster = await clusterOf(3, {});
-  const { leader } = cluster;
-  const queued = leader.propose("queued");
-  leader.replica?.setGate("first", { scope: "writes", reason: "First." });
-  leader.replica?.setGate("second", { scope: "writes", reason: "Second." });
-  const elsewhere = aFollower(cluster).propose("elsewhere");
-  cluster.time.until(() => elsewhere.result === 1);
-  t.match([queued, leader.propose("new")], Array(2).fill({ failure: "NOT_EXECUTED", reason: "First." }));
-  t.equal(await leader.replica?.reading(async () => "read"), "read");
-  leader.replica?.setGate("first", undefined);
-  t.match(leader.replica?.view(), { ready: false, reason: "Second." });
-  leader.replica?.setGate("second", undefined);
-  const later = leader.propose("later");
-  cluster.time.until(() => later.result === 2);
-});
+t.test(
+  "a leader that is closed to writes rejects its own clients' writes, but still serves reads and forwarded writes",
+  async (t) => {
+    const cluster = await clusterOf(3, {});
+    const { leader } = cluster;
+    const queued = leader.propose("queued");
+    leader.replica?.setGate("first", { scope: "writes", reason: "First." });
+    leader.replica?.setGate("second", { scope: "writes", reason: "Second." });
+    const elsewhere = aFollower(cluster).propose("elsewhere");
+    cluster.time.until(() => elsewhere.result === 1);
+    t.match([queued, leader.propose("new")], Array(2).fill({ failure: "NOT_EXECUTED", reason: "First." }));
+    t.equal(await leader.replica?.reading(async () => "read"), "read");
+    leader.replica?.setGate("first", undefined);
+    t.match(leader.replica?.view(), { ready: false, reason: "Second." });
+    leader.replica?.setGate("second", undefined);
+    const later = leader.propose("later");
+    cluster.time.until(() => later.result === 2);
+  },
+);
 
-t.test("a paused gate withholds results and reads until it opens, and each command executes once", async (t) => {
-  const cluster = await clusterOf(3, {});
-  const node = aFollower(cluster);
-  const inFlight = node.propose("in flight");
-  cluster.time.until(() => cluster.leader.machine?.lines.length === 1);
-  node.replica?.setGate("test", { scope: "pause", reason: "Paused." });
-  const queued = node.propose("queued");
-  const read = node.replica?.reading(async () => "read");
-  cluster.time.advance(2000);
-  t.same([inFlight.result, queued.result, cluster.settledLines()], [undefined, undefined, ["in flight"]]);
-  node.replica?.setGate("test", undefined);
-  cluster.time.until(() => queued.result === 2);
-  t.same([inFlight.result, await read], [1, "read"]);
-});
+t.test(
+  "while the request gate is paused, results and reads are held until it reopens, and each command executes once",
+  async (t) => {
+    const cluster = await clusterOf(3, {});
+    const node = aFollower(cluster);
+    const inFlight = node.propose("in flight");
+    cluster.time.until(() => cluster.leader.machine?.lines.length === 1);
+    node.replica?.setGate("test", { scope: "pause", reason: "Paused." });
+    const queued = node.propose("queued");
+    const read = node.replica?.reading(async () => "read");
+    cluster.time.advance(2000);
+    t.same([inFlight.result, queued.result, cluster.settledLines()], [undefined, undefined, ["in flight"]]);
+    node.replica?.setGate("test", undefined);
+    cluster.time.until(() => queued.result === 2);
+    t.same([inFlight.result, await read], [1, "read"]);
+  },
+);
 
-t.test("a node that is closed to all callers returns no result, read or backup", async (t) => {
+t.test("a node that is closed to all callers serves no command results, reads or backups", async (t) => {
   const cluster = await clusterOf(3, {});
   const node = aFollower(cluster);
   const inFlight = node.propose("in flight");

@@ -1,7 +1,7 @@
 import t from "tap";
 import { Lifecycle } from "../../../src/raft/replica/lifecycle.js";
 
-t.test("a failing node still exits with the first error when its waiters throw", (t) => {
+t.test("a failing node exits with the original error, even if callbacks of pending requests throw", (t) => {
   const failures: string[] = [];
   const life = new Lifecycle({
     silence: () => {
@@ -16,7 +16,7 @@ t.test("a failing node still exits with the first error when its waiters throw",
   t.end();
 });
 
-t.test("shutdown doesn't hang when a waiter throws", async (t) => {
+t.test("shutdown doesn't hang when a pending request's callback throws", async (t) => {
   const life = new Lifecycle({
     silence: () => {
       throw new Error("who waits is broken");

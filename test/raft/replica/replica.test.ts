@@ -10,16 +10,19 @@ t.test("three empty nodes create one cluster, elect one leader and register thei
   t.equal(cluster.nodes.filter((node) => node.replica?.isLeader).length, 1);
 });
 
-t.test("a command from any node is applied once on every node, and its origin responds", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
-  const answers = cluster.nodes.map((node) => node.propose(`from ${node.id}`));
-  cluster.time.until(() => answers.every((answer) => answer.result !== undefined));
-  t.same(new Set(answers.map((answer) => answer.result)), new Set([1, 2, 3]));
-  t.equal(cluster.settledLines().length, 3);
-});
+t.test(
+  "a command submitted to any node is applied once on every node, and the node that received it responds",
+  async (t) => {
+    const cluster = await new VirtualCluster(3).start();
+    cluster.untilReady();
+    const answers = cluster.nodes.map((node) => node.propose(`from ${node.id}`));
+    cluster.time.until(() => answers.every((answer) => answer.result !== undefined));
+    t.same(new Set(answers.map((answer) => answer.result)), new Set([1, 2, 3]));
+    t.equal(cluster.settledLines().length, 3);
+  },
+);
 
-t.test("commands that arrive during a write share the next entry", async (t) => {
+t.test("commands that arrive during a log write are batched into the next entry", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader } = cluster;
@@ -31,7 +34,7 @@ t.test("commands that arrive during a write share the next entry", async (t) => 
   t.same(leader.packed, [50]);
 });
 
-t.test("when the leader dies under load, the survivors answer every request exactly once", async (t) => {
+t.test("when the leader dies under load, the remaining nodes respond to every request exactly once", async (t) => {
   for (let seed = 1; seed <= 30; seed++) {
     const cluster = await new VirtualCluster(3, seed).start();
     cluster.untilReady();
@@ -105,7 +108,7 @@ t.test("a follower that stalls for five seconds causes no election and no failed
   t.equal(cluster.settledLines().length, 1001);
 });
 
-t.test("a wiped voter doesn't vote, because its store id has changed", async (t) => {
+t.test("a wiped voter doesn't vote, because its storage id has changed", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [first, second] = cluster.followers;
@@ -124,7 +127,7 @@ t.test("a wiped voter doesn't vote, because its store id has changed", async (t)
   cluster.time.until(() => second?.isReady === true);
 });
 
-t.test("a wiped node rejects draws and reads at once, with a definite outcome and a reason", async (t) => {
+t.test("a wiped node rejects draws and reads immediately, with a definite outcome and a reason", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [wiped] = cluster.followers;
@@ -163,7 +166,7 @@ t.test("reads wait for everything that was committed before them", async (t) => 
   }
 });
 
-t.test("a leadership transfer fails no requests", async (t) => {
+t.test("no requests fail during a leadership transfer", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const before = cluster.leader;
@@ -178,21 +181,24 @@ t.test("a leadership transfer fails no requests", async (t) => {
   t.equal(cluster.settledLines().length, 180);
 });
 
-t.test("without a majority, a draw fails as not executed if never sent, and as unknown if sent", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
-  const { leader, followers } = cluster;
-  for (const follower of followers) await follower.crash();
-  const sent = leader.propose("appended, never committed", 400);
-  cluster.time.until(() => sent.failure !== undefined);
-  t.equal(sent.failure, "OUTCOME_UNKNOWN");
-  cluster.time.advance(2000);
-  const never = leader.propose("nobody to send it to", 400);
-  cluster.time.until(() => never.failure !== undefined);
-  t.equal(never.failure, "NOT_EXECUTED");
-});
+t.test(
+  'without a majority, a draw fails as "not executed" if it was never sent, and as "outcome unknown" if it was',
+  async (t) => {
+    const cluster = await new VirtualCluster(3).start();
+    cluster.untilReady();
+    const { leader, followers } = cluster;
+    for (const follower of followers) await follower.crash();
+    const sent = leader.propose("appended, never committed", 400);
+    cluster.time.until(() => sent.failure !== undefined);
+    t.equal(sent.failure, "OUTCOME_UNKNOWN");
+    cluster.time.advance(2000);
+    const never = leader.propose("nobody to send it to", 400);
+    cluster.time.until(() => never.failure !== undefined);
+    t.equal(never.failure, "NOT_EXECUTED");
+  },
+);
 
-t.test("a leader with clock skew hands over to a node with an accurate clock", async (t) => {
+t.test("a leader with clock skew transfers leadership to a node with an accurate clock", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader } = cluster;
@@ -203,7 +209,7 @@ t.test("a leader with clock skew hands over to a node with an accurate clock", a
   t.pass();
 });
 
-t.test("requests lost with a stream to the leader are resent as soon as it reconnects", async (t) => {
+t.test("requests lost when the stream to the leader breaks are resent as soon as it reconnects", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
@@ -222,27 +228,30 @@ t.test("requests lost with a stream to the leader are resent as soon as it recon
 });
 
 // Found by the simulator (seed 4102450).
-t.test("a leader whose disk lags far behind hands over, so other nodes' callers don't wait for it", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
-  const { leader, followers } = cluster;
-  const [asked] = followers;
-  const before = asked?.propose("before");
-  cluster.time.until(() => before?.result !== undefined);
-  leader.syncMs = 60_000;
-  // The first one is on its way to the slow disk; the second is packed behind it, or by another leader.
-  for (const line of ["in flight", "behind it"]) {
-    const answer = asked?.propose(line);
-    cluster.time.until(() => answer?.result !== undefined, 2000);
-  }
-  t.notOk(leader.replica?.isLeader, "another leads");
-  t.match(leader.notices.join(), /Transferring leadership because this node's disk is slower/);
-  const { term } = cluster.leader.replica?.core ?? {};
-  cluster.time.advance(10_000);
-  t.equal(cluster.leader.replica?.core?.term, term, "and goes on leading");
-});
+t.test(
+  "a leader whose disk lags far behind transfers leadership, so that clients of other nodes aren't delayed",
+  async (t) => {
+    const cluster = await new VirtualCluster(3).start();
+    cluster.untilReady();
+    const { leader, followers } = cluster;
+    const [asked] = followers;
+    const before = asked?.propose("before");
+    cluster.time.until(() => before?.result !== undefined);
+    leader.syncMs = 60_000;
+    // The first one is on its way to the slow disk; the second is packed behind it, or by another leader.
+    for (const line of ["in flight", "behind it"]) {
+      const answer = asked?.propose(line);
+      cluster.time.until(() => answer?.result !== undefined, 2000);
+    }
+    t.notOk(leader.replica?.isLeader, "another leads");
+    t.match(leader.notices.join(), /Transferring leadership because this node's disk is slower/);
+    const { term } = cluster.leader.replica?.core ?? {};
+    cluster.time.advance(10_000);
+    t.equal(cluster.leader.replica?.core?.term, term, "and goes on leading");
+  },
+);
 
-t.test("the leader doesn't hand over when all disks are equally slow", async (t) => {
+t.test("the leader doesn't transfer leadership when all disks are equally slow", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader } = cluster;

@@ -133,7 +133,7 @@ story(
 );
 
 story(
-  "an append is acknowledged once it is durable, and a heartbeat at once with the durable index",
+  "an append is acknowledged once it is durable, but a heartbeat is acknowledged immediately with the durable index",
   `
   3 nodes
   1 times out
@@ -255,7 +255,7 @@ story(
 );
 
 story(
-  "a single voter commits nothing before it is durable",
+  "a single voter doesn't commit an entry until the entry is durable",
   `
   1 node
   1 times out
@@ -275,7 +275,7 @@ story(
 );
 
 story(
-  "two followers commit without a leader whose disk is slow, but the leader only applies durable entries",
+  "when the leader's disk is slow, two followers are enough to commit, but the leader only applies durable entries",
   `
   3 nodes
   1 times out

@@ -79,7 +79,7 @@ story(
 );
 
 story(
-  "in five nodes connected as a chain, the middle node stays leader",
+  "when five nodes are connected in a chain, the middle node remains leader",
   `
   5 nodes
   connected: 1-2 2-3 3-4 4-5
@@ -125,7 +125,7 @@ story(
 );
 
 story(
-  "a follower doesn't campaign because of its own stall",
+  "a follower's own stall doesn't cause it to start an election",
   `
   3 nodes
   1 times out

@@ -125,7 +125,7 @@ story(
 );
 
 story(
-  "a removed id can be reused by another store, and the old store's replies don't count",
+  "a removed node's id can be reused with a new storage id, and replies from the old node don't count",
   `
   3 nodes
   1 times out

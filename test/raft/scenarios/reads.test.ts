@@ -119,7 +119,7 @@ story(
 );
 
 story(
-  "a read round whose messages are lost is retried with the next heartbeat",
+  "if the heartbeats that confirm a read are lost, the read is retried with the next heartbeat",
   `
   3 nodes
   1 times out

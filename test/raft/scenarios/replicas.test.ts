@@ -135,7 +135,7 @@ t.test("a command forwarded to a non-leader is returned with its tag, never forw
   t.same(cluster.settledLines(), ["to the wrong one first"], "it acted once");
 });
 
-t.test("a command retried under the same tag with every leader executes once", async (t) => {
+t.test("a command that is retried with the same tag across leader changes executes only once", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [origin] = cluster.followers;

@@ -137,7 +137,7 @@ story(
 );
 
 story(
-  "a heartbeat reply reopens an in-flight window that lost acknowledgements have filled",
+  "when lost acknowledgements leave the in-flight window full, a heartbeat reply reopens it",
   `
   3 nodes
   requests carry 1 entry

@@ -55,59 +55,65 @@ class Cluster {
 
 const YEARLY = configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
 
-t.test("after the clock is set back, numbers use today's date and future-dated ones stay issued", async (t) => {
-  const cluster = new Cluster();
-  cluster.run(YEARLY);
-  t.equal(cluster.number("INV"), "INV2026-0001");
-  cluster.clock += YEAR_MS;
-  t.equal(cluster.number("INV"), "INV2027-0001");
-  cluster.clock = PRESENT + 1000;
-  t.equal(cluster.number("INV"), "INV2027-0002", "by itself, time never goes back");
+t.test(
+  "after the clock is set back, new numbers use today's date and future-dated numbers remain issued",
+  async (t) => {
+    const cluster = new Cluster();
+    cluster.run(YEARLY);
+    t.equal(cluster.number("INV"), "INV2026-0001");
+    cluster.clock += YEAR_MS;
+    t.equal(cluster.number("INV"), "INV2027-0001");
+    cluster.clock = PRESENT + 1000;
+    t.equal(cluster.number("INV"), "INV2027-0002", "by itself, time never goes back");
 
-  const done = { kind: "clockSetBack", from: PRESENT + YEAR_MS, to: cluster.clock };
-  const [, first, repeated, between] = cluster.run(draw("A"), SET_BACK, SET_BACK, draw("INV"));
-  t.same([first, repeated], [done, done]);
-  t.match(between, { kind: "drawn", period: "2027" }, "an entry has one time");
-  t.equal(cluster.node.replicated.time, cluster.clock);
-  t.equal(cluster.number("INV"), "INV2026-0002");
-  t.match(cluster.run(SET_BACK), [{ from: cluster.clock, to: cluster.clock }], "there is nothing to set back");
-  cluster.clock += YEAR_MS;
-  t.equal(cluster.number("INV"), "INV2027-0004");
-});
+    const done = { kind: "clockSetBack", from: PRESENT + YEAR_MS, to: cluster.clock };
+    const [, first, repeated, between] = cluster.run(draw("A"), SET_BACK, SET_BACK, draw("INV"));
+    t.same([first, repeated], [done, done]);
+    t.match(between, { kind: "drawn", period: "2027" }, "an entry has one time");
+    t.equal(cluster.node.replicated.time, cluster.clock);
+    t.equal(cluster.number("INV"), "INV2026-0002");
+    t.match(cluster.run(SET_BACK), [{ from: cluster.clock, to: cluster.clock }], "there is nothing to set back");
+    cluster.clock += YEAR_MS;
+    t.equal(cluster.number("INV"), "INV2027-0004");
+  },
+);
 
-t.test("setting the clock back keeps key lifetimes, and expired keys stay expired, swept or not", async (t) => {
-  const cluster = new Cluster();
-  cluster.drawn("P", "before");
-  cluster.clock += YEAR_MS;
-  cluster.drawn("P", "ahead");
-  const { node: swept } = cluster;
-  const lazy = new SequenceNode();
-  for (const entry of cluster.entries) lazy.apply(entry);
-  swept.checkpoint();
-  const sweeping = swept.machine.sweep(100);
-  swept.checkpoint();
-  t.match(await sweeping, { examined: 2, deleted: 1 });
+t.test(
+  "setting the clock back preserves idempotency key lifetimes, and expired keys stay expired even if not yet swept",
+  async (t) => {
+    const cluster = new Cluster();
+    cluster.drawn("P", "before");
+    cluster.clock += YEAR_MS;
+    cluster.drawn("P", "ahead");
+    const { node: swept } = cluster;
+    const lazy = new SequenceNode();
+    for (const entry of cluster.entries) lazy.apply(entry);
+    swept.checkpoint();
+    const sweeping = swept.machine.sweep(100);
+    swept.checkpoint();
+    t.match(await sweeping, { examined: 2, deleted: 1 });
 
-  cluster.clock = PRESENT + 1000;
-  const applied = cluster.entries.length;
-  cluster.run(SET_BACK);
-  t.equal(cluster.drawn("P", "ahead").replayed, true);
-  t.equal(cluster.drawn("P", "before").replayed, false, "it had expired");
-  t.equal(cluster.drawn("P", "before").replayed, true);
-  t.equal(swept.machine.tables.keyUsage().total, 2);
-  cluster.clock += DAY_MS - 2000;
-  t.equal(cluster.drawn("P", "ahead").replayed, true, "a second before its day is over");
-  cluster.clock += 2000;
-  t.equal(cluster.drawn("P", "ahead").replayed, false);
-  cluster.clock += DAY_MS + 3_600_000;
-  cluster.drawn("P", "last");
-  t.equal(swept.machine.tables.keyUsage().total, 1, "no key of the future counts for a year");
+    cluster.clock = PRESENT + 1000;
+    const applied = cluster.entries.length;
+    cluster.run(SET_BACK);
+    t.equal(cluster.drawn("P", "ahead").replayed, true);
+    t.equal(cluster.drawn("P", "before").replayed, false, "it had expired");
+    t.equal(cluster.drawn("P", "before").replayed, true);
+    t.equal(swept.machine.tables.keyUsage().total, 2);
+    cluster.clock += DAY_MS - 2000;
+    t.equal(cluster.drawn("P", "ahead").replayed, true, "a second before its day is over");
+    cluster.clock += 2000;
+    t.equal(cluster.drawn("P", "ahead").replayed, false);
+    cluster.clock += DAY_MS + 3_600_000;
+    cluster.drawn("P", "last");
+    t.equal(swept.machine.tables.keyUsage().total, 1, "no key of the future counts for a year");
 
-  for (const entry of cluster.entries.slice(applied)) lazy.apply(entry);
-  t.same(lazy.replicated.digest, swept.replicated.digest);
-});
+    for (const entry of cluster.entries.slice(applied)) lazy.apply(entry);
+    t.same(lazy.replicated.digest, swept.replicated.digest);
+  },
+);
 
-t.test("after the clock is set back, order survives a restart and a snapshot", async (t) => {
+t.test("after the clock is set back, record ordering survives a restart and a snapshot install", async (t) => {
   const cluster = new Cluster();
   cluster.clock += YEAR_MS;
   cluster.drawn("P", "ahead");

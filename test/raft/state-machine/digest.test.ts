@@ -27,14 +27,17 @@ function digests(entries: readonly Entry[]): string[] {
   });
 }
 
-t.test("nodes that applied the same entries have the same digest at every index, and a new one at each", async (t) => {
-  const one = digests(history());
-  t.same(digests(history()), one);
-  t.equal(new Set(one).size, 5);
-  const world = new World();
-  t.equal(world.replicated.digest.index, 0);
-  t.equal(world.replicated.digest.hash.length, 16);
-});
+t.test(
+  "nodes that applied the same entries have the same digest at every index, and the digest changes with each entry",
+  async (t) => {
+    const one = digests(history());
+    t.same(digests(history()), one);
+    t.equal(new Set(one).size, 5);
+    const world = new World();
+    t.equal(world.replicated.digest.index, 0);
+    t.equal(world.replicated.digest.hash.length, 16);
+  },
+);
 
 t.test("a digest is the same after a restart, and on a node that installed a snapshot", async (t) => {
   const straight = digests(history());
@@ -85,29 +88,32 @@ t.test("a different result for the same command changes the digest", async (t) =
   t.not(hex(diverged), digests(history())[2]);
 });
 
-t.test("from level 9 on, the digest covers an issued text that no record has", async (t) => {
-  for (const level of [8, 9]) {
-    const [right, wrong] = [new SequenceNode(), new SequenceNode()];
-    const { renderers } = wrong.machine.history;
-    const renderer = renderers.renderer.bind(renderers);
-    renderers.renderer =
-      (...place) =>
-      (counter) =>
-        `${renderer(...place)(counter)}?`;
-    const log = new LogWriter();
-    const entries = [
-      log.register(1),
-      log.raise(levelRaise(level)),
-      log.one(1, 1, draw("A")),
-      log.append({ kind: "noop" }),
-    ];
-    for (const each of entries) for (const node of [right, wrong]) node.apply(each);
-    t.equal(
-      Buffer.compare(right.replicated.digest.hash, wrong.replicated.digest.hash) === 0,
-      level === 8,
-      `level ${level}`,
-    );
-    right.checkpoint();
-    t.same(nodeFromSnapshot(right).replicated.digest, right.replicated.digest, "a snapshot has it");
-  }
-});
+t.test(
+  "at feature level 9 and above, the digest covers the formatted number, even though no record stores it",
+  async (t) => {
+    for (const level of [8, 9]) {
+      const [right, wrong] = [new SequenceNode(), new SequenceNode()];
+      const { renderers } = wrong.machine.history;
+      const renderer = renderers.renderer.bind(renderers);
+      renderers.renderer =
+        (...place) =>
+        (counter) =>
+          `${renderer(...place)(counter)}?`;
+      const log = new LogWriter();
+      const entries = [
+        log.register(1),
+        log.raise(levelRaise(level)),
+        log.one(1, 1, draw("A")),
+        log.append({ kind: "noop" }),
+      ];
+      for (const each of entries) for (const node of [right, wrong]) node.apply(each);
+      t.equal(
+        Buffer.compare(right.replicated.digest.hash, wrong.replicated.digest.hash) === 0,
+        level === 8,
+        `level ${level}`,
+      );
+      right.checkpoint();
+      t.same(nodeFromSnapshot(right).replicated.digest, right.replicated.digest, "a snapshot has it");
+    }
+  },
+);

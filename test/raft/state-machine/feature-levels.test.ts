@@ -27,18 +27,21 @@ function draw(session: number, request: number): Uint8Array {
   return group(session, 1, [[request, "draw"]], 8);
 }
 
-t.test("commands follow the old level before a raise and the new one after it, even within one entry", async (t) => {
-  const { machine, levels } = witness();
-  const world = new World({ machines: [machine] });
-  t.equal(world.replicated.level, FIRST_LEVEL);
-  world.apply(entry(1, 100, registrationOf(1, "this life")));
-  world.apply(entry(2, 100, draw(1, 1), levelRaise(2), draw(1, 2)));
-  world.apply(entry(3, 100, draw(1, 3)));
-  t.same(levels, [1, 2, 2]);
-  t.equal(world.replicated.level, 2);
-});
+t.test(
+  "commands use the old feature level before it is raised and the new level afterwards, even within one log entry",
+  async (t) => {
+    const { machine, levels } = witness();
+    const world = new World({ machines: [machine] });
+    t.equal(world.replicated.level, FIRST_LEVEL);
+    world.apply(entry(1, 100, registrationOf(1, "this life")));
+    world.apply(entry(2, 100, draw(1, 1), levelRaise(2), draw(1, 2)));
+    world.apply(entry(3, 100, draw(1, 3)));
+    t.same(levels, [1, 2, 2]);
+    t.equal(world.replicated.level, 2);
+  },
+);
 
-t.test("a restarted node replays its log at the same levels", async (t) => {
+t.test("a restarted node replays each log entry at its original feature level", async (t) => {
   const before = new World();
   before.apply(entry(1, 100, registrationOf(1, "this life")));
   before.checkpoint();
@@ -54,13 +57,13 @@ t.test("a restarted node replays its log at the same levels", async (t) => {
   t.same(levels, [2]);
 });
 
-t.test("a late or repeated level raise changes nothing", async (t) => {
+t.test("a late or duplicate command to raise the feature level has no effect", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, levelRaise(2), levelRaise(2), levelRaise(1)));
   t.equal(world.replicated.level, 2);
 });
 
-t.test("a node that doesn't support the level stops, and says which version to run", async (t) => {
+t.test("a node that doesn't support the cluster's feature level stops, and reports which version to run", async (t) => {
   const old = new World({ newestLevel: 1 });
   t.throws(
     () => old.apply(entry(1, 100, levelRaise(2))),
@@ -75,7 +78,7 @@ t.test("a node that doesn't support the level stops, and says which version to r
   t.throws(() => new World({ disk, newestLevel: 1 }), refusal);
 });
 
-t.test("versions without levels reject only states above the first level", async (t) => {
+t.test("versions that predate feature levels can open the state only while it is at feature level 1", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, registrationOf(1, "this life")));
   world.checkpoint();

@@ -6,60 +6,66 @@ import { entry, group, registrationOf, World } from "./world.js";
 
 const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
-t.test("a journal block lists every command of its entry, with a record only for those that executed", async (t) => {
-  const world = new World();
-  world.apply(entry(1, 100, registrationOf(1, "this life")));
-  world.apply(
-    entry(
-      2,
-      123,
-      group(1, 1, [[1, "one"]]),
-      group(1, 1, [
-        [1, "one again"],
-        [2, "two"],
+t.test(
+  "a journal block lists every command in its log entry, and includes records only for commands that executed",
+  async (t) => {
+    const world = new World();
+    world.apply(entry(1, 100, registrationOf(1, "this life")));
+    world.apply(
+      entry(
+        2,
+        123,
+        group(1, 1, [[1, "one"]]),
+        group(1, 1, [
+          [1, "one again"],
+          [2, "two"],
+        ]),
+        group(9, 1, [[1, "nobody's"]]),
+      ),
+    );
+    const block = readJournal(world.state, 2);
+    t.equal(block?.time, 123);
+    t.same(
+      block?.commands.map(({ ordinal, session, request, payload, record }) => [
+        ordinal,
+        session,
+        request,
+        decode(payload),
+        decode(record),
       ]),
-      group(9, 1, [[1, "nobody's"]]),
-    ),
-  );
-  const block = readJournal(world.state, 2);
-  t.equal(block?.time, 123);
-  t.same(
-    block?.commands.map(({ ordinal, session, request, payload, record }) => [
-      ordinal,
-      session,
-      request,
-      decode(payload),
-      decode(record),
-    ]),
-    [
-      [0, 1, 1, "one", "1"],
-      [1, 1, 1, "one again", ""],
-      [2, 1, 2, "two", "2"],
-      [3, 9, 1, "nobody's", ""],
-    ],
-  );
-  t.equal(readJournal(world.state, 1)?.commands[0]?.machine, 0, "registrations are journalled as well");
-  t.equal(readJournal(world.state, 3), undefined);
-});
+      [
+        [0, 1, 1, "one", "1"],
+        [1, 1, 1, "one again", ""],
+        [2, 1, 2, "two", "2"],
+        [3, 9, 1, "nobody's", ""],
+      ],
+    );
+    t.equal(readJournal(world.state, 1)?.commands[0]?.machine, 0, "registrations are journalled as well");
+    t.equal(readJournal(world.state, 3), undefined);
+  },
+);
 
-t.test("each block links to the previous one, across entries without a block and across restarts", async (t) => {
-  let world = new World();
-  world.apply(entry(1, 100, registrationOf(1, "this life")));
-  world.apply({ index: 2, term: 1, body: { kind: "noop" } });
-  world.apply(entry(3, 100, group(1, 1, [[1, "one"]])));
-  world.checkpoint();
-  world = world.reopened();
-  world.apply(entry(4, 100, group(1, 1, [[2, "two"]])));
-  let previous: Uint8Array = new Uint8Array();
-  for (const index of [1, 3, 4]) {
-    const bytes = world.state.get(journalKey(index));
-    if (bytes === undefined) throw new Error(`there is no block ${index}`);
-    t.same(Buffer.from(JournalBlock.decode(bytes).previousHash), Buffer.from(previous), `block ${index}`);
-    previous = createHash("sha256").update(bytes).digest();
-  }
-});
+t.test(
+  "each journal block links to the previous block, even across restarts and entries that produce no block",
+  async (t) => {
+    let world = new World();
+    world.apply(entry(1, 100, registrationOf(1, "this life")));
+    world.apply({ index: 2, term: 1, body: { kind: "noop" } });
+    world.apply(entry(3, 100, group(1, 1, [[1, "one"]])));
+    world.checkpoint();
+    world = world.reopened();
+    world.apply(entry(4, 100, group(1, 1, [[2, "two"]])));
+    let previous: Uint8Array = new Uint8Array();
+    for (const index of [1, 3, 4]) {
+      const bytes = world.state.get(journalKey(index));
+      if (bytes === undefined) throw new Error(`there is no block ${index}`);
+      t.same(Buffer.from(JournalBlock.decode(bytes).previousHash), Buffer.from(previous), `block ${index}`);
+      previous = createHash("sha256").update(bytes).digest();
+    }
+  },
+);
 
-t.test("a block carries the entry's own bytes", async (t) => {
+t.test("a journal block contains the original bytes of its log entry", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, registrationOf(1, "this life")));
   const payload = Batch.encode({ time: 7, groups: [group(1, 1, [[1, "one"]])] }).finish();

@@ -39,7 +39,7 @@ t.test("a removed node loses its session, and its commands have no effect", asyn
   t.same(world.tally.lines, ["in time"]);
 });
 
-t.test("reassigning an id closes the previous store's session", async (t) => {
+t.test("reassigning a node id to a new storage id closes the previous node's session", async (t) => {
   const world = founded();
   world.apply(configuration(5, [member(1), member(2, { storeId: "a new disk" }), member(3)]));
   t.equal(world.replicated.isSessionOpen(3), false);
@@ -55,7 +55,7 @@ t.test("an address change, a promotion or a new learner doesn't affect sessions"
   );
 });
 
-t.test("a non-member store can't open or close a session, and its waiting node isn't notified", async (t) => {
+t.test("a non-member can't open or close a session, and isn't told that its registration succeeded", async (t) => {
   const world = founded();
   t.same(world.registered, [2, 3, 4], "all three share the nonce that this world waits for");
   world.apply(entry(5, 100, registrationOf(9, "this life")));
@@ -75,13 +75,16 @@ t.test("an added member registers a session like any other", async (t) => {
   t.same(world.tally.lines, ["mine"]);
 });
 
-t.test("whether a configuration was replayed or came with a snapshot, the same sessions are open", async (t) => {
-  const world = founded();
-  world.apply(configuration(5, [member(1)]));
-  world.checkpoint();
-  const again = world.reopened();
-  t.same(
-    [2, 3, 4].map((session) => again.replicated.isSessionOpen(session)),
-    [true, false, false],
-  );
-});
+t.test(
+  "the same sessions are open whether a configuration was replayed from the log or installed from a snapshot",
+  async (t) => {
+    const world = founded();
+    world.apply(configuration(5, [member(1)]));
+    world.checkpoint();
+    const again = world.reopened();
+    t.same(
+      [2, 3, 4].map((session) => again.replicated.isSessionOpen(session)),
+      [true, false, false],
+    );
+  },
+);

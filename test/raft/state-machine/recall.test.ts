@@ -22,7 +22,7 @@ function told(): World {
   return world;
 }
 
-t.test("an executed command is recalled with its original result", async (t) => {
+t.test("looking up an executed command returns its original result", async (t) => {
   const world = told();
   for (const [request, result] of world.settled.filter(([request]) => request >= 3)) {
     t.same(world.replicated.recall(1, request), { kind: "acted", result });
@@ -31,7 +31,7 @@ t.test("an executed command is recalled with its original result", async (t) => 
 });
 
 t.test(
-  "recall distinguishes commands that are below the low-water mark, pending, or from a closed session",
+  "a result lookup distinguishes commands that are below the low-water mark, still pending, or from a closed session",
   async (t) => {
     const { replicated } = told();
     t.same(replicated.recall(1, 2), { kind: "finished" });
@@ -40,7 +40,7 @@ t.test(
   },
 );
 
-t.test("recall gives the same results after a restart or a reload", async (t) => {
+t.test("looking up past results gives the same results after a restart or a reload", async (t) => {
   const world = told();
   world.checkpoint();
   const again = world.reopened();
@@ -66,7 +66,7 @@ t.test("recall gives the same results after a restart or a reload", async (t) =>
   t.same(recalled(), before);
 });
 
-t.test("a cached block isn't confused with the block that a snapshot replaces it with", async (t) => {
+t.test("a cached journal block isn't returned after a snapshot has replaced that block", async (t) => {
   const world = told();
   world.checkpoint();
   t.same(world.replicated.recall(1, 4), { kind: "acted", result: 5 });

@@ -9,7 +9,7 @@ const CONFIGURATION = {
   members: [{ id: 1, kind: "voter", storeId: "store-1", address: "node-1:7070" }],
 } as const;
 
-t.test("the node finds its own commands in the entry, and only those", async (t) => {
+t.test("when an entry is applied, a node gets results only for the commands that it submitted", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, registrationOf(1, "this life")));
   world.apply(entry(2, 100, registrationOf(2, "another node's")));
@@ -78,7 +78,7 @@ t.test("a session closed by another registration accepts no more commands, even 
   t.equal(world.replicated.isSessionOpen(3), true);
 });
 
-t.test("time never goes backwards, whatever timestamp a leader assigns", async (t) => {
+t.test("cluster time never goes backwards, regardless of the timestamp that a leader assigns", async (t) => {
   const times: number[] = [];
   const world = new World();
   for (const [index, stamp] of [
@@ -106,7 +106,7 @@ t.test("two state machines cannot share an id", async (t) => {
   t.throws(() => new World({ machines: [second] }), { name: "InvariantViolation" });
 });
 
-t.test("entries are applied in order, once each, by a known machine; anything else is fatal", async (t) => {
+t.test("applying an entry out of order, twice, or for an unknown state machine is a fatal error", async (t) => {
   const world = new World();
   world.apply({ index: 1, term: 1, body: { kind: "noop" } });
   const violation = { name: "InvariantViolation" };

@@ -5,19 +5,22 @@ function registration(index: number, nodeId: number, nonce: string) {
   return { index, nodeId, storeId: `store-${nodeId}`, nonce };
 }
 
-t.test("a session's id is the index of its entry, and opening one closes the node's older ones", async (t) => {
-  const table = new SessionTable([]);
-  t.equal(table.register(registration(5, 1, "a")), 5);
-  t.equal(table.register(registration(6, 2, "b")), 6);
-  t.equal(table.register(registration(9, 1, "c")), 9);
-  t.same(
-    [5, 6, 9].map((id) => table.isOpen(id)),
-    [false, true, true],
-  );
-  t.equal(table.size, 2);
-});
+t.test(
+  "a session's id is the index of its log entry, and opening a session closes the node's older sessions",
+  async (t) => {
+    const table = new SessionTable([]);
+    t.equal(table.register(registration(5, 1, "a")), 5);
+    t.equal(table.register(registration(6, 2, "b")), 6);
+    t.equal(table.register(registration(9, 1, "c")), 9);
+    t.same(
+      [5, 6, 9].map((id) => table.isOpen(id)),
+      [false, true, true],
+    );
+    t.equal(table.size, 2);
+  },
+);
 
-t.test("a repeated registration finds the session it opened", async (t) => {
+t.test("a duplicate registration returns the session that it originally opened", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
   table.recordApplied(5, 3, { index: 6, ordinal: 0 });
@@ -54,7 +57,7 @@ t.test("a request executes once, even out of order, and never below the low-wate
   t.equal(table.admit(5, 2).kind, "finished", "the mark never goes back");
 });
 
-t.test("a closed or unknown session admits no commands", async (t) => {
+t.test("a closed or unknown session accepts no commands", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
   table.closeForNode(1);
@@ -64,7 +67,7 @@ t.test("a closed or unknown session admits no commands", async (t) => {
   t.throws(() => table.recordApplied(5, 1, { index: 6, ordinal: 0 }), { name: "InvariantViolation" });
 });
 
-t.test("requests below the low-water mark are forgotten, so a session only holds those in flight", async (t) => {
+t.test("requests below the low-water mark are discarded, so a session only tracks in-flight requests", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "a"));
   for (let request = 1; request <= 10_000; request++) {

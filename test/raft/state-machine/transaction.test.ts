@@ -113,7 +113,7 @@ function drawResult(result: unknown): CommandResult | undefined {
   return (result as TransactionResults).get(SEQUENCE_MACHINE_ID) as CommandResult | undefined;
 }
 
-t.test("both parts of a transaction execute, and the second gets the number that the first drew", async (t) => {
+t.test("both parts of a transaction execute, and the second part receives the number drawn by the first", async (t) => {
   const node = begun();
   const settled = node.apply([groupOf(2, [[shelfPart({ pieces: 2, key: "" })], [drawPart(), shelfPart(WITHOUT_KEY)]])]);
   t.match(drawResult(settled.get(3)), { kind: "drawn", ranges: [{ first: 1, last: 1 }], messageId: "4-1" });
@@ -138,24 +138,27 @@ t.test("if either part of a transaction is rejected, neither executes", async (t
   t.match(next, { ranges: [{ first: 1, last: 1 }] }, "no number was lost on them");
 });
 
-t.test("one part's idempotency key covers the whole transaction, for successes and rejections", async (t) => {
-  const node = begun(1);
-  node.apply([groupOf(2, [[shelfPart({ pieces: 9, key: "" })]])]);
-  const both = (key: string) => [drawPart(), shelfPart({ pieces: -1, key })];
-  const first = node.apply([groupOf(3, [both("k")])]).get(3);
-  const again = node.apply([groupOf(4, [both("k")])]).get(4);
-  t.same(shelfResult(again), shelfResult(first));
-  const exhausted = node.apply([groupOf(5, [both("l")])]).get(5);
-  t.match(drawResult(exhausted), { code: "EXHAUSTED" });
-  const { provenance } = draw(PREFIX);
-  node.apply([
-    groupOf(6, [
-      [sequencePart({ kind: "configure", provenance, prefix: PREFIX, change: { maximum: 5 }, ifAbsent: false })],
-    ]),
-  ]);
-  t.same(shelfResult(node.apply([groupOf(7, [both("l")])]).get(7)), shelfResult(exhausted), "a refusal stays one");
-  t.equal(node.shelf.left, 8);
-});
+t.test(
+  "an idempotency key on one part applies to the whole transaction, whether it succeeds or is rejected",
+  async (t) => {
+    const node = begun(1);
+    node.apply([groupOf(2, [[shelfPart({ pieces: 9, key: "" })]])]);
+    const both = (key: string) => [drawPart(), shelfPart({ pieces: -1, key })];
+    const first = node.apply([groupOf(3, [both("k")])]).get(3);
+    const again = node.apply([groupOf(4, [both("k")])]).get(4);
+    t.same(shelfResult(again), shelfResult(first));
+    const exhausted = node.apply([groupOf(5, [both("l")])]).get(5);
+    t.match(drawResult(exhausted), { code: "EXHAUSTED" });
+    const { provenance } = draw(PREFIX);
+    node.apply([
+      groupOf(6, [
+        [sequencePart({ kind: "configure", provenance, prefix: PREFIX, change: { maximum: 5 }, ifAbsent: false })],
+      ]),
+    ]);
+    t.same(shelfResult(node.apply([groupOf(7, [both("l")])]).get(7)), shelfResult(exhausted), "a refusal stays one");
+    t.equal(node.shelf.left, 8);
+  },
+);
 
 const arbitraryMove = fc.record({
   pieces: fc.integer({ min: -3, max: 4 }),
@@ -194,41 +197,44 @@ class Model {
   }
 }
 
-t.test("any transaction is atomic, survives restarts, and is recalled with its original result", async (t) => {
-  const entries = fc.array(
-    fc.record({ commands: fc.array(arbitraryCommand, { minLength: 1, maxLength: 5 }), restarts: fc.boolean() }),
-    { maxLength: 14, size: "max" },
-  );
-  fc.assert(
-    fc.property(entries, (history) => {
-      const steady = begun();
-      let node = begun();
-      const model = new Model();
-      const answers = new Map<number, unknown>();
-      let request = 2;
-      for (const { commands, restarts } of history) {
-        const group = groupOf(request, commands.map(partsOf));
-        const settled = node.apply([group]);
-        deepEqual(steady.apply([group]), settled);
-        deepEqual(node.apply([group]), new Map(), "a repeated tag does nothing");
-        steady.apply([group]);
-        for (const command of commands) model.run(command);
-        for (const [tag, result] of settled) answers.set(tag, result);
-        request += commands.length;
-        if (restarts) node = node.restarted();
-        deepEqual(node.shelf.left, model.left);
-      }
-      for (const [tag, result] of answers) deepEqual(node.replicated.recall(1, tag), { kind: "acted", result });
-      deepEqual(node.rows(), steady.rows());
-      const next = node.apply([
-        groupOf(request, [[sequencePart(draw("OTHER")), shelfPart({ pieces: 0, key: "end" })]]),
-      ]);
-      deepEqual(drawResult(next.get(request))?.kind, "drawn");
-      const last = node.apply([groupOf(request + 1, [[drawPart()]])]).get(request + 1) as CommandResult;
-      if (last.kind === "drawn") deepEqual(last.ranges[0]?.first, model.issued + 1);
-      else deepEqual(model.issued, NUMBERS);
-    }),
-    { numRuns: 40 },
-  );
-  t.pass("in 40 histories");
-});
+t.test(
+  "every transaction is atomic, survives restarts, and returns its original result when looked up later",
+  async (t) => {
+    const entries = fc.array(
+      fc.record({ commands: fc.array(arbitraryCommand, { minLength: 1, maxLength: 5 }), restarts: fc.boolean() }),
+      { maxLength: 14, size: "max" },
+    );
+    fc.assert(
+      fc.property(entries, (history) => {
+        const steady = begun();
+        let node = begun();
+        const model = new Model();
+        const answers = new Map<number, unknown>();
+        let request = 2;
+        for (const { commands, restarts } of history) {
+          const group = groupOf(request, commands.map(partsOf));
+          const settled = node.apply([group]);
+          deepEqual(steady.apply([group]), settled);
+          deepEqual(node.apply([group]), new Map(), "a repeated tag does nothing");
+          steady.apply([group]);
+          for (const command of commands) model.run(command);
+          for (const [tag, result] of settled) answers.set(tag, result);
+          request += commands.length;
+          if (restarts) node = node.restarted();
+          deepEqual(node.shelf.left, model.left);
+        }
+        for (const [tag, result] of answers) deepEqual(node.replicated.recall(1, tag), { kind: "acted", result });
+        deepEqual(node.rows(), steady.rows());
+        const next = node.apply([
+          groupOf(request, [[sequencePart(draw("OTHER")), shelfPart({ pieces: 0, key: "end" })]]),
+        ]);
+        deepEqual(drawResult(next.get(request))?.kind, "drawn");
+        const last = node.apply([groupOf(request + 1, [[drawPart()]])]).get(request + 1) as CommandResult;
+        if (last.kind === "drawn") deepEqual(last.ranges[0]?.first, model.issued + 1);
+        else deepEqual(model.issued, NUMBERS);
+      }),
+      { numRuns: 40 },
+    );
+    t.pass("in 40 histories");
+  },
+);

@@ -20,7 +20,7 @@ t.test("running out of file descriptors isn't reported as corruption", async (t)
   }
 });
 
-t.test("LevelDB corruption errors and missing files are reported as damage", async (t) => {
+t.test("LevelDB corruption errors and missing files are reported as corruption", async (t) => {
   const corrupt = levelError("Corruption: bad entry in block", "LEVEL_CORRUPTION");
   const missing = levelError("IO error: data/state/000026.ldb: No such file or directory");
   for (const error of [corrupt, missing]) {

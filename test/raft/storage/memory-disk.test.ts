@@ -34,7 +34,7 @@ t.test("the memory disk lets the simulator decide when a write becomes durable",
   t.end();
 });
 
-t.test("a failed write of the log fails all later ones, and nothing of it is on the disk", async (t) => {
+t.test("after a log write fails, none of it is on disk and all later writes fail", async (t) => {
   const disk = new MemoryDisk();
   const store = openMemoryLogStore({ disk, nodeId: 1, randomId });
   await fillLog(store, 2);
@@ -49,7 +49,7 @@ t.test("a failed write of the log fails all later ones, and nothing of it is on 
   t.same(openMemoryLogStore({ disk, nodeId: 1, randomId }).recovery.terms, [1, 1]);
 });
 
-t.test("a failed checkpoint fails all later ones, and its changes can still be read", async (t) => {
+t.test("after a checkpoint fails, all later checkpoints fail, but its changes can still be read", async (t) => {
   const disk = new MemoryDisk();
   const store = openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID });
   put(store, "a", "1");

@@ -94,7 +94,7 @@ function refusalOf(chunks: readonly Uint8Array[]): string {
   return "accepted";
 }
 
-t.test("any rows round-trip through a snapshot, along with its metadata", async () => {
+t.test("arbitrary rows and their metadata round-trip through a snapshot", async () => {
   await fc.assert(
     fc.asyncProperty(pages, fc.integer({ min: 1, max: 500 }), async (all, pieceBytes) => {
       const wanted = JSON.stringify(plainRows(all.flat()));
@@ -158,7 +158,7 @@ t.test("a truncated snapshot file, or one with trailing data, is detected", asyn
   await t.rejects(readBack(twice, 50), { message: /unexpected data after the end/ });
 });
 
-t.test("missing, repeated, swapped or foreign chunks get a clear error", (t) => {
+t.test("chunks that are missing, duplicated, reordered or from another snapshot produce a clear error", (t) => {
   const [header, first, second, end] = chunksOf(SOME);
   if (header === undefined || first === undefined || second === undefined || end === undefined) throw new Error();
   t.match(refusalOf([header, second, end]), /Chunk 1 of the snapshot is missing: found chunk 2 instead/);
@@ -190,7 +190,7 @@ function sealed(number: number, kind: number, body: Uint8Array): Buffer {
   return chunk;
 }
 
-t.test("a later version's format is distinguished from damage", async (t) => {
+t.test("a snapshot in a newer format isn't reported as corrupt", async (t) => {
   const json = (fields: unknown) => sealed(0, 0, Buffer.from(JSON.stringify(fields)));
   t.match(refusalOf([json({ format: 3 })]), /has format 3, but this version of Folio reads formats up to 2/);
   t.match(refusalOf([json({ format: "1" })]), /format is missing or not a non-negative integer/);
@@ -215,7 +215,7 @@ t.test("a later version's format is distinguished from damage", async (t) => {
   await t.rejects(readBack(Buffer.from("something else entirely"), 50), { message: /not a Folio snapshot/ });
 });
 
-t.test("chunks are made in order, and nothing follows the end", (t) => {
+t.test("the encoder requires exactly one header first, and rejects any chunk after the end marker", (t) => {
   const encoder = new SnapshotEncoder();
   t.throws(() => encoder.rows([]), InvariantViolation);
   t.throws(() => encoder.end(), InvariantViolation);

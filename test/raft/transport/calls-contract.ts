@@ -65,7 +65,7 @@ export function callsContract(t: Test, name: string, makeWorld: () => World): vo
     t.strictSame(heard, REQUESTS);
   });
 
-  check("describe returns the node's identity", async (t, world) => {
+  check("describe() returns the node's identity", async (t, world) => {
     const one = await world.start(1, new Witness());
     const description: Description = {
       nodeId: 1,

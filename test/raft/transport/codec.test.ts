@@ -35,7 +35,7 @@ t.test("encoding and decoding preserves messages and their order", async (t) => 
   t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
 });
 
-t.test("frames have the bytes that earlier versions send", async (t) => {
+t.test("encoded frames are byte-identical to those sent by earlier versions", async (t) => {
   const reply = { type: "appendReply", ...ENDS, term: 2, round: 1, outcome: { kind: "match", matchIndex: 0 } } as const;
   const bytes = encodeOne([appendOf(Uint8Array.of(9, 9)), reply, forwardOf(2)]);
   t.equal(
@@ -44,7 +44,7 @@ t.test("frames have the bytes that earlier versions send", async (t) => {
   );
 });
 
-t.test("bytes that aren't a frame are only ever reported as malformed", async (t) => {
+t.test("decoding arbitrary bytes never fails with anything other than a malformed-frame error", async (t) => {
   const refused = (bytes: Uint8Array): void => {
     try {
       decodeFrame(bytes, ENDS);
@@ -63,7 +63,7 @@ t.test("bytes that aren't a frame are only ever reported as malformed", async (t
   t.doesNotThrow(() => fc.assert(damaged, { numRuns: 1_000 }));
 });
 
-t.test("a nested length that passes the end of its parent is malformed", async (t) => {
+t.test("a nested field whose length extends past the end of its parent is rejected as malformed", async (t) => {
   t.throws(() => decodeFrame(Buffer.from([0x0a, 0x7f, 0x22]), ENDS), MalformedFrame);
   t.throws(() => decodeFrame(Buffer.from([0x0a, 0x02, 0x22, 0x7f]), ENDS), MalformedFrame);
   t.throws(() => decodeFrame(Buffer.from([0x10, ...new Array<number>(8).fill(0xff), 0x01]), ENDS), /MAX_SAFE_INTEGER/);
@@ -78,7 +78,7 @@ t.test("a nested length that passes the end of its parent is malformed", async (
   t.throws(() => decodeFrame(append(0x32, 0x06, 0x08, 0x01, 0x10, 0x02, 0x1a, 0x02), ENDS), /extends past the end/);
 });
 
-t.test("an entry of a kind that this version cannot store is malformed, not skipped", async (t) => {
+t.test("an entry type that this version can't store is rejected as malformed instead of being skipped", async (t) => {
   const wire = (kind: number, term = 1): Uint8Array => {
     const append = { term: 1, prevLogIndex: 0, prevLogTerm: 0, leaderCommit: 0, round: 0 };
     const entries = [{ term, kind, payload: new Uint8Array(0) }];
@@ -109,7 +109,7 @@ t.test("unknown messages and fields from a newer version are skipped and counted
   t.strictSame(decodeFrame(replyWithoutOutcome, ENDS), { messages: [], clock: 0, unknownCount: 1 });
 });
 
-t.test("a forward rejected for an unknown reason still counts as rejected", async (t) => {
+t.test("a forwarded command that is rejected with an unrecognised reason is still treated as rejected", async (t) => {
   const value = { forwardId: 5, reason: 17, leaderId: 0 };
   const bytes = Frame.encode({ messages: [{ body: { $case: "forwardRejected", value } }], clock: 0 }).finish();
   const [message] = decodeFrame(bytes, ENDS).messages;
@@ -127,13 +127,13 @@ t.test("frames are filled up to the limit, and a larger message gets its own fra
   );
 });
 
-t.test("concatenated frames decode as one frame with all messages and the last clock", async (t) => {
+t.test("concatenated frames decode as one frame with all the messages and the last clock reading", async (t) => {
   const joined = Buffer.concat([encodeOne([forwardOf(3, 1)], 10), encodeOne([forwardOf(3, 2)], 20)]);
   const messages = [forwardOf(3, 1), forwardOf(3, 2)];
   t.strictSame(decodeFrame(joined, ENDS), { messages, clock: 20, unknownCount: 0 });
 });
 
-t.test("a frame without messages carries the clock", async (t) => {
+t.test("a frame with no messages still carries the sender's clock reading", async (t) => {
   t.strictSame(decodeFrame(encodeOne([]), ENDS), { messages: [], clock: CLOCK, unknownCount: 0 });
 });
 
@@ -148,7 +148,7 @@ t.test("a decoded payload retains at most twice its own size in memory", async (
   }
 });
 
-t.test("encoding an out-of-range number violates an invariant instead of writing wrong bytes", async (t) => {
+t.test("encoding an out-of-range number raises an invariant violation instead of writing wrong bytes", async (t) => {
   for (const forwardId of [-1, 0.5, Number.NaN, 2 ** 53]) {
     t.throws(() => encodeFrames([forwardOf(1, forwardId)], CLOCK, LIMIT_BYTES), /cannot be encoded/);
   }

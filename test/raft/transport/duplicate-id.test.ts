@@ -28,16 +28,19 @@ t.test("a node that restarts repeatedly isn't reported as a duplicate", async (t
   t.notMatch(one.notices.join(), "two processes");
 });
 
-t.test("a connection from another store with a member's id is rejected, and the member keeps its stream", async (t) => {
-  const world = worldOf(t);
-  const isDuplicate = (_peer: number, storeId: string) => storeId !== "member";
-  const one = await world.start(1, Object.assign(new Witness(), { isDuplicate }));
-  const member = await world.start(2, new Witness(), { storeId: "member" });
-  member.transport.setPeers([{ id: 1, address: one.address }]);
-  await one.witness.untilSaw("connected 2", 1);
-  const twin = await world.start(2, new Witness(), { port: 0, storeId: "twin" });
-  twin.transport.setPeers([{ id: 1, address: one.address }]);
-  while (twin.notices.length === 0) await pause(10);
-  t.match(twin.notices[0], /the other one is the member: stop this one/);
-  t.equal(one.transport.stats.streamsOpened, 1);
-});
+t.test(
+  "a connection with a member's node id but a different storage id is rejected, and the member's stream stays open",
+  async (t) => {
+    const world = worldOf(t);
+    const isDuplicate = (_peer: number, storeId: string) => storeId !== "member";
+    const one = await world.start(1, Object.assign(new Witness(), { isDuplicate }));
+    const member = await world.start(2, new Witness(), { storeId: "member" });
+    member.transport.setPeers([{ id: 1, address: one.address }]);
+    await one.witness.untilSaw("connected 2", 1);
+    const twin = await world.start(2, new Witness(), { port: 0, storeId: "twin" });
+    twin.transport.setPeers([{ id: 1, address: one.address }]);
+    while (twin.notices.length === 0) await pause(10);
+    t.match(twin.notices[0], /the other one is the member: stop this one/);
+    t.equal(one.transport.stats.streamsOpened, 1);
+  },
+);

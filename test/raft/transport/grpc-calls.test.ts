@@ -43,7 +43,7 @@ async function server(answer: Buffer | undefined) {
   return { address: `127.0.0.1:${port}`, stop: () => server.forceShutdown() };
 }
 
-t.test("an invalid call is rejected with a clear message before it reaches the host", async (t) => {
+t.test("an invalid call is rejected with a clear message before it reaches the handler", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const add = { level: 0, nodeId: 4, leastNodeId: 0, replaces: false, storeId: "s", address: "a:1" };
@@ -67,7 +67,7 @@ t.test("an invalid call is rejected with a clear message before it reaches the h
   t.strictSame(one.witness.log, []);
 });
 
-t.test("pending membership changes are limited, and a completed one frees a slot", async (t) => {
+t.test("the number of pending membership changes is limited, and completing one frees a slot", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const answers: (() => void)[] = [];
@@ -108,7 +108,7 @@ t.test("a reply that only a newer version can send is treated as unknown", async
   await t.rejects(asked, { kind: "unanswered", message: /sent a response that this version cannot read/ });
 });
 
-t.test("a name that does not resolve is unreachable", async (t) => {
+t.test("a host name that doesn't resolve is reported as unreachable", async (t) => {
   const asked = new PeerClient().describe("folio-nowhere.invalid:7070", 10_000);
   await t.rejects(asked, { kind: "unreachable", message: /^folio-nowhere.invalid:7070 cannot be reached: / });
 });

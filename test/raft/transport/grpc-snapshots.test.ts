@@ -100,7 +100,7 @@ t.test("malformed chunks end the transfer", async (t) => {
   t.equal(basket.count, 1);
 });
 
-t.test("a silent sender times out, before and after the first chunk", async (t) => {
+t.test("a transfer times out if the sender goes silent, either before or after the first chunk", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const two = await world.start(2, new Witness(), { snapshotIdleMs: 150 });
@@ -123,7 +123,7 @@ t.test("a silent sender times out, before and after the first chunk", async (t) 
   t.equal(source.closed, 1);
 });
 
-t.test("time spent in the sink doesn't count as sender silence", async (t) => {
+t.test("time that the receiver spends processing a chunk doesn't count towards the sender's timeout", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const two = await world.start(2, new Witness(), { snapshotIdleMs: 150 });
@@ -188,18 +188,21 @@ t.test("each fetch uses the peer's current address", async (t) => {
   t.equal(await found.untilEnded(), "whole");
 });
 
-t.test("a transfer survives the peer stream closing and the sender dropping the receiver as a peer", async (t) => {
-  const world = worldOf(t);
-  const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
-  await connect(one, two);
-  const [source, basket] = [new CountingSource({ chunks: 50 }), new Basket()];
-  offers(one.witness, source);
-  const held = gate();
-  basket.hold = (number) => (number === 3 ? held.opened : undefined);
-  two.transport.fetchSnapshot(1, 5, basket);
-  await basket.until(() => basket.count === 4);
-  one.transport.setPeers([]);
-  await two.witness.untilSaw("disconnected 1");
-  held.open();
-  t.equal(await basket.untilEnded(), "whole");
-});
+t.test(
+  "a snapshot transfer continues even if the peer stream closes and the sender removes the receiver from its peers",
+  async (t) => {
+    const world = worldOf(t);
+    const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
+    await connect(one, two);
+    const [source, basket] = [new CountingSource({ chunks: 50 }), new Basket()];
+    offers(one.witness, source);
+    const held = gate();
+    basket.hold = (number) => (number === 3 ? held.opened : undefined);
+    two.transport.fetchSnapshot(1, 5, basket);
+    await basket.until(() => basket.count === 4);
+    one.transport.setPeers([]);
+    await two.witness.untilSaw("disconnected 1");
+    held.open();
+    t.equal(await basket.untilEnded(), "whole");
+  },
+);

@@ -7,7 +7,7 @@ import { Witness } from "./witness.js";
 const LIMIT_MS = 6000;
 
 for (const stops of ["acceptor", "dialler"] as const) {
-  t.test(`the ${stops} of a stream stops at once, even if the other side is unresponsive`, async (t) => {
+  t.test(`the ${stops} of a stream stops immediately, even if the other side is unresponsive`, async (t) => {
     const world = worldOf(t);
     const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
     const proxy = await StallingProxy.start(one.transport.port);

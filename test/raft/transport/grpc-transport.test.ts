@@ -57,25 +57,28 @@ async function impersonate(
   return { address: `127.0.0.1:${port}`, stop: () => server.forceShutdown() };
 }
 
-t.test("malformed bytes from a caller end its stream with the reason, and the node keeps running", async (t) => {
-  const world = worldOf(t);
-  const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
-  await connect(one, two);
-  const caller = callRaw(one.address, identify(9));
-  t.teardown(caller.hangUp);
-  await one.witness.untilSaw("connected 9");
-  caller.call.write(Buffer.from("this is no frame"));
-  const { code, details } = await caller.ended;
-  t.equal(code, status.INVALID_ARGUMENT);
-  t.match(details, /malformed frame/);
-  await one.witness.untilSaw("disconnected 9");
-  t.equal(one.transport.stats.streamsMalformed, 1);
-  t.match(one.notices[0], /the stream to node 9 ended: malformed frame/);
-  two.transport.send(1, [forward(1)]);
-  await one.witness.untilSaw("frame 2");
-});
+t.test(
+  "malformed bytes from an inbound peer close its stream with an explanation, and the node keeps running",
+  async (t) => {
+    const world = worldOf(t);
+    const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
+    await connect(one, two);
+    const caller = callRaw(one.address, identify(9));
+    t.teardown(caller.hangUp);
+    await one.witness.untilSaw("connected 9");
+    caller.call.write(Buffer.from("this is no frame"));
+    const { code, details } = await caller.ended;
+    t.equal(code, status.INVALID_ARGUMENT);
+    t.match(details, /malformed frame/);
+    await one.witness.untilSaw("disconnected 9");
+    t.equal(one.transport.stats.streamsMalformed, 1);
+    t.match(one.notices[0], /the stream to node 9 ended: malformed frame/);
+    two.transport.send(1, [forward(1)]);
+    await one.witness.untilSaw("frame 2");
+  },
+);
 
-t.test("malformed bytes from a node that was dialled end the stream, and it is dialled again", async (t) => {
+t.test("malformed bytes on an outbound connection close the stream, and the peer is redialled", async (t) => {
   const world = worldOf(t);
   let streams = 0;
   const liar = await impersonate(1, (call) => {
@@ -110,7 +113,7 @@ t.test("a connection with no calls is closed", async (t) => {
   t.ok(session.destroyed);
 });
 
-t.test("a caller with a missing or invalid identity is rejected with a status", async (t) => {
+t.test("a caller with a missing or invalid identity is rejected with a gRPC error status", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const cases = [[], ["0"], ["-3"], ["two"], ["1e3"], [" 4"], ["4294967296"], ["99999999999999999999"], ["2", "3"]];
@@ -152,7 +155,7 @@ t.test("unknown peers are accepted up to a limit, and one that leaves frees a sl
   t.equal(one.transport.stats.peersConnected, 17);
 });
 
-t.test("a newer stream of a peer replaces the older one", async (t) => {
+t.test("a new stream from a peer replaces that peer's older stream", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   const older = callRaw(one.address, identify(5));
@@ -191,32 +194,38 @@ t.test("a peer whose address changes is dialled at the new one", async (t) => {
   await two.witness.untilSaw("disconnected 3");
 });
 
-t.test("a joiner with a lower id can connect before the member knows it, and stays connected after", async (t) => {
-  const world = worldOf(t);
-  const [joiner, member] = [await world.start(2, new Witness()), await world.start(3, new Witness())];
-  member.transport.setPeers([]);
-  joiner.transport.setPeers([member]);
-  await Promise.all([member.witness.untilSaw("connected 2"), joiner.witness.untilSaw("connected 3")]);
-  member.transport.setPeers([joiner]);
-  member.transport.send(2, [forward(1)]);
-  await joiner.witness.untilSaw("frame 3");
-  t.strictSame(joiner.witness.log, ["connected 3", "frame 3"]);
-  t.strictSame(member.witness.log, ["connected 2"]);
-});
+t.test(
+  "a joining node with a lower id can connect before the member knows about it, and stays connected afterwards",
+  async (t) => {
+    const world = worldOf(t);
+    const [joiner, member] = [await world.start(2, new Witness()), await world.start(3, new Witness())];
+    member.transport.setPeers([]);
+    joiner.transport.setPeers([member]);
+    await Promise.all([member.witness.untilSaw("connected 2"), joiner.witness.untilSaw("connected 3")]);
+    member.transport.setPeers([joiner]);
+    member.transport.send(2, [forward(1)]);
+    await joiner.witness.untilSaw("frame 3");
+    t.strictSame(joiner.witness.log, ["connected 3", "frame 3"]);
+    t.strictSame(member.witness.log, ["connected 2"]);
+  },
+);
 
-t.test("a member with a lower id that moved dials its peers, and its address is updated", async (t) => {
-  const world = worldOf(t);
-  const [one, three] = [await world.start(1, new Witness()), await world.start(3, new Witness())];
-  three.transport.setPeers([{ id: 1, address: "127.0.0.1:1" }]);
-  one.transport.setPeers([three]);
-  await Promise.all([one.witness.untilSaw("connected 3"), three.witness.untilSaw("connected 1")]);
-  three.transport.setPeers([one]);
-  three.transport.send(1, [forward(1)]);
-  await one.witness.untilSaw("frame 3");
-  t.strictSame(three.witness.log, ["connected 1"], "the stream that came in is no stream to the old address");
-});
+t.test(
+  "when the member with the lower id changes address, it dials its peers and they update its address",
+  async (t) => {
+    const world = worldOf(t);
+    const [one, three] = [await world.start(1, new Witness()), await world.start(3, new Witness())];
+    three.transport.setPeers([{ id: 1, address: "127.0.0.1:1" }]);
+    one.transport.setPeers([three]);
+    await Promise.all([one.witness.untilSaw("connected 3"), three.witness.untilSaw("connected 1")]);
+    three.transport.setPeers([one]);
+    three.transport.send(1, [forward(1)]);
+    await one.witness.untilSaw("frame 3");
+    t.strictSame(three.witness.log, ["connected 1"], "the stream that came in is no stream to the old address");
+  },
+);
 
-t.test("a member that moved keeps its new stream when the others learn its address", async (t) => {
+t.test("a member whose address changed keeps its new stream when its peers learn the new address", async (t) => {
   const world = worldOf(t);
   const [one, three] = [await world.start(1, new Witness()), await world.start(3, new Witness())];
   one.transport.setPeers([{ id: 3, address: "127.0.0.1:1" }]);
@@ -228,7 +237,7 @@ t.test("a member that moved keeps its new stream when the others learn its addre
   t.strictSame(one.witness.log, ["connected 3"]);
 });
 
-t.test("when both sides dial, both keep the stream of the node with the higher id", async (t) => {
+t.test("when two nodes dial each other, both keep the stream opened by the node with the higher id", async (t) => {
   const world = worldOf(t);
   const [two, three] = [await world.start(2, new Witness()), await world.start(3, new Witness())];
   two.transport.setPeers([]);
@@ -280,7 +289,7 @@ t.test("adding and removing peers with higher or lower ids doesn't affect the ot
   t.equal(four.transport.stats.peersConnected, 3);
 });
 
-t.test("an unresolvable name is retried, and a corrected one connects", async (t) => {
+t.test("an unresolvable host name is retried, and the peer connects once the name is corrected", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());
   let tell: (message: string) => void = () => {};
@@ -316,7 +325,7 @@ t.test("a listener that can't bind fails with an error that names the address", 
   });
 });
 
-t.test("a stopped node's port is free again, and its connections are gone", async (t) => {
+t.test("stopping a node releases its port and closes its connections", async (t) => {
   const world = worldOf(t);
   const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
   await connect(one, two);
@@ -376,7 +385,7 @@ t.test("idle peers stay connected through keepalives", async (t) => {
   t.strictSame([one.witness.log, two.witness.log], [["connected 2"], ["connected 1"]]);
 });
 
-t.test("a stream counts its traffic", async (t) => {
+t.test("a stream records traffic statistics", async (t) => {
   const world = worldOf(t);
   const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
   meet(one, two);

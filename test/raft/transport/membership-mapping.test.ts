@@ -1,7 +1,7 @@
 import t from "tap";
 import { decodeChangeRequest, encodeChangeRequest } from "../../../src/raft/transport/codec/membership.js";
 
-t.test("an administrator with a long name can change members, and the name is truncated", async (t) => {
+t.test("an administrator with a very long name can change membership, and the name is truncated", async (t) => {
   const told = (principal: string) =>
     decodeChangeRequest(encodeChangeRequest({ kind: "promote", nodeId: 4, by: { principal, requestId: "r-1" } }));
   t.match(told("token:ada"), { kind: "promote", nodeId: 4, by: { principal: "token:ada", requestId: "r-1" } });

@@ -93,7 +93,7 @@ t.test("cutting a link ends only the transfers over that link", async (t) => {
   t.strictSame(again.endings, ["could not fetch a snapshot from node 1: the connection was lost"]);
 });
 
-t.test("a lost step ends the transfer on both sides", async (t) => {
+t.test("losing a message in either direction ends the snapshot transfer on both sides", async (t) => {
   for (const direction of [1, 2]) {
     const world = new VirtualWorld();
     const { basket, source } = transferring(world);
@@ -117,7 +117,7 @@ t.test("a source that never responds times out after 10 s of simulated time", as
   t.strictSame([source.closed, world.nowMs], [1, 10_001]);
 });
 
-t.test("calls fail on a cut link, as do in-flight calls that are cut off or lost", async (t) => {
+t.test("calls fail if the link is down, or if they are interrupted or lost in flight", async (t) => {
   const world = new VirtualWorld();
   const one = world.start(1);
   one.witness.onMembersChange = () => {};
@@ -142,43 +142,46 @@ t.test("calls fail on a cut link, as do in-flight calls that are cut off or lost
   t.equal(one.witness.count("change remove"), 2);
 });
 
-t.test("under any loss, cancellation or stop, a source is closed once and a sink ends at most once", async (t) => {
-  const fault = fc.constantFrom("none", "cancel", "cut", "lose", "stopSender", "stopReceiver");
-  const property = fc.property(
-    fc.infiniteStream(fc.nat(20)),
-    fault,
-    fc.nat(400),
-    fc.boolean(),
-    (delays, what, atMs, late) => {
-      const world = new VirtualWorld(() => 1 + (delays.next().value ?? 0));
-      const [one, two] = [world.start(1), world.start(2)];
-      const [source, basket] = [new InstantSource({ chunks: 20 }), new Basket()];
-      one.witness.onSnapshot = (_from, _least, done) => {
-        if (late) world.after(100, () => done({ source }));
-        else done({ source });
-      };
-      const fetch = two.transport.fetchSnapshot(1, 5, basket);
-      world.after(atMs, () => {
-        if (what === "cancel") fetch.cancel();
-        else if (what === "cut") world.network.cut(1, 2);
-        else if (what === "lose") world.loses = () => true;
-        else if (what === "stopSender") void one.transport.stop();
-        else if (what === "stopReceiver") void two.transport.stop();
-      });
-      world.run();
-      const wasGiven = one.witness.count("snapshot 2 5") === 1;
-      if (source.closed !== (wasGiven ? 1 : 0)) throw new Error(`closed ${source.closed} times`);
-      const isSilent = what === "cancel" || what === "stopReceiver";
-      if (basket.endings.length !== 1 && !(isSilent && basket.endings.length === 0)) {
-        throw new Error(`ends: ${basket.endings.join("; ")}`);
-      }
-      if (basket.endings[0] === "whole" && basket.count !== 20) throw new Error(`whole after ${basket.count} chunks`);
-    },
-  );
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
-});
+t.test(
+  "under any message loss, cancellation or shutdown, a snapshot source is closed once and its sink ends at most once",
+  async (t) => {
+    const fault = fc.constantFrom("none", "cancel", "cut", "lose", "stopSender", "stopReceiver");
+    const property = fc.property(
+      fc.infiniteStream(fc.nat(20)),
+      fault,
+      fc.nat(400),
+      fc.boolean(),
+      (delays, what, atMs, late) => {
+        const world = new VirtualWorld(() => 1 + (delays.next().value ?? 0));
+        const [one, two] = [world.start(1), world.start(2)];
+        const [source, basket] = [new InstantSource({ chunks: 20 }), new Basket()];
+        one.witness.onSnapshot = (_from, _least, done) => {
+          if (late) world.after(100, () => done({ source }));
+          else done({ source });
+        };
+        const fetch = two.transport.fetchSnapshot(1, 5, basket);
+        world.after(atMs, () => {
+          if (what === "cancel") fetch.cancel();
+          else if (what === "cut") world.network.cut(1, 2);
+          else if (what === "lose") world.loses = () => true;
+          else if (what === "stopSender") void one.transport.stop();
+          else if (what === "stopReceiver") void two.transport.stop();
+        });
+        world.run();
+        const wasGiven = one.witness.count("snapshot 2 5") === 1;
+        if (source.closed !== (wasGiven ? 1 : 0)) throw new Error(`closed ${source.closed} times`);
+        const isSilent = what === "cancel" || what === "stopReceiver";
+        if (basket.endings.length !== 1 && !(isSilent && basket.endings.length === 0)) {
+          throw new Error(`ends: ${basket.endings.join("; ")}`);
+        }
+        if (basket.endings[0] === "whole" && basket.count !== 20) throw new Error(`whole after ${basket.count} chunks`);
+      },
+    );
+    t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
+  },
+);
 
-t.test("the same delays and faults give the same run", async (t) => {
+t.test("runs with the same delays and faults are deterministic", async (t) => {
   const course = (): string => {
     const random = seeded(7);
     const world = new VirtualWorld(() => Math.floor(random() * 17));

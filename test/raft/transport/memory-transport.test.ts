@@ -77,14 +77,14 @@ t.test("a filter decides which messages of a frame arrive", async (t) => {
   t.strictSame(two.witness.messages, []);
 });
 
-t.test("two live nodes cannot have one id", async (t) => {
+t.test("two running nodes can't share a node id", async (t) => {
   const world = new MemoryWorld();
   t.teardown(() => world.end());
   await world.start(1, new Witness());
   await t.rejects(world.network.transport(1).start(new Witness()), /node 1 is already on the network/);
 });
 
-t.test("whatever the delays are, frames of a stream keep their order and connected comes first", async (t) => {
+t.test("regardless of delays, frames on a stream arrive in order, after the connected event", async (t) => {
   const property = fc.property(fc.infiniteStream(fc.nat(20)), fc.nat(30), (delays, count) => {
     const due: { readonly at: number; readonly event: NetworkEvent; readonly callback: () => void }[] = [];
     let now = 0;

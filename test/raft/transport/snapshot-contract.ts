@@ -38,7 +38,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     );
   }
 
-  check("an empty snapshot ends at once", async (t, start) => {
+  check("the transfer of an empty snapshot completes immediately", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [source, basket] = [new CountingSource({ chunks: 0 }), new Basket()];
@@ -82,7 +82,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.strictSame(unasked.endings, []);
   });
 
-  check("a receiver that cancels midway gets no more calls, and the source is closed once", async (t, start) => {
+  check("a receiver that cancels midway gets no more callbacks, and the source is closed once", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [source, basket] = [new CountingSource({ chunks: 1_000_000 }), new Basket()];
@@ -136,7 +136,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     t.equal(basket.endings.length, 1);
   });
 
-  check("a receiver that stops midway gets no more calls, and the sender's source is closed", async (t, start) => {
+  check("a receiver that stops midway gets no more callbacks, and the sender's source is closed", async (t, start) => {
     const [one, two] = [await start(1), await start(2)];
     await connect(one, two);
     const [source, basket] = [new CountingSource({ chunks: 1_000_000 }), new Basket()];

@@ -109,7 +109,7 @@ t.test("a dialling node rejects a peer that presents another node's certificate"
   t.match(await exchange(two.address, peers, { as: 1, to: 2 }), { code: status.OK });
 });
 
-t.test("a joiner's certificate is valid only for ids that the cluster assigns", async (t) => {
+t.test("a joining node's certificate is valid only for automatically assigned node ids", async (t) => {
   const { nodes, files, start } = await world(t);
   const one = await start(1);
   files.set(10_000, await watched(t, "joiner", await certify(authority, JOINER_NAME), ca));

@@ -95,7 +95,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
     t.strictSame(two.witness.forwardIds(1), [3]);
   });
 
-  check("events never fire synchronously, and an empty send causes none", async (t, _world, start) => {
+  check("events never fire synchronously, and sending an empty batch fires no event", async (t, _world, start) => {
     const [one, two] = [await start(1), await start(2)];
     meet(one, two);
     t.strictSame([one.witness.log, two.witness.log], [[], []]);

@@ -22,7 +22,7 @@ function soundWall(node: VirtualNode): number {
   return node.time.wall() - node.time.wallOffsetMs;
 }
 
-t.test("a new leader whose clock is ahead doesn't use it for timestamps", async (t) => {
+t.test("a new leader whose clock is ahead doesn't use that clock to timestamp entries", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [ahead] = cluster.followers;
@@ -38,18 +38,21 @@ t.test("a new leader whose clock is ahead doesn't use it for timestamps", async 
   t.notOk(answers.some(({ failure }) => failure === "OUTCOME_UNKNOWN"));
 });
 
-t.test("a leader whose clock jumps ahead stops using it for timestamps from the next entry on", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
-  const { leader } = cluster;
-  load(cluster, 3000);
-  leader.time.wallOffsetMs = HOUR_MS;
-  load(cluster, 1500);
-  t.not(cluster.leader, leader, "it handed over");
-  t.ok(newestTime(cluster) <= soundWall(leader), "no entry is stamped with the time to come");
-});
+t.test(
+  "when a leader's clock jumps ahead, the leader stops using it for timestamps, starting with the next entry",
+  async (t) => {
+    const cluster = await new VirtualCluster(3).start();
+    cluster.untilReady();
+    const { leader } = cluster;
+    load(cluster, 3000);
+    leader.time.wallOffsetMs = HOUR_MS;
+    load(cluster, 1500);
+    t.not(cluster.leader, leader, "it handed over");
+    t.ok(newestTime(cluster) <= soundWall(leader), "no entry is stamped with the time to come");
+  },
+);
 
-t.test("a peer's clock is estimated from its least delayed sample", async (t) => {
+t.test("a peer's clock is estimated from the sample with the lowest latency", async (t) => {
   const watch = new ClockOffsets({ windowMs: 1600 });
   // The peer is 100 ms ahead; frames take from 1 to 400 ms.
   for (const [now, delay] of [
@@ -64,12 +67,15 @@ t.test("a peer's clock is estimated from its least delayed sample", async (t) =>
   t.equal(watch.offsetOf(2, { now: 9000, wall: 59_000 }), undefined, "not heard lately");
 });
 
-t.test("the median clock needs a majority, and favours the leader when in doubt", async (t) => {
-  const watch = new ClockOffsets({ windowMs: 1600 });
-  const at = { now: 1000, wall: 51_000 };
-  t.equal(watch.medianOffset(1, [1, 2, 3], at), 0);
-  watch.sample(2, 1000, 51_000 + 9000);
-  t.equal(watch.medianOffset(1, [1, 2, 3], at), 0, "one against one");
-  watch.sample(3, 1000, 51_000 + 8000);
-  t.equal(watch.medianOffset(1, [1, 2, 3], at), 8000, "two against one");
-});
+t.test(
+  "the median clock requires samples from a majority, and favours the leader's clock when ambiguous",
+  async (t) => {
+    const watch = new ClockOffsets({ windowMs: 1600 });
+    const at = { now: 1000, wall: 51_000 };
+    t.equal(watch.medianOffset(1, [1, 2, 3], at), 0);
+    watch.sample(2, 1000, 51_000 + 9000);
+    t.equal(watch.medianOffset(1, [1, 2, 3], at), 0, "one against one");
+    watch.sample(3, 1000, 51_000 + 8000);
+    t.equal(watch.medianOffset(1, [1, 2, 3], at), 8000, "two against one");
+  },
+);

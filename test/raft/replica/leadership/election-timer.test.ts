@@ -75,7 +75,7 @@ t.test("after a stall, input is read twice before a due election timer fires (se
   t.end();
 });
 
-t.test("a timer whose deadline was postponed is only rearmed", (t) => {
+t.test("when its deadline has been postponed, the election timer is rearmed instead of firing", (t) => {
   const { timer, loop } = handDriven();
   timer.arm(300);
   timer.arm(600);
@@ -89,33 +89,36 @@ t.test("a timer whose deadline was postponed is only rearmed", (t) => {
   t.end();
 });
 
-t.test("input is read once more after a stall between reading and ticking (seeds 20000283, 20010370)", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
-  const core = cluster.followers[0]?.replica?.core;
-  if (core === undefined) throw new Error("a follower has a core");
-  const { timer, loop } = handDriven();
-  const readTwice = () => {
-    for (let round = 1; round <= 2; round++) loop.rounds.shift()?.();
-  };
-  timer.arm(300);
-  loop.now = core.nextDeadline;
-  loop.fire();
-  readTwice();
-  // The process stands still just before its turn.
-  loop.now += 600;
-  loop.isBelieved = false;
-  const deadlineBefore = core.nextDeadline;
-  timer.tick(core, loop.now);
-  t.equal(core.nextDeadline, deadlineBefore, "no tick on unread input");
-  t.equal(loop.rounds.length, 1, "input is read again");
-  readTwice();
-  t.equal(loop.isBelieved, true);
-  // A loop that is always that slow ticks all the same.
-  loop.now += 600;
-  timer.tick(core, loop.now);
-  t.not(core.nextDeadline, deadlineBefore);
-});
+t.test(
+  "if a node stalls between reading input and checking its timers, it reads input again (seeds 20000283, 20010370)",
+  async (t) => {
+    const cluster = await new VirtualCluster(3).start();
+    cluster.untilReady();
+    const core = cluster.followers[0]?.replica?.core;
+    if (core === undefined) throw new Error("a follower has a core");
+    const { timer, loop } = handDriven();
+    const readTwice = () => {
+      for (let round = 1; round <= 2; round++) loop.rounds.shift()?.();
+    };
+    timer.arm(300);
+    loop.now = core.nextDeadline;
+    loop.fire();
+    readTwice();
+    // The process stands still just before its turn.
+    loop.now += 600;
+    loop.isBelieved = false;
+    const deadlineBefore = core.nextDeadline;
+    timer.tick(core, loop.now);
+    t.equal(core.nextDeadline, deadlineBefore, "no tick on unread input");
+    t.equal(loop.rounds.length, 1, "input is read again");
+    readTwice();
+    t.equal(loop.isBelieved, true);
+    // A loop that is always that slow ticks all the same.
+    loop.now += 600;
+    timer.tick(core, loop.now);
+    t.not(core.nextDeadline, deadlineBefore);
+  },
+);
 
 t.test("a stall resets the election timer only once per term (seed 3107057)", async (t) => {
   const cluster = await new VirtualCluster(3).start();

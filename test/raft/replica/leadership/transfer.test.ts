@@ -30,13 +30,13 @@ async function handsOverInTheEnd(t: Test, ails: (leader: VirtualNode) => void): 
 }
 
 // Found by the simulator (seed 1708).
-t.test("a leader with clock skew doesn't keep handing over to a node that can't be elected", (t) =>
+t.test("a leader with clock skew doesn't keep transferring leadership to a node that can't be elected", (t) =>
   handsOverInTheEnd(t, (leader) => {
     leader.time.wallOffsetMs = 5000;
   }),
 );
 
-t.test("a leader with a slow disk doesn't keep handing over to a node that can't be elected", (t) =>
+t.test("a leader with a slow disk doesn't keep transferring leadership to a node that can't be elected", (t) =>
   handsOverInTheEnd(t, (leader) => {
     leader.syncMs = 3000;
   }),

@@ -188,29 +188,32 @@ class Founding {
   }
 }
 
-t.test("no second cluster can commit, however the initial members start, restart or are wiped", async (t) => {
-  let founded = 0;
-  for (let seed = 1; seed <= 600; seed++) {
-    const founding = new Founding(seed);
-    for (let step = 0; step < 120; step++) {
-      founding.step();
-      const violation = founding.violation();
-      if (violation !== undefined) throw new Error(`seed ${seed}, step ${step}: ${violation}`);
+t.test(
+  "a second cluster can never commit, no matter how the initial members are started, restarted or wiped",
+  async (t) => {
+    let founded = 0;
+    for (let seed = 1; seed <= 600; seed++) {
+      const founding = new Founding(seed);
+      for (let step = 0; step < 120; step++) {
+        founding.step();
+        const violation = founding.violation();
+        if (violation !== undefined) throw new Error(`seed ${seed}, step ${step}: ${violation}`);
+      }
+      founding.settle();
+      if (founding.violation() !== undefined) throw new Error(`seed ${seed}: ${founding.violation()}`);
+      const members = founding.reasons.filter((reason) => reason === "").length;
+      if (members >= MAJORITY) founded++;
+      if (founding.wipes === 0) t.equal(members, 3, `seed ${seed}: without a wiped disk, all are members in the end`);
+      for (const reason of founding.reasons) {
+        if (reason !== "" && founding.wipes === 0) t.fail(`seed ${seed}: ${reason}`);
+      }
     }
-    founding.settle();
-    if (founding.violation() !== undefined) throw new Error(`seed ${seed}: ${founding.violation()}`);
-    const members = founding.reasons.filter((reason) => reason === "").length;
-    if (members >= MAJORITY) founded++;
-    if (founding.wipes === 0) t.equal(members, 3, `seed ${seed}: without a wiped disk, all are members in the end`);
-    for (const reason of founding.reasons) {
-      if (reason !== "" && founding.wipes === 0) t.fail(`seed ${seed}: ${reason}`);
-    }
-  }
-  t.ok(founded > 400, `${founded} of 600 founded`);
-});
+    t.ok(founded > 400, `${founded} of 600 founded`);
+  },
+);
 
 t.test(
-  "an initial member wiped during bootstrap reports that the cluster has a different store id for it",
+  "an initial member wiped during bootstrap reports that the cluster has a different storage id for it",
   async (t) => {
     const cluster = new VirtualCluster(3);
     const [slow, other, wiped] = cluster.nodes;
@@ -241,7 +244,7 @@ t.test("an initial member reports which peers it is waiting for, and why", async
   );
 });
 
-t.test("initial members with different PEERS create no cluster, and report why", async (t) => {
+t.test("initial members with different PEERS settings don't create a cluster, and report why", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.node(3).founders = [...cluster.founders, { id: 4, address: "node-4:7070" }];
   cluster.node(1).founders = cluster.founders.slice(0, 2);
@@ -258,7 +261,7 @@ t.test("initial members with different PEERS create no cluster, and report why",
   t.notOk(cluster.nodes.some((node) => node.replica?.core !== undefined));
 });
 
-t.test("initial members with different sequences create no cluster, and report why", async (t) => {
+t.test("initial members with different sequences files don't create a cluster, and report why", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.node(1).sequencesHash = "5e1f";
   cluster.node(2).sequencesHash = "c0de";
@@ -285,27 +288,30 @@ t.test("a single node bootstraps its own cluster", async (t) => {
   t.equal(cluster.leader.id, 1);
 });
 
-t.test("a wiped sole initial member stays out of the cluster that grew from it (seed 101627)", async (t) => {
-  const cluster = await new VirtualCluster(1).start();
-  cluster.untilReady();
-  for (const nodeId of [2, 3]) {
-    const joiner = cluster.joiner(nodeId);
-    await joiner.start();
-    const { storeId, address } = joiner;
-    cluster.changed({ kind: "add", nodeId, storeId, address });
-    cluster.time.until(() => joiner.isReady);
-    cluster.changed({ kind: "promote", nodeId });
-  }
-  const [founder, ...others] = cluster.nodes;
-  if (founder === undefined) throw new Error("there are three nodes");
-  await founder.crash();
-  founder.wipe();
-  await founder.start();
-  cluster.time.until(() => others.every(({ isReady }) => isReady));
-  cluster.time.advance(10_000);
-  t.equal(founder.replica?.core, undefined);
-  t.match(founder.replica?.view().reason, /the cluster knows node 1 by store .*It was wiped or replaced/);
-});
+t.test(
+  "a cluster's only initial member, once wiped, isn't let back into the cluster that has since grown (seed 101627)",
+  async (t) => {
+    const cluster = await new VirtualCluster(1).start();
+    cluster.untilReady();
+    for (const nodeId of [2, 3]) {
+      const joiner = cluster.joiner(nodeId);
+      await joiner.start();
+      const { storeId, address } = joiner;
+      cluster.changed({ kind: "add", nodeId, storeId, address });
+      cluster.time.until(() => joiner.isReady);
+      cluster.changed({ kind: "promote", nodeId });
+    }
+    const [founder, ...others] = cluster.nodes;
+    if (founder === undefined) throw new Error("there are three nodes");
+    await founder.crash();
+    founder.wipe();
+    await founder.start();
+    cluster.time.until(() => others.every(({ isReady }) => isReady));
+    cluster.time.advance(10_000);
+    t.equal(founder.replica?.core, undefined);
+    t.match(founder.replica?.view().reason, /the cluster knows node 1 by store .*It was wiped or replaced/);
+  },
+);
 
 t.test("a member's address in PEERS overrides the one recorded at bootstrap", async (t) => {
   const cluster = await new VirtualCluster(3).start();

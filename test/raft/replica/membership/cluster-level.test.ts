@@ -24,14 +24,14 @@ function levels(cluster: VirtualCluster): (number | undefined)[] {
   return cluster.nodes.map(({ replica }) => replica?.level);
 }
 
-t.test("a new cluster is at the newest level from its first command on", async (t) => {
+t.test("a new cluster runs at the newest feature level starting with its first command", async (t) => {
   const cluster = await mixedCluster(3, 0);
   t.equal(cluster.leader.replica?.level, NEWEST_LEVEL);
   cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
   t.ok(cluster.leader.notices.some((notice) => notice.includes(`is now at level ${NEWEST_LEVEL}`)));
 });
 
-t.test("a cluster is upgraded node by node under load: the level rises with the last one", async (t) => {
+t.test("during a rolling upgrade under load, the feature level rises once the last node is upgraded", async (t) => {
   const cluster = await mixedCluster(3, 3);
   const load = new Load(cluster);
   for (const node of [...cluster.nodes]) {
@@ -51,34 +51,37 @@ t.test("a cluster is upgraded node by node under load: the level rises with the 
   );
 });
 
-t.test("one member that holds the level keeps rollback possible until it restarts without the hold", async (t) => {
-  const cluster = await mixedCluster(3, 3);
-  const [first, second, third] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
-  third.holdsLevel = true;
-  for (const node of [third, first, second]) await upgrade(node);
-  cluster.untilReady();
-  const load = new Load(cluster);
-  load.run(cluster.nodes, 50);
-  cluster.time.advance(3000);
-  t.same(levels(cluster), [1, 1, 1], "all know the next one");
-  t.ok(third.notices.some((notice) => notice.includes("holds the cluster at its current feature level")));
+t.test(
+  "a member that pins the feature level keeps rollback possible until it restarts without that setting",
+  async (t) => {
+    const cluster = await mixedCluster(3, 3);
+    const [first, second, third] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
+    third.holdsLevel = true;
+    for (const node of [third, first, second]) await upgrade(node);
+    cluster.untilReady();
+    const load = new Load(cluster);
+    load.run(cluster.nodes, 50);
+    cluster.time.advance(3000);
+    t.same(levels(cluster), [1, 1, 1], "all know the next one");
+    t.ok(third.notices.some((notice) => notice.includes("holds the cluster at its current feature level")));
 
-  await first.crash();
-  first.newestLevel = 1;
-  await first.start();
-  load.run(cluster.nodes, 50);
-  t.ok(first.isReady, "the version before goes on with what the new one has written");
-  await upgrade(first);
+    await first.crash();
+    first.newestLevel = 1;
+    await first.start();
+    load.run(cluster.nodes, 50);
+    t.ok(first.isReady, "the version before goes on with what the new one has written");
+    await upgrade(first);
 
-  await third.crash();
-  third.holdsLevel = false;
-  await third.start();
-  cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
-  load.untilAnswered();
-  t.equal(load.violation(), undefined);
-});
+    await third.crash();
+    third.holdsLevel = false;
+    await third.start();
+    cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
+    load.untilAnswered();
+    t.equal(load.violation(), undefined);
+  },
+);
 
-t.test("a joiner that holds the level is admitted, even if it restarts before catching up", async (t) => {
+t.test("a joining node that pins the feature level is admitted, even if it restarts before catching up", async (t) => {
   const cluster = new VirtualCluster(3, 1);
   await cluster.start();
   cluster.untilReady();
@@ -95,37 +98,43 @@ t.test("a joiner that holds the level is admitted, even if it restarts before ca
   t.equal(joiner.replica?.level, NEWEST_LEVEL);
 });
 
-t.test("a new cluster starts at the newest level even if its nodes hold the level", async (t) => {
-  const cluster = new VirtualCluster(3, 1);
-  for (const node of cluster.nodes) node.holdsLevel = true;
-  await cluster.start();
-  cluster.untilReady();
-  t.same(levels(cluster), [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
-  const [node] = cluster.nodes as [VirtualNode];
-  await node.crash();
-  await node.start();
-  cluster.untilReady();
-  t.equal(node.replica?.level, NEWEST_LEVEL);
-});
+t.test(
+  "a new cluster starts at the newest feature level, even if its nodes are configured to pin the level",
+  async (t) => {
+    const cluster = new VirtualCluster(3, 1);
+    for (const node of cluster.nodes) node.holdsLevel = true;
+    await cluster.start();
+    cluster.untilReady();
+    t.same(levels(cluster), [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
+    const [node] = cluster.nodes as [VirtualNode];
+    await node.crash();
+    await node.start();
+    cluster.untilReady();
+    t.equal(node.replica?.level, NEWEST_LEVEL);
+  },
+);
 
-t.test("among members of three versions, the cluster stays at the level of the oldest one", async (t) => {
-  const cluster = await mixedCluster(3, 3);
-  const [first, second, third] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
-  await upgrade(first);
-  await upgrade(second);
-  cluster.time.advance(3000);
-  t.same(levels(cluster), [1, 1, 1]);
-  await third.crash();
-  third.newestLevel = 2;
-  await third.start();
-  cluster.time.until(() => levels(cluster).every((level) => level === 2));
-  cluster.time.advance(3000);
-  t.same(levels(cluster), [2, 2, 2]);
-  await upgrade(third);
-  cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
-});
+t.test(
+  "when members run three different versions, the cluster stays at the oldest version's feature level",
+  async (t) => {
+    const cluster = await mixedCluster(3, 3);
+    const [first, second, third] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
+    await upgrade(first);
+    await upgrade(second);
+    cluster.time.advance(3000);
+    t.same(levels(cluster), [1, 1, 1]);
+    await third.crash();
+    third.newestLevel = 2;
+    await third.start();
+    cluster.time.until(() => levels(cluster).every((level) => level === 2));
+    cluster.time.advance(3000);
+    t.same(levels(cluster), [2, 2, 2]);
+    await upgrade(third);
+    cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
+  },
+);
 
-t.test("an offline member holds the level back, because its version is unknown", async (t) => {
+t.test("an offline member prevents the feature level from rising, because its version is unknown", async (t) => {
   const cluster = await mixedCluster(3, 1);
   const [, , old] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
   await old.crash();
@@ -138,44 +147,50 @@ t.test("an offline member holds the level back, because its version is unknown",
   cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
 });
 
-t.test("an upgrade proceeds once the blocking member is removed, and it can rejoin when upgraded", async (t) => {
-  const cluster = await mixedCluster(4, 1);
-  const old = cluster.nodes[3] as VirtualNode;
-  cluster.changed({ kind: "remove", nodeId: 4 });
-  cluster.time.until(() => cluster.leader.replica?.level === NEWEST_LEVEL);
-  cluster.time.advance(3000);
-  t.same(old.failures, [], "it never saw the command that it does not know");
-  const { storeId, address } = old;
-  const asked = cluster.leader.change({ kind: "add", nodeId: 4, storeId, address, level: 1 });
-  cluster.time.until(() => asked.reply !== undefined);
-  t.match(asked.reply, {
-    outcome: "refused",
-    reason: new RegExp(
-      `The joining node runs a version of Folio that supports levels up to 1, but the cluster is at level ${NEWEST_LEVEL}: upgrade it`,
-    ),
-  });
-  await upgrade(old);
-  cluster.changed({ kind: "add", nodeId: 4, storeId, address, level: NEWEST_LEVEL });
-  cluster.time.until(() => old.isReady);
-  t.equal(old.replica?.level, NEWEST_LEVEL);
-});
+t.test(
+  "an upgrade proceeds once the member blocking it is removed, and that member can rejoin after it is upgraded",
+  async (t) => {
+    const cluster = await mixedCluster(4, 1);
+    const old = cluster.nodes[3] as VirtualNode;
+    cluster.changed({ kind: "remove", nodeId: 4 });
+    cluster.time.until(() => cluster.leader.replica?.level === NEWEST_LEVEL);
+    cluster.time.advance(3000);
+    t.same(old.failures, [], "it never saw the command that it does not know");
+    const { storeId, address } = old;
+    const asked = cluster.leader.change({ kind: "add", nodeId: 4, storeId, address, level: 1 });
+    cluster.time.until(() => asked.reply !== undefined);
+    t.match(asked.reply, {
+      outcome: "refused",
+      reason: new RegExp(
+        `The joining node runs a version of Folio that supports levels up to 1, but the cluster is at level ${NEWEST_LEVEL}: upgrade it`,
+      ),
+    });
+    await upgrade(old);
+    cluster.changed({ kind: "add", nodeId: 4, storeId, address, level: NEWEST_LEVEL });
+    cluster.time.until(() => old.isReady);
+    t.equal(old.replica?.level, NEWEST_LEVEL);
+  },
+);
 
-t.test("a joiner on an old version is admitted while the cluster is at its level, and holds it there", async (t) => {
-  const cluster = await mixedCluster(3, 1);
-  const joiner = cluster.joiner(4);
-  joiner.newestLevel = 1;
-  await joiner.start();
-  const { storeId, address } = joiner;
-  cluster.changed({ kind: "add", nodeId: 4, storeId, address, level: 1 });
-  await upgrade(cluster.nodes[2] as VirtualNode);
-  cluster.time.until(() => joiner.isReady);
-  cluster.time.advance(3000);
-  t.equal(cluster.leader.replica?.level, 1);
-  await upgrade(joiner);
-  cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
-});
+t.test(
+  "a node on an old version can join while the cluster is at its feature level, and keeps the level from rising",
+  async (t) => {
+    const cluster = await mixedCluster(3, 1);
+    const joiner = cluster.joiner(4);
+    joiner.newestLevel = 1;
+    await joiner.start();
+    const { storeId, address } = joiner;
+    cluster.changed({ kind: "add", nodeId: 4, storeId, address, level: 1 });
+    await upgrade(cluster.nodes[2] as VirtualNode);
+    cluster.time.until(() => joiner.isReady);
+    cluster.time.advance(3000);
+    t.equal(cluster.leader.replica?.level, 1);
+    await upgrade(joiner);
+    cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
+  },
+);
 
-t.test("a member that restarts on an old version fails to start, and says what to do", async (t) => {
+t.test("a member that restarts on an old version fails to start, with instructions for fixing it", async (t) => {
   const cluster = await mixedCluster(3, 0);
   const [node] = cluster.followers as [VirtualNode];
   cluster.time.until(() => node.replica?.level === NEWEST_LEVEL);

@@ -133,53 +133,62 @@ function clusterIdOf(cluster: VirtualCluster): string {
   return cluster.leader.replica?.view().clusterId ?? "";
 }
 
-t.test("a lone data directory of another cluster serves no requests, and explains what to do", async (t) => {
-  const foreign = await clusterOf(1);
-  const ids = { own: clusterIdOf(foreign), theirs: "" };
-  const { cluster, node } = await swapped(foreign);
-  ids.theirs = cluster.node(2).replica?.view().clusterId ?? "";
-  cluster.time.until(() => node.replica?.isLeader === true);
-  t.match(node.replica?.view(), { ready: false, reason: /is waiting .*node-2:7070, node-3:7070/ });
-  const held = node.propose("held back");
-  cluster.time.advance(500);
-  t.match(held, { result: undefined, failure: undefined }, "it may be answered yet");
-  node.replica?.noteCluster("node-2:7070", ids.theirs);
-  cluster.time.until(() => held.failure !== undefined, 100);
-  const late = node.propose("refused");
-  let refusal = "";
-  node.replica?.read(10_000, { ready: () => t.fail("it is out of service"), fail: (message) => (refusal = message) });
-  cluster.time.until(() => late.failure !== undefined && refusal !== "", 100);
-  t.same([held.failure, late.failure], ["NOT_EXECUTED", "NOT_EXECUTED"]);
-  for (const reason of [held.reason, late.reason, refusal, node.replica?.view().reason]) {
-    t.match(reason, `node-2:7070 belongs to cluster ${ids.theirs}, but this node's data belongs to cluster ${ids.own}`);
-    t.match(reason, /DATA_DIR.*`folio repair --rejoin`.*correct PEERS/);
-  }
-  const asked = node.change({ kind: "add", nodeId: 9, storeId: "joins", address: "node-9:7070" });
-  t.match(asked.reply, { outcome: "notLeader", leaderAddress: "" }, "nobody is let into the wrong cluster");
-  const applied = node.replica?.appliedIndex;
-  cluster.time.advance(10_000);
-  t.match(node.replica?.view(), { ready: false, reason: /belongs to cluster/ });
-  t.equal(node.replica?.appliedIndex, applied, "nothing is proposed");
-  t.match(node.notices.join("\n"), /belongs to cluster .* rejects requests/);
-  node.replica?.noteCluster("node-2:7070", "");
-  cluster.time.until(() => node.isReady, 1000);
-});
+t.test(
+  "a single node with another cluster's data directory serves no requests, and explains how to fix it",
+  async (t) => {
+    const foreign = await clusterOf(1);
+    const ids = { own: clusterIdOf(foreign), theirs: "" };
+    const { cluster, node } = await swapped(foreign);
+    ids.theirs = cluster.node(2).replica?.view().clusterId ?? "";
+    cluster.time.until(() => node.replica?.isLeader === true);
+    t.match(node.replica?.view(), { ready: false, reason: /is waiting .*node-2:7070, node-3:7070/ });
+    const held = node.propose("held back");
+    cluster.time.advance(500);
+    t.match(held, { result: undefined, failure: undefined }, "it may be answered yet");
+    node.replica?.noteCluster("node-2:7070", ids.theirs);
+    cluster.time.until(() => held.failure !== undefined, 100);
+    const late = node.propose("refused");
+    let refusal = "";
+    node.replica?.read(10_000, { ready: () => t.fail("it is out of service"), fail: (message) => (refusal = message) });
+    cluster.time.until(() => late.failure !== undefined && refusal !== "", 100);
+    t.same([held.failure, late.failure], ["NOT_EXECUTED", "NOT_EXECUTED"]);
+    for (const reason of [held.reason, late.reason, refusal, node.replica?.view().reason]) {
+      t.match(
+        reason,
+        `node-2:7070 belongs to cluster ${ids.theirs}, but this node's data belongs to cluster ${ids.own}`,
+      );
+      t.match(reason, /DATA_DIR.*`folio repair --rejoin`.*correct PEERS/);
+    }
+    const asked = node.change({ kind: "add", nodeId: 9, storeId: "joins", address: "node-9:7070" });
+    t.match(asked.reply, { outcome: "notLeader", leaderAddress: "" }, "nobody is let into the wrong cluster");
+    const applied = node.replica?.appliedIndex;
+    cluster.time.advance(10_000);
+    t.match(node.replica?.view(), { ready: false, reason: /belongs to cluster/ });
+    t.equal(node.replica?.appliedIndex, applied, "nothing is proposed");
+    t.match(node.notices.join("\n"), /belongs to cluster .* rejects requests/);
+    node.replica?.noteCluster("node-2:7070", "");
+    cluster.time.until(() => node.isReady, 1000);
+  },
+);
 
-t.test("a lone voter that discovers another cluster fails pending calls accurately and stops proposing", async (t) => {
-  const foreign = await clusterOf(1);
-  const { cluster, node } = await swapped(foreign);
-  cluster.time.until(() => node.isReady, 4000);
-  const underway = node.propose("under way");
-  cluster.time.advance(0.1);
-  node.replica?.noteCluster("node-3:7070", "theirs");
-  const late = node.propose("too late");
-  cluster.time.until(() => [underway, late].every(({ result, failure }) => (result ?? failure) !== undefined), 1000);
-  t.equal(underway.failure, undefined, "its entry was in the log");
-  t.equal(late.failure, "NOT_EXECUTED");
-  t.equal(node.isReady, false);
-});
+t.test(
+  "a sole voter that discovers another cluster stops proposing, and fails pending calls with the correct outcome",
+  async (t) => {
+    const foreign = await clusterOf(1);
+    const { cluster, node } = await swapped(foreign);
+    cluster.time.until(() => node.isReady, 4000);
+    const underway = node.propose("under way");
+    cluster.time.advance(0.1);
+    node.replica?.noteCluster("node-3:7070", "theirs");
+    const late = node.propose("too late");
+    cluster.time.until(() => [underway, late].every(({ result, failure }) => (result ?? failure) !== undefined), 1000);
+    t.equal(underway.failure, undefined, "its entry was in the log");
+    t.equal(late.failure, "NOT_EXECUTED");
+    t.equal(node.isReady, false);
+  },
+);
 
-t.test("a lone initial member that lost its data stops serving when its old peers connect", async (t) => {
+t.test("a sole initial member that lost its data stops serving when its former peers connect", async (t) => {
   const cluster = await clusterOf(1);
   const lost = cluster.node(1);
   const others = [2, 3].map((id) => cluster.joiner(id));
@@ -239,7 +248,7 @@ async function strangerTo(cluster: VirtualCluster) {
   return { call, hangUp: () => stranger.stop() };
 }
 
-t.test("a peer of another cluster stops blocking a node once it reconnects without a cluster", async (t) => {
+t.test("a peer from another cluster stops blocking a node once the peer reconnects with no cluster id", async (t) => {
   const cluster = await clusterOf(1);
   const node = cluster.node(1);
   const members = [{ id: 1, kind: "voter", storeId: "other", address: "node-1:7070" }] as const;
@@ -252,7 +261,7 @@ t.test("a peer of another cluster stops blocking a node once it reconnects witho
   t.ok(node.isReady);
 });
 
-t.test("a peer in PEERS needs no probe for its cluster while its stream is open", async (t) => {
+t.test("a peer in PEERS isn't probed for its cluster id while its stream is open", async (t) => {
   const cluster = await clusterOf(1);
   cluster.options = { named: ["node-5:7070"] };
   const node = cluster.node(1);
@@ -269,14 +278,17 @@ t.test("a peer in PEERS needs no probe for its cluster while its stream is open"
   cluster.time.until(() => isHeard() === false);
 });
 
-t.test("a data directory of another cluster that finds no majority names its cluster", async (t) => {
-  const { cluster, node } = await swapped(await clusterOf(2));
-  node.replica?.noteCluster("node-2:7070", "theirs");
-  cluster.time.advance(3000);
-  t.match(node.replica?.view(), { ready: false, reason: /belongs to cluster theirs/ });
-  const answer = node.propose("nobody takes it");
-  cluster.time.until(() => answer.failure === "NOT_EXECUTED", 100);
-});
+t.test(
+  "a node with another cluster's data directory that can't reach a majority reports the cluster id mismatch",
+  async (t) => {
+    const { cluster, node } = await swapped(await clusterOf(2));
+    node.replica?.noteCluster("node-2:7070", "theirs");
+    cluster.time.advance(3000);
+    t.match(node.replica?.view(), { ready: false, reason: /belongs to cluster theirs/ });
+    const answer = node.propose("nobody takes it");
+    cluster.time.until(() => answer.failure === "NOT_EXECUTED", 100);
+  },
+);
 
 t.test("a single voter serves if its configured peers are unreachable or in its own cluster", async (t) => {
   const cluster = await clusterOf(1);
@@ -295,7 +307,7 @@ t.test("a single voter serves if its configured peers are unreachable or in its 
   t.ok(node.isReady, "all have answered, so it listens no more");
 });
 
-t.test("a cluster with a majority keeps serving, whichever node answers at a PEERS address", async (t) => {
+t.test("a cluster with a majority keeps serving, regardless of which node responds at a PEERS address", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.options = { named: NAMED };
   await cluster.start();

@@ -61,7 +61,7 @@ async function afterLostVolumes(options: { kind?: "learner"; olderLevel?: number
 
 for (const olderLevel of [8, 9]) {
   t.test(
-    `a cluster that started empty stops when it meets an older one at level ${olderLevel}, until that is dismissed`,
+    `a cluster that started empty stops when it discovers an older cluster at feature level ${olderLevel}, until that cluster is dismissed`,
     async (t) => {
       const { cluster, founders, survivor, older } = await afterLostVolumes({ olderLevel });
       const writeAll = () => founders.map((node) => write(cluster, node));
@@ -81,20 +81,23 @@ for (const olderLevel of [8, 9]) {
   );
 }
 
-t.test("a learner of an older cluster doesn't stop a new one", async (t) => {
+t.test("a learner from an older cluster doesn't cause a new cluster to stop", async (t) => {
   const { cluster, founders } = await afterLostVolumes({ kind: "learner" });
   for (const node of founders) t.equal(write(cluster, node), "done");
 });
 
-t.test("a cluster from before level 9 only warns, also after its upgrade", async (t) => {
-  const { cluster, founders, older } = await afterLostVolumes({ olderLevel: 8, newerLevel: 8 });
-  await restart(cluster, founders);
-  t.equal(cluster.leader.replica?.level, 9);
-  for (const node of founders) t.equal(write(cluster, node), "done");
-  t.match(founders.map(({ replica }) => replica?.view().warning).join(), `belongs to cluster ${older}`);
-});
+t.test(
+  "a cluster created before feature level 9 only warns when it discovers an older cluster, even after an upgrade",
+  async (t) => {
+    const { cluster, founders, older } = await afterLostVolumes({ olderLevel: 8, newerLevel: 8 });
+    await restart(cluster, founders);
+    t.equal(cluster.leader.replica?.level, 9);
+    for (const node of founders) t.equal(write(cluster, node), "done");
+    t.match(founders.map(({ replica }) => replica?.view().warning).join(), `belongs to cluster ${older}`);
+  },
+);
 
-t.test("the older cluster keeps serving when it meets a new one", async (t) => {
+t.test("an existing cluster keeps serving when it discovers a newly created cluster", async (t) => {
   const cluster = await clusterOf(1, {});
   const lost = cluster.node(1);
   const survivors = [await addNode(cluster, 2, "voter"), await addNode(cluster, 3, "voter")];
@@ -110,7 +113,7 @@ t.test("the older cluster keeps serving when it meets a new one", async (t) => {
   );
 });
 
-t.test("after a permanent removal, only an administrator can add the id again", async (t) => {
+t.test("after a permanent removal, only an administrator can add that node id again", async (t) => {
   const cluster = await clusterOf(5, {});
   const { leader: retired } = cluster;
   cluster.changed({ kind: "retire", nodeId: retired.id, by });
@@ -127,17 +130,20 @@ t.test("after a permanent removal, only an administrator can add the id again", 
   t.match(ask(cluster, addition(retired)), { outcome: "done" }, "this removal wasn't final");
 });
 
-t.test("below level 9, a permanent removal is rejected and configurations have no history", async (t) => {
-  const cluster = new VirtualCluster(3);
-  cluster.node(2).newestLevel = 8;
-  await cluster.start();
-  cluster.untilReady();
-  await addNode(cluster, 4, "learner");
-  t.match(ask(cluster, { kind: "retire", nodeId: 4, by }), { outcome: "refused", reason: /Upgrade all members/ });
-  t.equal(cluster.changed({ kind: "remove", nodeId: 4 }).configuration?.history, undefined);
-});
+t.test(
+  "before feature level 9, permanent removal is rejected and configurations don't record their history",
+  async (t) => {
+    const cluster = new VirtualCluster(3);
+    cluster.node(2).newestLevel = 8;
+    await cluster.start();
+    cluster.untilReady();
+    await addNode(cluster, 4, "learner");
+    t.match(ask(cluster, { kind: "retire", nodeId: 4, by }), { outcome: "refused", reason: /Upgrade all members/ });
+    t.equal(cluster.changed({ kind: "remove", nodeId: 4 }).configuration?.history, undefined);
+  },
+);
 
-t.test("a learner's own promotion request waits while a voter is unreachable", async (t) => {
+t.test("a learner's request to be promoted is deferred while a voter is unreachable", async (t) => {
   const cluster = await clusterOf(3, {});
   await (await addNode(cluster, 4, "voter")).crash();
   await addNode(cluster, 5, "learner");
@@ -149,7 +155,7 @@ t.test("a learner's own promotion request waits while a voter is unreachable", a
   t.match(ask(cluster, { kind: "promote", nodeId: 5 }), { outcome: "done" });
 });
 
-t.test("the id of an expired learner isn't assigned again after restarts", async (t) => {
+t.test("an expired learner's node id is never reassigned, even after restarts", async (t) => {
   const cluster = await clusterOf(3, { ...SMALL, learnerExpiry: { leastId: 10_000, silenceMs: 5000 } });
   const voters = [...cluster.nodes];
   const first = await addNode(cluster, 10_000, "learner");

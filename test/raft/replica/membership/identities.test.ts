@@ -70,12 +70,12 @@ function heardOf(identities: Identities, from: Hello): { readonly asks: boolean;
   return { asks: asks.has(true), counts: counts.has(true) };
 }
 
-t.test("all messages from a member's store are accepted", async (t) => {
+t.test("all messages from a member with the expected storage id are accepted", async (t) => {
   t.same(heardOf(identitiesOf(THREE), hello(2)), { asks: true, counts: true });
   t.equal(identitiesOf(THREE).admits(2, "appendRequest"), false, "not before it has said who it is");
 });
 
-t.test("a wiped voter never counts, and is ignored until it has joined", async (t) => {
+t.test("a wiped voter never counts towards a quorum, and is ignored until it has rejoined", async (t) => {
   const wiped = hello(2, { storeId: "empty", clusterId: "", empty: true, configuration: undefined });
   t.same(heardOf(identitiesOf(THREE), wiped), { asks: false, counts: false });
   t.match(identitiesOf(THREE).rejection(2), undefined);
@@ -84,7 +84,7 @@ t.test("a wiped voter never counts, and is ignored until it has joined", async (
   t.match(identities.rejection(2), /holds store empty, which is not a member/);
 });
 
-t.test("another store using a member's id never counts, whatever it claims", async (t) => {
+t.test("a node that uses a member's id with a different storage id never counts towards a quorum", async (t) => {
   const replaced = configuration([member(1), member(2, "new"), member(3)]);
   t.same(heardOf(identitiesOf(THREE), hello(2, { storeId: "new", configuration: replaced })), {
     asks: true,
@@ -97,29 +97,32 @@ t.test("a leader outside this node's configuration is accepted, but its replies 
   t.same(heardOf(identitiesOf(THREE), hello(4, { configuration: grown })), { asks: true, counts: false });
 });
 
-t.test("messages from a leader that is removing itself are accepted to the end", async (t) => {
+t.test("messages from a leader that is removing itself are accepted until it steps down", async (t) => {
   const shrunk = configuration([member(1), member(3)]);
   t.same(heardOf(identitiesOf(shrunk), hello(2, { configuration: shrunk })), { asks: true, counts: false });
 });
 
-t.test("a store that knows its id belongs to another store is ignored", async (t) => {
+t.test("a node is ignored if it knows that its node id is registered to a different storage id", async (t) => {
   const replaced = configuration([member(1), member(2, "new"), member(3)]);
   t.same(heardOf(identitiesOf(replaced), hello(2, { configuration: replaced })), { asks: false, counts: false });
 });
 
-t.test("two clusters never mix, not even where a store is a member of both", async (t) => {
-  const other = configuration(THREE.members, "c2");
-  t.same(heardOf(identitiesOf(THREE), hello(2, { clusterId: "c2", configuration: other })), {
-    asks: false,
-    counts: false,
-  });
-  const identities = identitiesOf(THREE);
-  identities.received(hello(2, { clusterId: "c2" }));
-  t.match(identities.rejection(2), /belongs to cluster c2, but this node belongs to c1/);
-});
+t.test(
+  "two clusters never accept each other's messages, even if the same storage id is a member of both",
+  async (t) => {
+    const other = configuration(THREE.members, "c2");
+    t.same(heardOf(identitiesOf(THREE), hello(2, { clusterId: "c2", configuration: other })), {
+      asks: false,
+      counts: false,
+    });
+    const identities = identitiesOf(THREE);
+    identities.received(hello(2, { clusterId: "c2" }));
+    t.match(identities.rejection(2), /belongs to cluster c2, but this node belongs to c1/);
+  },
+);
 
 t.test(
-  "until the cluster id commits, peers are accepted by store id alone, so that two bootstraps can merge",
+  "until the cluster id commits, peers are accepted by storage id alone, so that two bootstraps can merge",
   async (t) => {
     const founding = configuration(THREE.members, "mine, uncommitted");
     const identities = identitiesOf(founding, { isNamed: false });
@@ -146,12 +149,12 @@ t.test("a node unaware that its cluster id has committed accepts a leader that j
   t.same(heardOf(late, leader), { asks: false, counts: false }, "they are not of one mind");
 });
 
-t.test("a cluster recovered under a new id ignores the old one from the start", async (t) => {
+t.test("a cluster recovered under a new id ignores the original cluster from the moment it starts", async (t) => {
   const identities = identitiesOf(configuration([member(1)], "new name"));
   t.same(heardOf(identities, hello(2)), { asks: false, counts: false });
 });
 
-t.test("messages for a member are never sent to another store", async (t) => {
+t.test("messages for a member are never sent to a node with a different storage id", async (t) => {
   const replaced = configuration([member(1), member(2, "new"), member(3)]);
   const identities = identitiesOf(replaced);
   t.equal(identities.maySendTo(2), true, "who has not said yet who it is may be it");
@@ -163,7 +166,7 @@ t.test("messages for a member are never sent to another store", async (t) => {
   t.equal(identities.maySendTo(4), true, "who departs is told so");
 });
 
-t.test("a node learns its membership from any hello that names it, and otherwise waits", async (t) => {
+t.test("a joining node waits until any peer's handshake lists it as a member", async (t) => {
   const joining = identitiesOf(undefined, { storeId: "joins", empty: true });
   t.same(joining.membershipState(), { kind: "joining" });
   joining.received(hello(2));
@@ -173,7 +176,7 @@ t.test("a node learns its membership from any hello that names it, and otherwise
   t.same(joining.membershipState(), { kind: "member", configuration: grown });
 });
 
-t.test("a removed node is distinguished from one whose id was reassigned", async (t) => {
+t.test("a node that was removed is distinguished from a node whose id was reassigned", async (t) => {
   const without = configuration([member(2), member(3)]);
   t.same(identitiesOf(without).membershipState(), { kind: "removed" });
   t.equal(identitiesOf(without).isMember, false);
@@ -184,7 +187,7 @@ t.test("a removed node is distinguished from one whose id was reassigned", async
   t.equal(identitiesOf(THREE).isMember, true);
 });
 
-t.test("a peer counts this store only if its own configuration does", async (t) => {
+t.test("a node counts towards a peer's quorum only if the peer's configuration lists its storage id", async (t) => {
   const identities = identitiesOf(THREE);
   t.equal(identities.isCountedBy(2), false);
   identities.received(hello(2));
@@ -194,7 +197,7 @@ t.test("a peer counts this store only if its own configuration does", async (t) 
 });
 
 t.test(
-  "replies from a former member's last store are accepted but don't count; other stores are ignored",
+  "replies from a former member are accepted but not counted if its storage id matches, and are ignored otherwise",
   async (t) => {
     const identities = new Identities({
       self: { nodeId: 1, storeId: "store-1", address: "node-1:7070", version: "test", level: 1 },

@@ -39,37 +39,43 @@ t.test("only the leader changes membership, and other nodes redirect to it", asy
   t.match(joiner.change({ kind: "promote", nodeId: 1 }).reply, { outcome: "notLeader", leaderAddress: "" });
 });
 
-t.test("the leader assigns the same id to the same store, and a new id to another store", async (t) => {
-  const cluster = await readyCluster(3);
-  const { leader } = cluster;
-  const requests = ["first", "second", "first", "third"].map((storeId) =>
-    leader.change({ kind: "add", nodeId: 0, storeId, address: `${storeId}:7070` }),
-  );
-  cluster.time.until(() => requests.every(({ reply }) => reply !== undefined));
-  t.same(
-    requests.map(({ reply }) => [reply?.outcome, reply?.nodeId]),
-    [
-      ["done", 4],
-      ["done", 5],
-      ["done", 4],
-      ["done", 6],
-    ],
-  );
-  cluster.changed({ kind: "remove", nodeId: 6 });
-  t.equal(cluster.changed({ kind: "add", nodeId: 0, storeId: "fourth", address: "x:1" }).nodeId, 7, "no id twice");
-  t.equal(cluster.changed({ kind: "add", nodeId: 0, storeId: "first", address: "first:7070" }).nodeId, 4);
-  const certified = { kind: "add", nodeId: 0, storeId: "fifth", address: "y:1", leastId: 10_000 } as const;
-  t.equal(cluster.changed(certified).nodeId, 10_000, "none below the least that may be");
-});
+t.test(
+  "the leader assigns the same node id to the same storage id, and a new node id to a different one",
+  async (t) => {
+    const cluster = await readyCluster(3);
+    const { leader } = cluster;
+    const requests = ["first", "second", "first", "third"].map((storeId) =>
+      leader.change({ kind: "add", nodeId: 0, storeId, address: `${storeId}:7070` }),
+    );
+    cluster.time.until(() => requests.every(({ reply }) => reply !== undefined));
+    t.same(
+      requests.map(({ reply }) => [reply?.outcome, reply?.nodeId]),
+      [
+        ["done", 4],
+        ["done", 5],
+        ["done", 4],
+        ["done", 6],
+      ],
+    );
+    cluster.changed({ kind: "remove", nodeId: 6 });
+    t.equal(cluster.changed({ kind: "add", nodeId: 0, storeId: "fourth", address: "x:1" }).nodeId, 7, "no id twice");
+    t.equal(cluster.changed({ kind: "add", nodeId: 0, storeId: "first", address: "first:7070" }).nodeId, 4);
+    const certified = { kind: "add", nodeId: 0, storeId: "fifth", address: "y:1", leastId: 10_000 } as const;
+    t.equal(cluster.changed(certified).nodeId, 10_000, "none below the least that may be");
+  },
+);
 
-t.test("a new id exceeds all known ids, or is the lowest free one when the range is used up", async (t) => {
-  t.equal(freeId([1, 2, 3], 0), 4);
-  t.equal(freeId([1, 2, 3], 9), 10);
-  t.equal(freeId([0, 1, 2, 65_535], 3), 3);
-  t.equal(freeId([1, 2, 3], 0, 10_000), 10_000);
-  t.equal(freeId([1, 10_004], 10_007, 10_000), 10_008);
-  t.equal(freeId([1, 10_000, 65_535], 3, 10_000), 10_001);
-});
+t.test(
+  "a new node id is higher than all known ids, or is the lowest free id once the range is exhausted",
+  async (t) => {
+    t.equal(freeId([1, 2, 3], 0), 4);
+    t.equal(freeId([1, 2, 3], 9), 10);
+    t.equal(freeId([0, 1, 2, 65_535], 3), 3);
+    t.equal(freeId([1, 2, 3], 0, 10_000), 10_000);
+    t.equal(freeId([1, 10_004], 10_007, 10_000), 10_008);
+    t.equal(freeId([1, 10_000, 65_535], 3, 10_000), 10_001);
+  },
+);
 
 t.test("an invalid membership change is rejected with a clear message", async (t) => {
   const cluster = await readyCluster(3);
@@ -114,7 +120,7 @@ t.test("an invalid membership change is rejected with a clear message", async (t
   t.match(asked.reply, { outcome: "refused", reason: /last voter/ });
 });
 
-t.test("a store can remove only itself, and gets its response once the removal commits", async (t) => {
+t.test("a node can only request its own removal, and gets the response once the removal commits", async (t) => {
   const cluster = await readyCluster(3);
   const { leader } = cluster;
   const memberOf = (nodeId: number) => leader.replica?.core?.configuration.members.find(({ id }) => id === nodeId);
@@ -148,24 +154,27 @@ t.test("concurrent membership changes run one at a time", async (t) => {
   t.equal(leader.replica?.core?.configuration.members.length, 6);
 });
 
-t.test("a change that can't commit in time is unknown, and one that couldn't start is rejected", async (t) => {
-  const cluster = await readyCluster(3);
-  const { leader } = cluster;
-  // Votes are heard, entries are not: the leader goes on, and nothing commits.
-  cluster.filter = (_from, _to, messages) =>
-    messages.filter((message) => message.type !== "appendRequest" || message.entries.length === 0);
-  const first = leader.change({ kind: "add", nodeId: 4, storeId: "a", address: "x:1" });
-  const second = leader.change({ kind: "add", nodeId: 5, storeId: "b", address: "x:1" });
-  const startedAt = cluster.time.now;
-  cluster.time.until(() => first.reply !== undefined && second.reply !== undefined);
-  t.ok(cluster.time.now - startedAt <= LIMITS.memberChangeMs + 200);
-  t.match(first.reply, { outcome: "unknown", reason: "The change has not committed yet." });
-  t.match(second.reply, { outcome: "refused", reason: "Another membership change is in progress." });
-  cluster.filter = (_from, _to, messages) => messages;
-  t.equal(cluster.changed({ kind: "add", nodeId: 4, storeId: "a", address: "x:1" }).outcome, "done");
-});
+t.test(
+  "a membership change that doesn't commit in time has an unknown outcome, and one that never started is rejected",
+  async (t) => {
+    const cluster = await readyCluster(3);
+    const { leader } = cluster;
+    // Votes are heard, entries are not: the leader goes on, and nothing commits.
+    cluster.filter = (_from, _to, messages) =>
+      messages.filter((message) => message.type !== "appendRequest" || message.entries.length === 0);
+    const first = leader.change({ kind: "add", nodeId: 4, storeId: "a", address: "x:1" });
+    const second = leader.change({ kind: "add", nodeId: 5, storeId: "b", address: "x:1" });
+    const startedAt = cluster.time.now;
+    cluster.time.until(() => first.reply !== undefined && second.reply !== undefined);
+    t.ok(cluster.time.now - startedAt <= LIMITS.memberChangeMs + 200);
+    t.match(first.reply, { outcome: "unknown", reason: "The change has not committed yet." });
+    t.match(second.reply, { outcome: "refused", reason: "Another membership change is in progress." });
+    cluster.filter = (_from, _to, messages) => messages;
+    t.equal(cluster.changed({ kind: "add", nodeId: 4, storeId: "a", address: "x:1" }).outcome, "done");
+  },
+);
 
-t.test("a change overwritten by another leader is reported as not executed", async (t) => {
+t.test("a membership change overwritten by another leader is reported as not executed", async (t) => {
   const cluster = await readyCluster(3);
   const before = cluster.leader;
   for (const node of cluster.followers) cluster.network.cut(before.id, node.id);
@@ -197,7 +206,7 @@ t.test("leadership moves to the requested node, or to any node if none is named"
   t.match(vain.reply, { outcome: "refused", reason: `Node ${before.id} did not take over leadership in time.` });
 });
 
-t.test("a member that advertises a new address has it recorded", async (t) => {
+t.test("when a member advertises a new address, the address is recorded in the configuration", async (t) => {
   const cluster = await readyCluster(3);
   const moved = aFollower(cluster);
   await moved.crash();
@@ -213,26 +222,29 @@ t.test("a member that advertises a new address has it recorded", async (t) => {
   t.equal(entered(), "moved:7070", "that is no address");
 });
 
-t.test("dialling alternates between the PEERS address and the configured one, PEERS first", async (t) => {
-  const cluster = await readyCluster(3);
-  const node = cluster.node(3);
-  await node.crash();
-  node.founders = [
-    { id: 1, address: "stale:7070" },
-    { id: 2, address: "node-2:7070" },
-    { id: 3, address: "node-3:7070" },
-  ];
-  for (const id of [1, 2]) cluster.network.cut(id, 3);
-  await node.start();
-  cluster.time.advance(100);
-  t.equal(node.dialled.find(({ id }) => id === 1)?.address, "stale:7070");
-  cluster.time.advance(LIMITS.addressTimeoutMs);
-  t.equal(node.dialled.find(({ id }) => id === 1)?.address, "node-1:7070");
-  for (const id of [1, 2]) cluster.network.heal(id, 3);
-  cluster.untilReady();
-  cluster.time.advance(2 * LIMITS.addressTimeoutMs);
-  t.equal(node.dialled.find(({ id }) => id === 1)?.address, "node-1:7070", "what works stays");
-});
+t.test(
+  "connection attempts alternate between the PEERS address and the address in the cluster configuration, starting with PEERS",
+  async (t) => {
+    const cluster = await readyCluster(3);
+    const node = cluster.node(3);
+    await node.crash();
+    node.founders = [
+      { id: 1, address: "stale:7070" },
+      { id: 2, address: "node-2:7070" },
+      { id: 3, address: "node-3:7070" },
+    ];
+    for (const id of [1, 2]) cluster.network.cut(id, 3);
+    await node.start();
+    cluster.time.advance(100);
+    t.equal(node.dialled.find(({ id }) => id === 1)?.address, "stale:7070");
+    cluster.time.advance(LIMITS.addressTimeoutMs);
+    t.equal(node.dialled.find(({ id }) => id === 1)?.address, "node-1:7070");
+    for (const id of [1, 2]) cluster.network.heal(id, 3);
+    cluster.untilReady();
+    cluster.time.advance(2 * LIMITS.addressTimeoutMs);
+    t.equal(node.dialled.find(({ id }) => id === 1)?.address, "node-1:7070", "what works stays");
+  },
+);
 
 t.test("a wiped voter can't rejoin by itself, but can be replaced under the same id", async (t) => {
   const cluster = await readyCluster(3);
@@ -283,68 +295,77 @@ t.test("a stopping node responds to callers that are waiting for a membership ch
   t.match(leader.change({ kind: "remove", nodeId: 2 }).reply, { outcome: "refused", reason: /shutting down/ });
 });
 
-t.test("a change whose entry was replaced stays undecided until another entry commits", async (t) => {
-  const cluster = await readyCluster(5);
-  const { leader } = cluster;
-  const [bystander, usurper] = cluster.followers as [VirtualNode, VirtualNode];
-  let [candidate, hearers] = [usurper.id, [bystander.id]];
-  cluster.filter = (from, to, messages) =>
-    messages.filter((message) => {
-      if (message.type === "voteRequest") return from === candidate;
-      return message.type !== "appendRequest" || hearers.includes(to);
-    });
-  const asked = leader.change({ kind: "add", nodeId: 9, storeId: "new", address: "x:1" });
-  const [left, right] = [leader.replica?.core, bystander.replica?.core];
-  if (left === undefined || right === undefined) throw new Error("both are members");
-  cluster.time.until(() => right.configuration.members.length === 6);
-  // The entry is on two of five nodes when another leader, which only the old one hears, replaces it there.
-  cluster.time.until(() => usurper.replica?.isLeader === true);
-  hearers = [leader.id];
-  cluster.time.until(() => left.configuration.members.length === 5);
-  cluster.time.advance(10);
-  t.equal(asked.reply, undefined, "it is gone here, and not lost");
-  await usurper.crash();
-  [candidate, hearers] = [bystander.id, cluster.nodes.map(({ id }) => id)];
-  cluster.time.until(() => asked.reply !== undefined);
-  t.equal(asked.reply?.outcome, "done");
-  t.equal(left.configuration.members.length, 6);
-});
+t.test(
+  "the outcome of a membership change whose entry was overwritten stays undecided until another entry commits",
+  async (t) => {
+    const cluster = await readyCluster(5);
+    const { leader } = cluster;
+    const [bystander, usurper] = cluster.followers as [VirtualNode, VirtualNode];
+    let [candidate, hearers] = [usurper.id, [bystander.id]];
+    cluster.filter = (from, to, messages) =>
+      messages.filter((message) => {
+        if (message.type === "voteRequest") return from === candidate;
+        return message.type !== "appendRequest" || hearers.includes(to);
+      });
+    const asked = leader.change({ kind: "add", nodeId: 9, storeId: "new", address: "x:1" });
+    const [left, right] = [leader.replica?.core, bystander.replica?.core];
+    if (left === undefined || right === undefined) throw new Error("both are members");
+    cluster.time.until(() => right.configuration.members.length === 6);
+    // The entry is on two of five nodes when another leader, which only the old one hears, replaces it there.
+    cluster.time.until(() => usurper.replica?.isLeader === true);
+    hearers = [leader.id];
+    cluster.time.until(() => left.configuration.members.length === 5);
+    cluster.time.advance(10);
+    t.equal(asked.reply, undefined, "it is gone here, and not lost");
+    await usurper.crash();
+    [candidate, hearers] = [bystander.id, cluster.nodes.map(({ id }) => id)];
+    cluster.time.until(() => asked.reply !== undefined);
+    t.equal(asked.reply?.outcome, "done");
+    t.equal(left.configuration.members.length, 6);
+  },
+);
 
-t.test("a lagging node that is removed is replicated to until it learns of its removal", async (t) => {
-  const cluster = await readyCluster(3);
-  const { leader } = cluster;
-  const [gone, stays] = cluster.followers as [VirtualNode, VirtualNode];
-  for (const node of [leader, stays]) cluster.network.cut(gone.id, node.id);
-  const load = new Load(cluster);
-  load.run([leader, stays], 60);
-  load.untilAnswered();
-  const asked = leader.change({ kind: "remove", nodeId: gone.id });
-  cluster.time.until(() => asked.reply !== undefined);
-  for (const node of [leader, stays]) cluster.network.heal(gone.id, node.id);
-  cluster.time.until(() => /was removed from the cluster/.test(gone.replica?.view().reason ?? ""), 1000);
-  cluster.time.until(() => leader.replica?.core?.peers.includes(gone.id) === false);
-  t.same([leader.failure, gone.failure], [undefined, undefined]);
-});
+t.test(
+  "the leader keeps replicating to a lagging node that was removed until the node learns of its removal",
+  async (t) => {
+    const cluster = await readyCluster(3);
+    const { leader } = cluster;
+    const [gone, stays] = cluster.followers as [VirtualNode, VirtualNode];
+    for (const node of [leader, stays]) cluster.network.cut(gone.id, node.id);
+    const load = new Load(cluster);
+    load.run([leader, stays], 60);
+    load.untilAnswered();
+    const asked = leader.change({ kind: "remove", nodeId: gone.id });
+    cluster.time.until(() => asked.reply !== undefined);
+    for (const node of [leader, stays]) cluster.network.heal(gone.id, node.id);
+    cluster.time.until(() => /was removed from the cluster/.test(gone.replica?.view().reason ?? ""), 1000);
+    cluster.time.until(() => leader.replica?.core?.peers.includes(gone.id) === false);
+    t.same([leader.failure, gone.failure], [undefined, undefined]);
+  },
+);
 
-t.test("removing the leader is rejected if dead voters would leave no majority, even after a handover", async (t) => {
-  for (const [size, dead] of [
-    [3, 1],
-    [5, 2],
-  ] as const) {
-    const cluster = await readyCluster(size);
-    for (const node of cluster.followers.slice(0, dead)) await node.crash();
-    cluster.time.advance(5000);
-    const live = cluster.nodes.filter((node) => node.replica !== undefined);
-    const goes = cluster.leader;
-    const request = { kind: "remove", nodeId: goes.id } as const;
-    let asked = goes.change(request);
-    // Follow the redirect, as a caller would.
-    cluster.time.until(() => {
-      if (asked.reply?.outcome === "notLeader") asked = cluster.leader.change(request);
-      return asked.reply?.outcome === "refused";
-    });
-    t.match(asked.reply?.reason, /The new configuration would not have a healthy majority/);
-    const answers = live.map((node) => node.propose("goes on"));
-    cluster.time.until(() => answers.every(({ result }) => result !== undefined));
-  }
-});
+t.test(
+  "removing the leader is rejected if dead voters would leave no majority, even after a leadership transfer",
+  async (t) => {
+    for (const [size, dead] of [
+      [3, 1],
+      [5, 2],
+    ] as const) {
+      const cluster = await readyCluster(size);
+      for (const node of cluster.followers.slice(0, dead)) await node.crash();
+      cluster.time.advance(5000);
+      const live = cluster.nodes.filter((node) => node.replica !== undefined);
+      const goes = cluster.leader;
+      const request = { kind: "remove", nodeId: goes.id } as const;
+      let asked = goes.change(request);
+      // Follow the redirect, as a caller would.
+      cluster.time.until(() => {
+        if (asked.reply?.outcome === "notLeader") asked = cluster.leader.change(request);
+        return asked.reply?.outcome === "refused";
+      });
+      t.match(asked.reply?.reason, /The new configuration would not have a healthy majority/);
+      const answers = live.map((node) => node.propose("goes on"));
+      cluster.time.until(() => answers.every(({ result }) => result !== undefined));
+    }
+  },
+);

@@ -58,7 +58,7 @@ t.test("an empty node joins as a learner under load, serves reads and forwards w
   }
 });
 
-t.test("a learner that hears no leader is not ready, until it hears one again", async (t) => {
+t.test("a learner that loses contact with the leader is not ready until contact is restored", async (t) => {
   const cluster = await readyCluster(3);
   const learner = await admit(cluster, 4);
   cluster.time.until(() => learner.isReady);
@@ -101,30 +101,33 @@ t.test("a node that leaves on shutdown logs no warning about its removal", async
   t.same(warned, [false, true, true]);
 });
 
-t.test("a removed follower reports it, fails pending calls as not executed, and disrupts no other node", async (t) => {
-  const cluster = await readyCluster(3);
-  const [removed] = cluster.followers;
-  if (removed === undefined) throw new Error("there is no follower");
-  const load = new Load(cluster);
-  load.run(cluster.nodes, 30);
-  t.equal(cluster.changed({ kind: "remove", nodeId: removed.id }).outcome, "done");
-  const late = removed.propose("too late");
-  cluster.time.until(() => late.failure !== undefined, 1000);
-  t.equal(late.failure, "NOT_EXECUTED");
-  t.match(removed.replica?.view().reason, /was removed from the cluster/);
-  t.match(removed.replica?.view().reason, `\`folio members add ${removed.id} ${removed.address} --voter\``);
-  t.equal(removed.isReady, false);
-  const { leader } = cluster;
-  const others = cluster.nodes.filter((node) => node !== removed);
-  const changes = leader.transitions.length;
-  load.run(others, 300, 20);
-  load.untilAnswered();
-  t.same(load.failed, []);
-  t.equal(leader.transitions.length, changes, "nobody stood, nothing changed");
-  t.equal(cluster.changed({ kind: "remove", nodeId: removed.id }).outcome, "done", "to ask again does no harm");
-});
+t.test(
+  "a removed follower reports its removal, fails pending calls as not executed, and doesn't disrupt other nodes",
+  async (t) => {
+    const cluster = await readyCluster(3);
+    const [removed] = cluster.followers;
+    if (removed === undefined) throw new Error("there is no follower");
+    const load = new Load(cluster);
+    load.run(cluster.nodes, 30);
+    t.equal(cluster.changed({ kind: "remove", nodeId: removed.id }).outcome, "done");
+    const late = removed.propose("too late");
+    cluster.time.until(() => late.failure !== undefined, 1000);
+    t.equal(late.failure, "NOT_EXECUTED");
+    t.match(removed.replica?.view().reason, /was removed from the cluster/);
+    t.match(removed.replica?.view().reason, `\`folio members add ${removed.id} ${removed.address} --voter\``);
+    t.equal(removed.isReady, false);
+    const { leader } = cluster;
+    const others = cluster.nodes.filter((node) => node !== removed);
+    const changes = leader.transitions.length;
+    load.run(others, 300, 20);
+    load.untilAnswered();
+    t.same(load.failed, []);
+    t.equal(leader.transitions.length, changes, "nobody stood, nothing changed");
+    t.equal(cluster.changed({ kind: "remove", nodeId: removed.id }).outcome, "done", "to ask again does no harm");
+  },
+);
 
-t.test("commands in flight on a removed node end with an accurate outcome", async (t) => {
+t.test("commands in flight on a removed node report the correct outcome", async (t) => {
   for (let seed = 1; seed <= 20; seed++) {
     const cluster = await readyCluster(3, seed);
     const [removed] = cluster.followers;
@@ -144,7 +147,7 @@ t.test("commands in flight on a removed node end with an accurate outcome", asyn
   }
 });
 
-t.test("a leader that is being removed hands over first and redirects the caller", async (t) => {
+t.test("a leader that is being removed transfers leadership first and redirects the caller", async (t) => {
   const cluster = await readyCluster(3);
   const before = cluster.leader;
   const load = new Load(cluster);
@@ -163,30 +166,33 @@ t.test("a leader that is being removed hands over first and redirects the caller
   t.match(before.replica?.view().reason, /was removed/);
 });
 
-t.test("a leader that cannot hand over removes itself, and leads until that has committed", async (t) => {
-  const cluster = await readyCluster(3);
-  const before = cluster.leader;
-  const others = cluster.nodes.filter((node) => node !== before);
-  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "timeoutNow");
-  const load = new Load(cluster);
-  const asked = before.change({ kind: "remove", nodeId: before.id });
-  load.runUntil(
-    () => others,
-    () => asked.reply !== undefined,
-  );
-  t.equal(asked.reply?.outcome, "done");
-  load.runUntil(
-    () => others,
-    () => others.some((node) => node.replica?.isLeader === true),
-  );
-  load.untilAnswered();
-  t.same(load.failed, []);
-  t.equal(before.replica?.isLeader, false);
-  await before.crash();
-  t.equal(load.violation(), undefined);
-});
+t.test(
+  "a leader that can't transfer leadership removes itself, and remains leader until the removal commits",
+  async (t) => {
+    const cluster = await readyCluster(3);
+    const before = cluster.leader;
+    const others = cluster.nodes.filter((node) => node !== before);
+    cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "timeoutNow");
+    const load = new Load(cluster);
+    const asked = before.change({ kind: "remove", nodeId: before.id });
+    load.runUntil(
+      () => others,
+      () => asked.reply !== undefined,
+    );
+    t.equal(asked.reply?.outcome, "done");
+    load.runUntil(
+      () => others,
+      () => others.some((node) => node.replica?.isLeader === true),
+    );
+    load.untilAnswered();
+    t.same(load.failed, []);
+    t.equal(before.replica?.isLeader, false);
+    await before.crash();
+    t.equal(load.violation(), undefined);
+  },
+);
 
-t.test("a removed node can rejoin with its old store or an empty one", async (t) => {
+t.test("a removed node can rejoin with its old data directory or an empty one", async (t) => {
   for (const isWiped of [false, true]) {
     for (const isAway of [false, true]) {
       const cluster = await readyCluster(3);
@@ -297,7 +303,7 @@ t.test("an initial member that lost its state but not its log accepts a leader t
 });
 
 // Found by the simulator (seed 700079): the joiner's answers were kept from the leader, whose id it knew as another store's.
-t.test("a node with an old configuration follows a leader that has a newer store than it knows", async (t) => {
+t.test("a node with an outdated configuration follows a leader whose storage id has since changed", async (t) => {
   const cluster = await readyCluster(3);
   const load = new Load(cluster);
   load.run(cluster.nodes, 150);
@@ -330,20 +336,23 @@ t.test("a node with an old configuration follows a leader that has a newer store
   t.equal(load.violation(), undefined);
 });
 
-t.test("a node removed while offline reports it instead of silently waiting for a leader", async (t) => {
-  const cluster = await readyCluster(3);
-  // In this network the node with the higher id dials.
-  const node = cluster.followers.at(-1);
-  if (node === undefined) throw new Error("there is no follower");
-  await node.crash();
-  cluster.changed({ kind: "remove", nodeId: node.id });
-  cluster.time.advance(2000);
-  await node.start();
-  cluster.time.until(() => /it was removed while it was offline/.test(node.replica?.view().reason ?? ""));
-  t.match(node.replica?.view().reason, `\`folio members add ${node.id} ${node.address} --voter\``);
-  cluster.changed({ kind: "add", nodeId: node.id, storeId: node.storeId, address: node.address });
-  cluster.time.until(() => node.isReady);
-});
+t.test(
+  "a node that was removed while offline reports its removal instead of silently waiting for a leader",
+  async (t) => {
+    const cluster = await readyCluster(3);
+    // In this network the node with the higher id dials.
+    const node = cluster.followers.at(-1);
+    if (node === undefined) throw new Error("there is no follower");
+    await node.crash();
+    cluster.changed({ kind: "remove", nodeId: node.id });
+    cluster.time.advance(2000);
+    await node.start();
+    cluster.time.until(() => /it was removed while it was offline/.test(node.replica?.view().reason ?? ""));
+    t.match(node.replica?.view().reason, `\`folio members add ${node.id} ${node.address} --voter\``);
+    cluster.changed({ kind: "add", nodeId: node.id, storeId: node.storeId, address: node.address });
+    cluster.time.until(() => node.isReady);
+  },
+);
 
 t.test("a removed initial member started with PEERS explains how to rejoin", async (t) => {
   const cluster = await readyCluster(3);

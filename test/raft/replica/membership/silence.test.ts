@@ -25,24 +25,27 @@ async function restartEmpty(node: VirtualNode): Promise<void> {
   await node.start();
 }
 
-t.test("an empty node replaces its old store only once that store is unreachable", async (t) => {
-  const cluster = await clusterOf(3, { autoRejoin: true, awaitsVote: true });
-  const lost = cluster.leader;
-  cluster.time.advance(2000);
-  await restartEmpty(lost);
-  cluster.time.advance(5000);
-  t.match(ask(cluster, replacement(lost)), { outcome: "refused", reason: /unreachable for 10 s/ });
-  const listed = cluster.leader.replica?.view().members.find(({ id }) => id === lost.id);
-  t.match(listed, { role: "unknown", reachable: false });
+t.test(
+  "a wiped node takes over its previous membership only after the previous instance has become unreachable",
+  async (t) => {
+    const cluster = await clusterOf(3, { autoRejoin: true, awaitsVote: true });
+    const lost = cluster.leader;
+    cluster.time.advance(2000);
+    await restartEmpty(lost);
+    cluster.time.advance(5000);
+    t.match(ask(cluster, replacement(lost)), { outcome: "refused", reason: /unreachable for 10 s/ });
+    const listed = cluster.leader.replica?.view().members.find(({ id }) => id === lost.id);
+    t.match(listed, { role: "unknown", reachable: false });
 
-  cluster.changed(replacement(lost));
-  cluster.time.until(() => /waiting to become a voter/.test(lost.replica?.view().reason ?? ""));
-  cluster.changed({ kind: "promote", nodeId: lost.id });
-  cluster.untilReady();
-  t.equal(members(cluster), "1v 2v 3v");
-});
+    cluster.changed(replacement(lost));
+    cluster.time.until(() => /waiting to become a voter/.test(lost.replica?.view().reason ?? ""));
+    cluster.changed({ kind: "promote", nodeId: lost.id });
+    cluster.untilReady();
+    t.equal(members(cluster), "1v 2v 3v");
+  },
+);
 
-t.test("a member that is connected is never replaced, not even after the leader stalled", async (t) => {
+t.test("a connected member is never replaced, even after the leader has stalled", async (t) => {
   const cluster = await clusterOf(3, {});
   const twin = replacement({ id: aFollower(cluster).id, storeId: "twin", address: "twin:7070" });
   cluster.time.advance(LONG_MS);
@@ -54,7 +57,7 @@ t.test("a member that is connected is never replaced, not even after the leader 
   t.match(ask(cluster, twin), { outcome: "refused" });
 });
 
-t.test("an unreachable learner at another address is not replaced", async (t) => {
+t.test("an unreachable learner isn't replaced by a node at a different address", async (t) => {
   const cluster = await clusterOf(3, {});
   cluster.changed({ kind: "add", nodeId: 4, storeId: "till", address: "till:7070" });
   cluster.time.advance(LONG_MS);
@@ -63,7 +66,7 @@ t.test("an unreachable learner at another address is not replaced", async (t) =>
   t.match(ask(cluster, { ...request, address: "till:7070" }), { outcome: "done" });
 });
 
-t.test("only unreachable learners with automatic ids expire", async (t) => {
+t.test("only unreachable learners with automatically assigned ids expire", async (t) => {
   const cluster = await clusterOf(3, { learnerExpiry: { leastId: 5, silenceMs: LONG_MS } });
   for (const id of [4, 5, 6, 7]) {
     const node = cluster.joiner(id);
@@ -78,46 +81,52 @@ t.test("only unreachable learners with automatic ids expire", async (t) => {
   t.equal(members(cluster), "1v 2v 3v 4l 6l 7v");
 });
 
-t.test("empty initial members never create a cluster once one of them has met a survivor", async (t) => {
-  const cluster = await clusterOf(3, { autoRejoin: true });
-  const survivor = cluster.joiner(4);
-  await survivor.start();
-  cluster.changed({ kind: "add", nodeId: 4, storeId: survivor.storeId, address: survivor.address });
-  cluster.untilReady();
-  const founders = cluster.nodes.slice(0, 3);
-  for (const node of founders) await node.crash();
-  for (const id of [2, 3]) cluster.network.cut(id, 4);
-  for (const node of founders) {
-    node.wipe();
-    await node.start();
-  }
-  cluster.time.advance(1000);
-  await survivor.crash();
-  cluster.time.advance(LONG_MS);
-  t.same(
-    founders.map(({ replica }) => replica?.core),
-    [undefined, undefined, undefined],
-  );
-});
+t.test(
+  "wiped initial members never create a new cluster once any of them has contacted a surviving member",
+  async (t) => {
+    const cluster = await clusterOf(3, { autoRejoin: true });
+    const survivor = cluster.joiner(4);
+    await survivor.start();
+    cluster.changed({ kind: "add", nodeId: 4, storeId: survivor.storeId, address: survivor.address });
+    cluster.untilReady();
+    const founders = cluster.nodes.slice(0, 3);
+    for (const node of founders) await node.crash();
+    for (const id of [2, 3]) cluster.network.cut(id, 4);
+    for (const node of founders) {
+      node.wipe();
+      await node.start();
+    }
+    cluster.time.advance(1000);
+    await survivor.crash();
+    cluster.time.advance(LONG_MS);
+    t.same(
+      founders.map(({ replica }) => replica?.core),
+      [undefined, undefined, undefined],
+    );
+  },
+);
 
-t.test("initial members create no cluster while one of them is still listening for a survivor", async (t) => {
-  const cluster = await clusterOf(3, { autoRejoin: true });
-  const survivor = cluster.joiner(4);
-  await survivor.start();
-  cluster.changed({ kind: "add", nodeId: 4, storeId: survivor.storeId, address: survivor.address });
-  cluster.untilReady();
-  const founders = cluster.nodes.slice(0, 3);
-  for (const node of founders) await node.crash();
-  for (const node of founders) {
-    cluster.network.cut(node.id, 4);
-    node.wipe();
-    await node.start();
-    cluster.time.advance(node.id < 3 ? LONG_MS : 5000);
-  }
-  cluster.network.heal(3, 4);
-  cluster.time.advance(LONG_MS);
-  t.same(
-    founders.map(({ replica }) => replica?.core),
-    [undefined, undefined, undefined],
-  );
-});
+t.test(
+  "initial members don't create a cluster while any of them is still waiting to hear from surviving members",
+  async (t) => {
+    const cluster = await clusterOf(3, { autoRejoin: true });
+    const survivor = cluster.joiner(4);
+    await survivor.start();
+    cluster.changed({ kind: "add", nodeId: 4, storeId: survivor.storeId, address: survivor.address });
+    cluster.untilReady();
+    const founders = cluster.nodes.slice(0, 3);
+    for (const node of founders) await node.crash();
+    for (const node of founders) {
+      cluster.network.cut(node.id, 4);
+      node.wipe();
+      await node.start();
+      cluster.time.advance(node.id < 3 ? LONG_MS : 5000);
+    }
+    cluster.network.heal(3, 4);
+    cluster.time.advance(LONG_MS);
+    t.same(
+      founders.map(({ replica }) => replica?.core),
+      [undefined, undefined, undefined],
+    );
+  },
+);

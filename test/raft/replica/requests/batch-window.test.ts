@@ -1,7 +1,7 @@
 import t from "tap";
 import { BatchWindow } from "../../../../src/raft/replica/requests/dispatcher.js";
 
-t.test("the leader delays a batch for callers that just got a response, until they send again", (t) => {
+t.test("the leader briefly delays a batch so that callers that just got a response can add their next request", (t) => {
   const gathering = new BatchWindow();
   t.notOk(gathering.waits(1, 0), "nobody was answered");
   gathering.answered(3, 0);
@@ -15,7 +15,7 @@ t.test("the leader delays a batch for callers that just got a response, until th
   t.end();
 });
 
-t.test("the leader stops delaying a batch if those callers send nothing more", (t) => {
+t.test("the leader stops delaying a batch if the callers it is waiting for send no new requests", (t) => {
   const gathering = new BatchWindow();
   gathering.answered(9, 0);
   const turns = Array.from({ length: 10 }, () => gathering.waits(1, 0));

@@ -13,7 +13,7 @@ const LIMIT = { commands: 100, bytes: 10_000 };
 const taken = (inbox: Inbox) => inbox.take(LIMIT).map(({ bytes }) => new TextDecoder().decode(bytes));
 
 // Found by the simulator (seed 10232).
-t.test("only a node's newest registration is queued, in the position of the first", async (t) => {
+t.test("a node's newer session registration replaces its queued one and keeps the same queue position", async (t) => {
   const inbox = new Inbox();
   inbox.add(group(1, "one registers", true));
   inbox.add(group(2, "two draws"));
@@ -26,14 +26,17 @@ t.test("only a node's newest registration is queued, in the position of the firs
 });
 
 // Found by the simulator (seed 110003281): with a disk that takes seconds, each part is seconds more.
-t.test("a registration doesn't split other nodes' batch, and is taken right after it", async (t) => {
-  const inbox = new Inbox();
-  inbox.add(group(2, "two draws"));
-  inbox.add(group(1, "one registers", true));
-  inbox.add(group(2, "two draws again"));
-  inbox.add(group(3, "three draws"));
-  t.same(taken(inbox), ["two draws", "two draws again", "three draws"]);
-  inbox.add(group(2, "two draws later"));
-  t.same(taken(inbox), ["one registers"]);
-  t.same(taken(inbox), ["two draws later"]);
-});
+t.test(
+  "a session registration doesn't split a batch of commands from other nodes, and is dequeued right after that batch",
+  async (t) => {
+    const inbox = new Inbox();
+    inbox.add(group(2, "two draws"));
+    inbox.add(group(1, "one registers", true));
+    inbox.add(group(2, "two draws again"));
+    inbox.add(group(3, "three draws"));
+    t.same(taken(inbox), ["two draws", "two draws again", "three draws"]);
+    inbox.add(group(2, "two draws later"));
+    t.same(taken(inbox), ["one registers"]);
+    t.same(taken(inbox), ["two draws later"]);
+  },
+);

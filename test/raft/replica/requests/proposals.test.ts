@@ -34,7 +34,7 @@ class Desk {
   }
 }
 
-t.test("requests are numbered from 1 and packed in order, as many as fit", async (t) => {
+t.test("requests are numbered from 1 and batched in order, up to the batch size limit", async (t) => {
   const desk = new Desk();
   for (const name of ["a", "b", "c"]) desk.submit(name);
   t.same(desk.pack({ commands: 2, bytes: 1000 }).requests, [1, 2]);
@@ -77,7 +77,7 @@ t.test("a command's parts are sent together regardless of size, and retried unde
   t.same(partsIn(1000).parts, together);
 });
 
-t.test("the low-water mark stops at the oldest request that still waits", async (t) => {
+t.test("the low-water mark doesn't advance past the oldest pending request", async (t) => {
   const desk = new Desk();
   for (const name of ["a", "b", "c"]) desk.submit(name);
   desk.pack();
@@ -90,7 +90,7 @@ t.test("the low-water mark stops at the oldest request that still waits", async 
   t.equal(desk.pack().lowWater, 4);
 });
 
-t.test("a waiter is called exactly once", async (t) => {
+t.test("each request's callback is called exactly once", async (t) => {
   const desk = new Desk();
   desk.submit("a");
   const { attempt } = desk.pack();
@@ -104,7 +104,7 @@ t.test("a waiter is called exactly once", async (t) => {
   t.equal(desk.proposals.hasQueued, false);
 });
 
-t.test("a command whose every attempt is rejected fails as not executed", async (t) => {
+t.test("a command fails as not executed if all its attempts are rejected", async (t) => {
   const desk = new Desk();
   desk.submit("a", 500);
   desk.proposals.rejected(desk.pack().attempt);
@@ -127,7 +127,7 @@ t.test("one attempt with an unknown outcome makes the result unknown, despite la
   t.same(desk.calls, ["a: OUTCOME_UNKNOWN"]);
 });
 
-t.test("a duplicate rejection, or one for an attempt already retried, changes nothing", async (t) => {
+t.test("a duplicate rejection, or a rejection of an attempt that was already retried, is ignored", async (t) => {
   const desk = new Desk();
   desk.submit("a", 500);
   const first = desk.pack();
@@ -169,17 +169,20 @@ t.test("unanswered commands are retried with exponential backoff", async (t) => 
   t.same(desk.pack(ROOM, 3000).requests, [1]);
 });
 
-t.test("a command pending when its session closed is renumbered, and its outcome is certain again", async (t) => {
-  const desk = new Desk();
-  for (const name of ["a", "b"]) desk.submit(name, 500);
-  desk.pack();
-  desk.proposals.settled(1, "one");
-  desk.proposals.retagAll();
-  t.same(desk.pack(), { attempt: 2, requests: [3], lowWater: 3 });
-  desk.proposals.rejected(2);
-  desk.proposals.expire(500, { repeatUnanswered: true });
-  t.same(desk.calls, ["a: one", "b: NOT_EXECUTED"]);
-});
+t.test(
+  "a command that is pending when its session closes gets a new request number, and its outcome is no longer in doubt",
+  async (t) => {
+    const desk = new Desk();
+    for (const name of ["a", "b"]) desk.submit(name, 500);
+    desk.pack();
+    desk.proposals.settled(1, "one");
+    desk.proposals.retagAll();
+    t.same(desk.pack(), { attempt: 2, requests: [3], lowWater: 3 });
+    desk.proposals.rejected(2);
+    desk.proposals.expire(500, { repeatUnanswered: true });
+    t.same(desk.calls, ["a: one", "b: NOT_EXECUTED"]);
+  },
+);
 
 t.test("a long leaderless period doesn't block the node, because finished request numbers are released", async (t) => {
   const desk = new Desk();
@@ -196,7 +199,7 @@ t.test("a long leaderless period doesn't block the node, because finished reques
 });
 
 t.test(
-  "a node rejects commands with too many waiters, or one that holds back the low-water mark too long",
+  "new commands are rejected if too many are pending, or if one stuck request holds the low-water mark too far back",
   async (t) => {
     const desk = new Desk();
     for (let place = 0; place < LIMITS.waitersMax; place++) desk.submit("x");
@@ -215,7 +218,7 @@ t.test(
   },
 );
 
-t.test("a waiter that resubmits immediately isn't handled in the same round", async (t) => {
+t.test("a command that is resubmitted from its own callback isn't processed in the same pass", async (t) => {
   const desk = new Desk();
   const ended: FailureCode[] = [];
   let again = 3;
@@ -245,20 +248,23 @@ t.test("no command is lost when thousands of attempts are rejected with 30,000 p
   t.equal(desk.pack({ commands: 100_000, bytes: 10_000_000 }).requests.length, 30_000);
 });
 
-t.test("commands covered by a snapshot are answered, retried or reported as unknown", async (t) => {
-  const desk = new Desk();
-  for (const name of ["acted", "open", "closed"]) desk.submit(name, 500);
-  desk.pack();
-  desk.submit("never tried", 500);
-  desk.proposals.recall((request) => {
-    if (request === 1) return { kind: "acted", result: "its result" };
-    return { kind: request === 2 ? "open" : "closed" };
-  });
-  t.same(desk.calls, ["acted: its result", "closed: OUTCOME_UNKNOWN"]);
-  t.same(desk.pack().requests, [2, 4], "under their tags: the session is asked next whether it is open");
-});
+t.test(
+  "pending commands covered by an installed snapshot get their result, are retried, or are reported as unknown",
+  async (t) => {
+    const desk = new Desk();
+    for (const name of ["acted", "open", "closed"]) desk.submit(name, 500);
+    desk.pack();
+    desk.submit("never tried", 500);
+    desk.proposals.recall((request) => {
+      if (request === 1) return { kind: "acted", result: "its result" };
+      return { kind: request === 2 ? "open" : "closed" };
+    });
+    t.same(desk.calls, ["acted: its result", "closed: OUTCOME_UNKNOWN"]);
+    t.same(desk.pack().requests, [2, 4], "under their tags: the session is asked next whether it is open");
+  },
+);
 
-t.test("a command that certainly didn't execute waits for the next session if its own was closed", async (t) => {
+t.test("a command that is known not to have executed waits for a new session if its session was closed", async (t) => {
   const desk = new Desk();
   desk.submit("refused", 500);
   desk.proposals.rejected(desk.pack().attempt);

@@ -19,20 +19,23 @@ class Desk {
   }
 }
 
-t.test("reads from one turn share a read index and wait until it is applied", async (t) => {
-  const both = new Desk();
-  t.equal(both.reads.nextRequest(0), undefined);
-  both.add("a");
-  both.add("b");
-  t.equal(both.reads.nextRequest(0), FIRST);
-  t.equal(both.reads.nextRequest(0), undefined);
-  both.reads.outcome({ readId: FIRST, kind: "ready", readIndex: 7 }, 1);
-  both.reads.applied(6);
-  t.same(both.calls, []);
-  both.reads.applied(7);
-  t.same(both.calls, ["a: ready", "b: ready"]);
-  t.equal(both.reads.count, 0);
-});
+t.test(
+  "reads that arrive in the same event loop iteration share a read index and wait until it is applied",
+  async (t) => {
+    const both = new Desk();
+    t.equal(both.reads.nextRequest(0), undefined);
+    both.add("a");
+    both.add("b");
+    t.equal(both.reads.nextRequest(0), FIRST);
+    t.equal(both.reads.nextRequest(0), undefined);
+    both.reads.outcome({ readId: FIRST, kind: "ready", readIndex: 7 }, 1);
+    both.reads.applied(6);
+    t.same(both.calls, []);
+    both.reads.applied(7);
+    t.same(both.calls, ["a: ready", "b: ready"]);
+    t.equal(both.reads.count, 0);
+  },
+);
 
 t.test("a read index only serves reads made before it was requested", async (t) => {
   const desk = new Desk();
@@ -47,7 +50,7 @@ t.test("a read index only serves reads made before it was requested", async (t) 
   t.equal(desk.reads.count, 1);
 });
 
-t.test("a rejected read is retried, but not on every turn", async (t) => {
+t.test("a rejected read is retried after a delay, not on every event loop iteration", async (t) => {
   const desk = new Desk();
   desk.add("a");
   const first = desk.reads.nextRequest(0) ?? 0;
@@ -75,7 +78,7 @@ t.test("a read whose reply is lost is retried, and a late reply to the first att
   t.same(desk.calls, ["a: ready"]);
 });
 
-t.test("a read times out exactly once, at whichever stage it is waiting", async (t) => {
+t.test("a read times out exactly once, regardless of which stage it is waiting in", async (t) => {
   const desk = new Desk();
   desk.add("confirmed", 500);
   desk.reads.outcome({ readId: desk.reads.nextRequest(0) ?? 0, kind: "ready", readIndex: 9 }, 0);
@@ -113,7 +116,7 @@ t.test("a read started from another read's callback is not lost", async (t) => {
   t.equal(reads.count, 0);
 });
 
-t.test("beyond the limit a read fails at once", async (t) => {
+t.test("a read fails immediately when the limit on pending reads is reached", async (t) => {
   const desk = new Desk();
   for (let place = 0; place < LIMITS.readsMax; place++) desk.add("x");
   desk.add("one too many");

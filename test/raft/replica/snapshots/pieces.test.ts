@@ -3,7 +3,7 @@ import { ChunkJoiner, splitChunk } from "../../../../src/raft/replica/snapshots/
 import { Random } from "../../../simulation/engine/random.js";
 import { aFollower, clusterOf, fetched } from "../harness/lagging-node.js";
 
-t.test("chunks of any size are reassembled to the original", async (t) => {
+t.test("snapshot chunks of any size are split and reassembled without loss", async (t) => {
   const random = new Random(1, "pieces");
   const joiner = new ChunkJoiner();
   const sizes = [9, 65_536, 65_537, 131_072, ...Array.from({ length: 30 }, () => random.integer(9, 400_000))];
@@ -15,7 +15,7 @@ t.test("chunks of any size are reassembled to the original", async (t) => {
   t.same(wrong, []);
 });
 
-t.test("truncated or oversized sequences of snapshot pieces are reported as corruption", async (t) => {
+t.test("a split snapshot chunk that is truncated or oversized is reported as corruption", async (t) => {
   const [first = Buffer.of()] = splitChunk(Buffer.alloc(100_000));
   const broken = new ChunkJoiner();
   broken.take(first);
@@ -24,7 +24,7 @@ t.test("truncated or oversized sequences of snapshot pieces are reported as corr
   t.throws(() => Array.from({ length: 300 }, () => endless.take(first)), /too large/);
 });
 
-t.test("two nodes under one slow rate limit fetch 1 MB rows without a retry", async (t) => {
+t.test("two nodes that share a low rate limit fetch a snapshot with 1 MB rows without retrying", async (t) => {
   const cluster = await clusterOf(5, { logEntriesMax: 20, logTailEntries: 0, snapshotBytesPerSecond: 40_000 });
   const stragglers = cluster.followers.slice(0, 2);
   for (const node of stragglers) await node.crash();
@@ -40,7 +40,7 @@ t.test("two nodes under one slow rate limit fetch 1 MB rows without a retry", as
   );
 });
 
-t.test("a node of an earlier level gets whole chunks", async (t) => {
+t.test("a node at an earlier feature level receives snapshot chunks unsplit", async (t) => {
   const cluster = await clusterOf(3, { logEntriesMax: 20, logTailEntries: 0, newestLevel: 6 });
   const straggler = aFollower(cluster);
   await straggler.crash();
@@ -58,7 +58,7 @@ t.test("a node of an earlier level gets whole chunks", async (t) => {
   t.ok(steps > 0 && steps < 30, `${steps} steps, where pieces would take more than 60`);
 });
 
-t.test("a node that was added again drops a snapshot in which its id belongs to another store", async (t) => {
+t.test("a re-added node discards a snapshot that lists its node id with a different storage id", async (t) => {
   const cluster = await clusterOf(3, { snapshotBytesPerSecond: 1_000_000 });
   for (let line = 0; line < 4; line++) cluster.leader.propose(`${line}`.padEnd(500_000));
   const node = aFollower(cluster);

@@ -144,7 +144,7 @@ t.test("a disk error at any point ends the snapshot transfer", async (t) => {
   t.same(late.outcomes, ["no space left"]);
 });
 
-t.test("a snapshot transfer times out on a silent sender, but not on a slow receiver", async (t) => {
+t.test("a snapshot transfer times out if the sender goes silent, but not if the receiver is slow", async (t) => {
   const receiving = new Receiving();
   receiving.now = 14_000;
   receiving.transfer.endIfStalled(receiving.now);

@@ -52,7 +52,7 @@ async function refusal(directory: string) {
 
 const BODY_AT = 22;
 
-t.test("any damage to a record fails the open, with a message that names the entry and the fix", async (t) => {
+t.test("opening the log fails if any record is corrupt, with a message that names the entry and the fix", async (t) => {
   const cases: { what: string; says: RegExp; change: Parameters<typeof tamper>[1] }[] = [
     {
       what: "a flipped bit in the payload",
@@ -134,7 +134,7 @@ t.test("any damage to a record fails the open, with a message that names the ent
   await store.close();
 });
 
-t.test("another node's log is rejected as foreign, whatever it contains", async (t) => {
+t.test("a log that belongs to another node is rejected, regardless of its contents", async (t) => {
   const directory = await closedLog(t);
   const other = openLevelLogStore({ directory, nodeId: 3, randomId: () => OTHER_STORE_ID });
   const { code, message } = await failureOf(other);
@@ -171,20 +171,23 @@ t.test("a directory without LevelDB's CURRENT file isn't mistaken for a new one"
   t.same(await readdir(directory), before, "LevelDB did not get to see it");
 });
 
-t.test("LevelDB uses the options that it is given: one write-ahead log up to the write buffer", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
-  const store = await open(directory);
-  await fillLog(store, 1);
-  for (let index = 2; index <= 11; index++) {
-    await writeLog(store, { entries: [command(index, 1, "x".repeat(1024 * 1024))] });
-  }
-  t.same(
-    (await readdir(directory)).filter((name) => /\.(log|ldb)$/.test(name)),
-    ["000003.log"],
-    "10 MiB are more than LevelDB's own default holds",
-  );
-  await store.close();
-});
+t.test(
+  "LevelDB honours the configured write buffer size, and keeps a single write-ahead log until it is full",
+  async (t) => {
+    const directory = join(await temporaryDirectory(t), "log");
+    const store = await open(directory);
+    await fillLog(store, 1);
+    for (let index = 2; index <= 11; index++) {
+      await writeLog(store, { entries: [command(index, 1, "x".repeat(1024 * 1024))] });
+    }
+    t.same(
+      (await readdir(directory)).filter((name) => /\.(log|ldb)$/.test(name)),
+      ["000003.log"],
+      "10 MiB are more than LevelDB's own default holds",
+    );
+    await store.close();
+  },
+);
 
 t.test("a directory whose creation was interrupted still counts as new", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
@@ -201,7 +204,7 @@ t.test("a directory whose creation was interrupted still counts as new", async (
   await (await open(earlier)).close();
 });
 
-t.test("a store that was never closed properly opens with everything that was acknowledged", async (t) => {
+t.test("a store that wasn't closed cleanly reopens with all acknowledged writes", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
   const store = await open(directory);
   await fillLog(store, 20);
@@ -214,7 +217,7 @@ t.test("a store that was never closed properly opens with everything that was ac
   await again.close();
 });
 
-t.test("a torn last write is dropped as a whole: the log ends before it", async (t) => {
+t.test("a torn final write is discarded entirely, and the log ends at the previous write", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
   const store = await open(directory);
   await fillLog(store, 20);
@@ -228,7 +231,7 @@ t.test("a torn last write is dropped as a whole: the log ends before it", async 
   await again.close();
 });
 
-t.test("a gap in the write-ahead log, which LevelDB ignores, is reported as damage", async (t) => {
+t.test("a gap in the write-ahead log, which LevelDB ignores, is reported as corruption", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
   const store = await open(directory);
   await fillLog(store, 200, "x".repeat(1000));
@@ -245,56 +248,62 @@ t.test("a gap in the write-ahead log, which LevelDB ignores, is reported as dama
   t.match((await refusal(lost)).message, /Log entry \d+ is missing, but the later row entry\/\d+ exists/);
 });
 
-t.test("a compaction lost from the middle of the log is revealed by every later write", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
-  const store = await open(directory);
-  await foundLog(store, FOUNDING);
-  await fillLog(store, 10);
-  const base = { position: { index: 5, term: 1 }, configuration: FOUNDING, keepsTail: true, stateGeneration: 1 };
-  await writeLog(store, { base, entries: [] });
-  await writeLog(store, { entries: [command(11, 1)] });
-  const copy = `${directory}-damaged`;
-  await cp(directory, copy, { recursive: true });
-  await store.close();
-  const batchesBeforeTheCut = 1 + 1 + 1 + 10;
-  await loseBatch(copy, batchesBeforeTheCut);
-  const { code, message } = await refusal(copy);
-  t.equal(code, "DAMAGED");
-  t.match(message, /base record is missing or does not match the last write/);
-});
+t.test(
+  "a compaction record lost from the middle of the write-ahead log is detected from any later write",
+  async (t) => {
+    const directory = join(await temporaryDirectory(t), "log");
+    const store = await open(directory);
+    await foundLog(store, FOUNDING);
+    await fillLog(store, 10);
+    const base = { position: { index: 5, term: 1 }, configuration: FOUNDING, keepsTail: true, stateGeneration: 1 };
+    await writeLog(store, { base, entries: [] });
+    await writeLog(store, { entries: [command(11, 1)] });
+    const copy = `${directory}-damaged`;
+    await cp(directory, copy, { recursive: true });
+    await store.close();
+    const batchesBeforeTheCut = 1 + 1 + 1 + 10;
+    await loseBatch(copy, batchesBeforeTheCut);
+    const { code, message } = await refusal(copy);
+    t.equal(code, "DAMAGED");
+    t.match(message, /base record is missing or does not match the last write/);
+  },
+);
 
-t.test("records of the previous version are read, and a later version's aren't mistaken for damage", async (t) => {
-  const directory = await closedLog(t);
-  const asBefore = async (level: Database, key: string, change: (body: Buffer) => Buffer) => {
-    const body = change(Buffer.from(rowValue(await stored(level, key))));
-    await level.put(key, seal(key, allocateRow(body)));
-  };
-  const versioned = (version: number) => (body: Buffer) => {
-    body.writeUInt8(version, 0);
-    return body;
-  };
-  await tamper(directory, async (level) => {
-    await asBefore(level, "base", (body) => versioned(1)(Buffer.concat([body.subarray(0, 17), body.subarray(23)])));
-    await asBefore(level, "head", (body) => versioned(1)(body.subarray(0, -4)));
-  });
-  const store = await open(directory);
-  t.same(store.recovery.baseConfiguration, FOUNDING);
-  t.same(store.recovery.hardState, { term: 1, votedFor: 1 });
-  t.equal(store.recovery.stateGeneration, 0);
-  await writeLog(store, { entries: [command(6, 1)] });
-  await store.close();
-  const again = await open(directory);
-  t.equal(again.recovery.terms.length, 6);
-  await again.close();
-  for (const key of ["base", "head"]) {
-    await tamper(directory, (level) => asBefore(level, key, versioned(3)));
-    const { code, message } = await refusal(directory);
-    t.equal(code, "OPEN_FAILED");
-    t.match(message, /has format version 3 .* written by a newer version of Folio; this one reads up to version 2/);
-    // The write above only replaced the head, so the base still has the layout of version 1.
-    await tamper(directory, (level) => asBefore(level, key, versioned(key === "base" ? 1 : 2)));
-  }
-});
+t.test(
+  "records written by the previous version are readable, and records from a newer version aren't reported as corruption",
+  async (t) => {
+    const directory = await closedLog(t);
+    const asBefore = async (level: Database, key: string, change: (body: Buffer) => Buffer) => {
+      const body = change(Buffer.from(rowValue(await stored(level, key))));
+      await level.put(key, seal(key, allocateRow(body)));
+    };
+    const versioned = (version: number) => (body: Buffer) => {
+      body.writeUInt8(version, 0);
+      return body;
+    };
+    await tamper(directory, async (level) => {
+      await asBefore(level, "base", (body) => versioned(1)(Buffer.concat([body.subarray(0, 17), body.subarray(23)])));
+      await asBefore(level, "head", (body) => versioned(1)(body.subarray(0, -4)));
+    });
+    const store = await open(directory);
+    t.same(store.recovery.baseConfiguration, FOUNDING);
+    t.same(store.recovery.hardState, { term: 1, votedFor: 1 });
+    t.equal(store.recovery.stateGeneration, 0);
+    await writeLog(store, { entries: [command(6, 1)] });
+    await store.close();
+    const again = await open(directory);
+    t.equal(again.recovery.terms.length, 6);
+    await again.close();
+    for (const key of ["base", "head"]) {
+      await tamper(directory, (level) => asBefore(level, key, versioned(3)));
+      const { code, message } = await refusal(directory);
+      t.equal(code, "OPEN_FAILED");
+      t.match(message, /has format version 3 .* written by a newer version of Folio; this one reads up to version 2/);
+      // The write above only replaced the head, so the base still has the layout of version 1.
+      await tamper(directory, (level) => asBefore(level, key, versioned(key === "base" ? 1 : 2)));
+    }
+  },
+);
 
 t.test(
   "a vote whose write was lost from the write-ahead log survives in the head record of later writes",
@@ -331,7 +340,7 @@ t.test("a read detects a record that was damaged after the store was opened", as
   await again.close();
 });
 
-t.test("after a failed write every later one fails, and what was durable can still be read", async (t) => {
+t.test("after a write fails, all later writes fail, but durable entries can still be read", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
   const store = await open(directory);
   await fillLog(store, 1);

@@ -46,7 +46,7 @@ async function unclosedState(t: Test, checkpoints: number): Promise<string> {
   return copy;
 }
 
-t.test("a damaged value is found by get and by scan, and the message names its key", async (t) => {
+t.test("both get() and scan() detect a corrupt value, and the error names its key", async (t) => {
   const directory = await closedState(t);
   await tamper(directory, (level) => flipBit(level, "b", 2));
   const store = await open(directory);
@@ -60,7 +60,7 @@ t.test("a damaged value is found by get and by scan, and the message names its k
   await store.close();
 });
 
-t.test("a value stored under the wrong key is reported as damage", async (t) => {
+t.test("a value stored under the wrong key is reported as corruption", async (t) => {
   const directory = await closedState(t);
   await tamper(directory, async (level) => level.put("b", await stored(level, "a")));
   const store = await open(directory);
@@ -68,7 +68,7 @@ t.test("a value stored under the wrong key is reported as damage", async (t) => 
   await store.close();
 });
 
-t.test("a torn last checkpoint is dropped as a whole", async (t) => {
+t.test("a torn final checkpoint is discarded entirely", async (t) => {
   const directory = await unclosedState(t, 5);
   await cutWriteAheadLog(directory, 3);
   const store = await open(directory);
@@ -77,15 +77,18 @@ t.test("a torn last checkpoint is dropped as a whole", async (t) => {
   await store.close();
 });
 
-t.test("a checkpoint lost from the middle, which LevelDB ignores, fails the open", async (t) => {
-  const directory = await unclosedState(t, 300);
-  await loseBatch(directory, 150);
-  const { code, message } = await failureOf(open(directory));
-  t.equal(code, "DAMAGED");
-  t.match(message, /State checkpoint \d+ was lost, but the later checkpoint \d+ exists/);
-});
+t.test(
+  "opening fails if a checkpoint is missing from the middle of the write-ahead log, although LevelDB ignores the gap",
+  async (t) => {
+    const directory = await unclosedState(t, 300);
+    await loseBatch(directory, 150);
+    const { code, message } = await failureOf(open(directory));
+    t.equal(code, "DAMAGED");
+    t.match(message, /State checkpoint \d+ was lost, but the later checkpoint \d+ exists/);
+  },
+);
 
-t.test("a page that ends before its range still reports an unreadable block", async (t) => {
+t.test("a paginated scan reports an unreadable block even if the page ends before the end of the range", async (t) => {
   const directory = join(await temporaryDirectory(t), "state");
   const store = await open(directory);
   for (let row = 0; row < 2000; row++) put(store, `row/${String(row).padStart(6, "0")}`, `${row * 7919}`.repeat(20));
@@ -99,7 +102,7 @@ t.test("a page that ends before its range still reports an unreadable block", as
   await damagedStore.close();
 });
 
-t.test("a damaged or missing checkpoint marker fails the open", async (t) => {
+t.test("opening the store fails if a checkpoint marker is corrupt or missing", async (t) => {
   const missing = await closedState(t);
   await tamper(missing, (level) => level.del("!checkpoint/0000000000000002"));
   t.match((await failureOf(open(missing))).message, /checkpoint 2 was lost, but the later checkpoint 3 exists/);

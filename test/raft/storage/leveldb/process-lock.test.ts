@@ -21,18 +21,21 @@ async function othersGetIn(directory: string): Promise<boolean> {
   return stdout.trim() === "true";
 }
 
-t.test("a folder stays locked against other processes, whatever this process does with it", async (t) => {
-  const directory = join(t.testdir(), "log");
-  const disk = await LevelDisk.open({ directory, ...SIZES });
-  await t.rejects(LevelDisk.open({ directory, ...SIZES }), /already open in this process/);
-  t.equal(await takeLevelLock(directory), undefined);
-  t.ok(await isLevelLocked(directory));
-  t.notOk(await othersGetIn(directory), "a second try has not given the lock away");
-  await disk.close();
-  t.ok(await othersGetIn(directory));
-});
+t.test(
+  "a directory stays locked against other processes, regardless of what the owning process does with it",
+  async (t) => {
+    const directory = join(t.testdir(), "log");
+    const disk = await LevelDisk.open({ directory, ...SIZES });
+    await t.rejects(LevelDisk.open({ directory, ...SIZES }), /already open in this process/);
+    t.equal(await takeLevelLock(directory), undefined);
+    t.ok(await isLevelLocked(directory));
+    t.notOk(await othersGetIn(directory), "a second try has not given the lock away");
+    await disk.close();
+    t.ok(await othersGetIn(directory));
+  },
+);
 
-t.test("a lock left by a killed process blocks no other process", async (t) => {
+t.test("a lock left behind by a killed process doesn't block other processes", async (t) => {
   const directory = t.testdir();
   await writeFile(join(directory, "OPEN-0123456789abcdef"), "");
   const disk = await LevelDisk.open({ directory, ...SIZES });
@@ -42,7 +45,7 @@ t.test("a lock left by a killed process blocks no other process", async (t) => {
   t.equal(await claims(), 0);
 });
 
-t.test("another thread's lock holds until that thread exits", async (t) => {
+t.test("a lock taken by another thread is held until that thread exits", async (t) => {
   const options = { directory: t.testdir(), ...SIZES };
   const program = `
     const { parentPort, workerData } = require("node:worker_threads");

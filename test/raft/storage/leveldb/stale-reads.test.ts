@@ -99,7 +99,7 @@ async function misled(t: Test): Promise<string> {
   return directory;
 }
 
-t.test("an old state in which get returns a stale value is repaired on open", async (t) => {
+t.test("a state store from an older version that returns stale values is repaired when it is opened", async (t) => {
   // LevelDB merges when it likes, and so may mend it by itself before anybody looks.
   let directory = "";
   for (let attempt = 1, isMisled = false; !isMisled; attempt++) {

@@ -99,7 +99,7 @@ t.test("an intact directory passes verification, open or closed, including compr
   await level.close();
 });
 
-t.test("any flipped bit of a table is noticed, wherever it is", async (t) => {
+t.test("a flipped bit anywhere in a table file is detected", async (t) => {
   const table = await oneTable(await tables(t));
   const check = (bytes: Buffer) => {
     for (const _ of checkTable(bytes));
@@ -135,14 +135,14 @@ function tableWithIndexRow(value: readonly number[]): Buffer {
   return Buffer.concat([sealed(Buffer.alloc(8, 1)), sealed(restarts), sealed(index), footer]);
 }
 
-t.test("an index row holds a block handle and nothing else", async (t) => {
+t.test("a table index entry is rejected unless it contains exactly one block handle", async (t) => {
   const check = (table: Buffer) => [...checkTable(table)];
   t.same(check(tableWithIndexRow([0, 8])), []);
   t.throws(() => check(tableWithIndexRow([0, 8, 0])), { message: /invalid block handle/ });
   t.throws(() => check(tableWithIndexRow([0])), Malformed);
 });
 
-t.test("a damaged, truncated or missing table of an open store is reported by name", async (t) => {
+t.test("a corrupt, truncated or missing table file in an open store is reported by name", async (t) => {
   const original = await tables(t);
   const [name = ""] = await tableNames(original);
   const cases: { what: RegExp; change: (file: string) => Promise<void> }[] = [
@@ -173,13 +173,13 @@ async function flipped(file: string, at: number): Promise<void> {
   await writeFile(file, bytes);
 }
 
-t.test("a half-written, unreferenced table left by a crash isn't reported as damage", async (t) => {
+t.test("a half-written, unreferenced table left by a crash isn't reported as corruption", async (t) => {
   const directory = await tables(t);
   await writeFile(join(directory, "999999.ldb"), "half a tab");
   await verifyLevel(directory);
 });
 
-t.test("background verification tolerates tables being added and removed, and still finds damage", async (t) => {
+t.test("background verification tolerates tables being added and removed, and still detects corruption", async (t) => {
   const directory = await tables(t);
   const level = await openLevel(directory);
   const before = new Set(await tableNames(directory));
@@ -222,7 +222,7 @@ function sameRecords(found: readonly Buffer[], wanted: readonly Buffer[]): boole
   return found.length === wanted.length && found.every((record, i) => record.equals(wanted[i] ?? Buffer.alloc(0)));
 }
 
-t.test("damage anywhere before the last record is distinguished from a torn last record", async () => {
+t.test("corruption anywhere before the last record is distinguished from a torn last record", async () => {
   const sizes = fc.array(fc.oneof(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 30_000, max: 70_000 })), {
     minLength: 2,
     maxLength: 6,

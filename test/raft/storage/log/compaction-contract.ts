@@ -50,23 +50,26 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await third.close();
   });
 
-  t.test("recovery finds a configuration after the compaction point, but not one before it", async (t) => {
-    const place = await makePlace(t);
-    const store = await place.open();
-    const body = { kind: "configuration", configuration: LATER } as const;
-    await writeLog(store, {
-      hardState: { term: 1, votedFor: 1 },
-      entries: [{ index: 1, term: 1, body }, command(2, 1), { index: 3, term: 1, body }],
-    });
-    await writeLog(store, {
-      base: { position: { index: 2, term: 1 }, configuration: LATER, keepsTail: true },
-      entries: [],
-    });
-    await store.close();
-    const again = await place.open();
-    t.same(again.recovery.configurations, [{ index: 3, configuration: LATER }]);
-    await again.close();
-  });
+  t.test(
+    "on reopen, the log recovers configuration entries after the compaction point, but not those before it",
+    async (t) => {
+      const place = await makePlace(t);
+      const store = await place.open();
+      const body = { kind: "configuration", configuration: LATER } as const;
+      await writeLog(store, {
+        hardState: { term: 1, votedFor: 1 },
+        entries: [{ index: 1, term: 1, body }, command(2, 1), { index: 3, term: 1, body }],
+      });
+      await writeLog(store, {
+        base: { position: { index: 2, term: 1 }, configuration: LATER, keepsTail: true },
+        entries: [],
+      });
+      await store.close();
+      const again = await place.open();
+      t.same(again.recovery.configurations, [{ index: 3, configuration: LATER }]);
+      await again.close();
+    },
+  );
 
   t.test("the whole log can be compacted, and appends continue from there", async (t) => {
     const place = await makePlace(t);
@@ -104,7 +107,7 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await store.close();
   });
 
-  t.test("invalid compactions violate an invariant and change nothing", async (t) => {
+  t.test("an invalid compaction raises an invariant violation and changes nothing", async (t) => {
     const place = await makePlace(t);
     const store = await filled(place, 5);
     await writeLog(store, {
@@ -132,7 +135,7 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
 }
 
 function installing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
-  t.test("a snapshot replaces a longer divergent log: no stale entry, no stale configuration", async (t) => {
+  t.test("a snapshot replaces a longer divergent log, leaving no stale entries or configurations", async (t) => {
     const place = await makePlace(t);
     const store = await filled(place, 8);
     const body = { kind: "configuration", configuration: FOUNDING } as const;
@@ -172,19 +175,22 @@ function installing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     }
   });
 
-  t.test("a snapshot at a position in the log keeps later entries and switches the state", async (t) => {
-    const place = await makePlace(t);
-    const store = await filled(place, 5);
-    const base = { position: { index: 3, term: 1 }, configuration: LATER, keepsTail: true, stateGeneration: 7 };
-    await writeLog(store, { base, entries: [] });
-    await writeLog(store, {
-      base: { position: { index: 4, term: 1 }, configuration: LATER, keepsTail: true },
-      entries: [],
-    });
-    await store.close();
-    const again = await place.open();
-    t.same(plain(again.read(5, 5)), plain([command(5, 1)]));
-    t.equal(again.recovery.stateGeneration, 7, "later cuts leave it as it is");
-    await again.close();
-  });
+  t.test(
+    "a snapshot at an index within the log keeps later entries and switches to the new state generation",
+    async (t) => {
+      const place = await makePlace(t);
+      const store = await filled(place, 5);
+      const base = { position: { index: 3, term: 1 }, configuration: LATER, keepsTail: true, stateGeneration: 7 };
+      await writeLog(store, { base, entries: [] });
+      await writeLog(store, {
+        base: { position: { index: 4, term: 1 }, configuration: LATER, keepsTail: true },
+        entries: [],
+      });
+      await store.close();
+      const again = await place.open();
+      t.same(plain(again.read(5, 5)), plain([command(5, 1)]));
+      t.equal(again.recovery.stateGeneration, 7, "later cuts leave it as it is");
+      await again.close();
+    },
+  );
 }

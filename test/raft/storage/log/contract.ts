@@ -15,7 +15,7 @@ export function logStoreContract(t: Test, makePlace: (t: Test) => Promise<LogPla
 }
 
 function recovering(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
-  t.test("a new log is empty, has an id, and keeps it", async (t) => {
+  t.test("a new log is empty and has a storage id that never changes", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     t.equal(store.storeId, STORE_ID);
@@ -63,20 +63,23 @@ function recovering(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await again.close();
   });
 
-  t.test("hard state alone can be written, and a write without one leaves it as it is", async (t) => {
-    const place = await makePlace(t);
-    const store = await place.open();
-    await writeLog(store, { hardState: { term: 7, votedFor: undefined }, entries: [] });
-    await writeLog(store, { hardState: { term: 7, votedFor: 2 }, entries: [] });
-    await writeLog(store, { entries: [command(1, 7)] });
-    await store.close();
-    const again = await place.open();
-    t.same(again.recovery.hardState, { term: 7, votedFor: 2 });
-    t.equal(again.recovery.empty, false);
-    await again.close();
-  });
+  t.test(
+    "the hard state can be written on its own, and a write without a hard state leaves it unchanged",
+    async (t) => {
+      const place = await makePlace(t);
+      const store = await place.open();
+      await writeLog(store, { hardState: { term: 7, votedFor: undefined }, entries: [] });
+      await writeLog(store, { hardState: { term: 7, votedFor: 2 }, entries: [] });
+      await writeLog(store, { entries: [command(1, 7)] });
+      await store.close();
+      const again = await place.open();
+      t.same(again.recovery.hardState, { term: 7, votedFor: 2 });
+      t.equal(again.recovery.empty, false);
+      await again.close();
+    },
+  );
 
-  t.test("a payload that is changed after the call is stored as it was", async (t) => {
+  t.test("mutating a payload after the write call doesn't change what is stored", async (t) => {
     const store = await (await makePlace(t)).open();
     const payload = Buffer.from("as it was");
     const writing = writeLog(store, {
@@ -109,7 +112,7 @@ function truncating(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await again.close();
   });
 
-  t.test("a truncation without entries removes the tail, down to the very first entry", async (t) => {
+  t.test("a truncation with no new entries removes the tail, and can remove the whole log", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     await foundLog(store, FOUNDING);
@@ -125,7 +128,7 @@ function truncating(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await again.close();
   });
 
-  t.test("a truncated configuration is not recovered", async (t) => {
+  t.test("a truncated configuration entry isn't recovered on reopen", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     const body = { kind: "configuration", configuration: FOUNDING } as const;
@@ -140,7 +143,7 @@ function truncating(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await again.close();
   });
 
-  t.test("entries that are about to be replaced are not read any more", async (t) => {
+  t.test("entries that are about to be replaced can no longer be read", async (t) => {
     const store = await (await makePlace(t)).open();
     await writeLog(store, { hardState: { term: 1, votedFor: 1 }, entries: [command(1, 1), command(2, 1)] });
     const writing = writeLog(store, { truncateFrom: 2, entries: [command(2, 1, "new")] });
@@ -207,7 +210,7 @@ function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await store.close();
   });
 
-  t.test("invalid writes violate an invariant and change nothing", async (t) => {
+  t.test("an invalid write raises an invariant violation and changes nothing", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     const entries = [command(1, 2), command(2, 2)];
@@ -253,7 +256,7 @@ function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
 }
 
 function reading(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
-  t.test("only ranges that the log holds can be read", async (t) => {
+  t.test("reading a range outside the log is rejected", async (t) => {
     const store = await (await makePlace(t)).open();
     t.throws(() => store.read(1, 1), InvariantViolation, "nothing there yet");
     await writeLog(store, { hardState: { term: 1, votedFor: 1 }, entries: [command(1, 1), command(2, 1)] });

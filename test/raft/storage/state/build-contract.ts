@@ -79,7 +79,7 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
     },
   );
 
-  t.test("pages are bounded, and the store's own rows are not in them", async (t) => {
+  t.test("pages are limited in size, and exclude the store's internal rows", async (t) => {
     const store = await (await makePlace(t)).open(0);
     for (let row = 0; row < 50; row++) put(store, `row/${row + 10}`, "x".repeat(100));
     await checkpoint(store);
@@ -95,7 +95,7 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
   });
 
   t.test(
-    "a view is read asynchronously, one call at a time, and not during a checkpoint or after it ends",
+    "view reads are asynchronous, and are rejected if they overlap, run during a checkpoint or follow the view's end",
     async (t) => {
       const store = await (await makePlace(t)).open(0);
       put(store, "a", "1");
@@ -127,7 +127,7 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
 }
 
 function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): void {
-  t.test("a state under construction is invisible until it is adopted", async (t) => {
+  t.test("a state that is being built from a snapshot isn't visible until it is activated", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     put(store, "a", "old");
@@ -148,7 +148,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await again.close();
   });
 
-  t.test("an abandoned build is removed, and the next one starts empty, even after a crash", async (t) => {
+  t.test("an abandoned snapshot build is deleted, and the next build starts empty, even after a crash", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     const first = await build(store, 1);
@@ -187,7 +187,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await (await place.open(0)).close();
   });
 
-  t.test("the first generation isn't recreated if a later one exists", async (t) => {
+  t.test("the first state generation isn't recreated if a later generation exists", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     const builder = await build(store, 1);
@@ -203,7 +203,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await (await place.open(1)).close();
   });
 
-  t.test("misuse of the state store violates an invariant", async (t) => {
+  t.test("misuse of the state store raises an invariant violation", async (t) => {
     const store = await (await makePlace(t)).open(0);
     t.throws(() => store.build(0, () => t.fail("never called")), InvariantViolation, "not a later generation");
     const builder = await build(store, 1);
@@ -237,7 +237,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
 }
 
 function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): void {
-  t.test("an adopted build becomes the store's content immediately, and the old state is removed", async (t) => {
+  t.test("activating a new state replaces the store's contents at once, and deletes the old state", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     put(store, "a", "old");
@@ -274,7 +274,7 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await third.close();
   });
 
-  t.test("a page or view in progress finishes with the rows it started with", async (t) => {
+  t.test("a scan or view that is in progress when the state is replaced still returns the old rows", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     const rows = numbered(300, "old");
@@ -295,7 +295,7 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     t.same(await place.generations(), [1]);
   });
 
-  t.test("a store closed right after an adoption, with a view open, still removes the old state", async (t) => {
+  t.test("a replaced state is deleted even if the store closes immediately with a view still open", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     put(store, "a", "1");

@@ -6,7 +6,7 @@ function resumed(disk: MemoryDisk): CheckpointMarkers {
   return CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
 }
 
-t.test("markers are kept only while a damaged write-ahead log could still lose them", (t) => {
+t.test("checkpoint markers are kept only as long as a corrupt write-ahead log could still lose them", (t) => {
   const disk = new MemoryDisk();
   const trail = resumed(disk);
   const bytes = TRAIL_BYTES / 32;
@@ -19,19 +19,22 @@ t.test("markers are kept only while a damaged write-ahead log could still lose t
   t.end();
 });
 
-t.test("after an open empties the write-ahead log, all but the newest marker are gradually removed", (t) => {
-  const disk = new MemoryDisk();
-  const before = resumed(disk);
-  for (let checkpoint = 1; checkpoint <= 200; checkpoint++) disk.apply(before.advance(10));
-  t.equal(disk.size, 200);
-  const after = resumed(disk);
-  for (let checkpoint = 1; checkpoint <= 3; checkpoint++) disk.apply(after.advance(10));
-  t.equal(disk.size, 203 - 3 * 64);
-  for (let checkpoint = 1; checkpoint <= 3; checkpoint++) disk.apply(after.advance(10));
-  t.equal(disk.size, 1 + 6, "the newest at the open, and those since");
-  resumed(disk);
-  t.end();
-});
+t.test(
+  "after reopening flushes the write-ahead log, all checkpoint markers except the newest are gradually removed",
+  (t) => {
+    const disk = new MemoryDisk();
+    const before = resumed(disk);
+    for (let checkpoint = 1; checkpoint <= 200; checkpoint++) disk.apply(before.advance(10));
+    t.equal(disk.size, 200);
+    const after = resumed(disk);
+    for (let checkpoint = 1; checkpoint <= 3; checkpoint++) disk.apply(after.advance(10));
+    t.equal(disk.size, 203 - 3 * 64);
+    for (let checkpoint = 1; checkpoint <= 3; checkpoint++) disk.apply(after.advance(10));
+    t.equal(disk.size, 1 + 6, "the newest at the open, and those since");
+    resumed(disk);
+    t.end();
+  },
+);
 
 t.test("a lost batch is detected as a gap, even if it would have removed markers", (t) => {
   const disk = new MemoryDisk();

@@ -16,7 +16,7 @@ export function stateStoreContract(t: Test, makePlace: (t: Test) => Promise<Stat
 }
 
 function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
-  t.test("a change is readable at once, and the newest one wins", async (t) => {
+  t.test("a write is readable immediately, and the latest write wins", async (t) => {
     const store = await (await makePlace(t)).open();
     t.equal(store.get("a"), undefined);
     put(store, "a", "1");
@@ -72,7 +72,7 @@ function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
 }
 
 function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
-  t.test("a reopen sees exactly the last checkpoint and nothing later", async (t) => {
+  t.test("a reopened store contains exactly the last checkpoint, and no later changes", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     put(store, "a", "1");
@@ -95,7 +95,7 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     await again.close();
   });
 
-  t.test("a deletion hides what is on disk, before and after its checkpoint", async (t) => {
+  t.test("a deletion hides the value on disk, both before and after the deletion is checkpointed", async (t) => {
     const store = await (await makePlace(t)).open();
     put(store, "a", "1");
     await checkpoint(store);
@@ -109,7 +109,7 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     await store.close();
   });
 
-  t.test("changes during a checkpoint are neither part of it nor lost", async (t) => {
+  t.test("changes made during a checkpoint are excluded from that checkpoint, but aren't lost", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     put(store, "a", "1");
@@ -167,7 +167,7 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     await store.close();
   });
 
-  t.test("a large checkpoint written in slices contains the state as of its start", async (t) => {
+  t.test("a large checkpoint written in batches contains the state as of when it started", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     const keys = Array.from({ length: 2000 }, (_, i) => `k/${String(i).padStart(4, "0")}`);
@@ -206,36 +206,39 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
 }
 
 function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
-  t.test("a scan merges disk, frozen and active changes, and respects bounds, limit and direction", async (t) => {
-    const store = await (await makePlace(t)).open();
-    for (const key of ["a", "b", "c", "d", "e", "f"]) put(store, key, "disk");
-    await checkpoint(store);
-    put(store, "b", "frozen");
-    store.delete("c");
-    put(store, "cc", "frozen");
-    put(store, "g", "frozen");
-    const writing = checkpoint(store);
-    store.delete("a");
-    put(store, "d", "active");
-    put(store, "cc", "active");
-    store.delete("g");
-    put(store, "h", "active");
-    const all = ["b=frozen", "cc=active", "d=active", "e=disk", "f=disk", "h=active"];
-    t.same(await page(store), all);
-    t.same(await page(store, { reverse: true }), [...all].reverse());
-    for (let limit = 1; limit <= all.length + 1; limit++) {
-      t.same(await page(store, { limit }), all.slice(0, limit), `the first ${limit}`);
-      t.same(await page(store, { limit, reverse: true }), [...all].reverse().slice(0, limit), `the last ${limit}`);
-    }
-    t.same(await page(store, { gte: "b", lt: "f" }), all.slice(0, 4), "gte belongs to the range, lt does not");
-    t.same(await page(store, { gte: "b", lt: "f", reverse: true }), all.slice(0, 4).reverse());
-    t.same(await page(store, { gte: "x", lt: "a" }), []);
-    await writing;
-    t.same(await page(store), all, "the same after the checkpoint");
-    await store.close();
-  });
+  t.test(
+    "a scan merges on-disk rows with checkpointing and uncheckpointed changes, and respects bounds, limit and direction",
+    async (t) => {
+      const store = await (await makePlace(t)).open();
+      for (const key of ["a", "b", "c", "d", "e", "f"]) put(store, key, "disk");
+      await checkpoint(store);
+      put(store, "b", "frozen");
+      store.delete("c");
+      put(store, "cc", "frozen");
+      put(store, "g", "frozen");
+      const writing = checkpoint(store);
+      store.delete("a");
+      put(store, "d", "active");
+      put(store, "cc", "active");
+      store.delete("g");
+      put(store, "h", "active");
+      const all = ["b=frozen", "cc=active", "d=active", "e=disk", "f=disk", "h=active"];
+      t.same(await page(store), all);
+      t.same(await page(store, { reverse: true }), [...all].reverse());
+      for (let limit = 1; limit <= all.length + 1; limit++) {
+        t.same(await page(store, { limit }), all.slice(0, limit), `the first ${limit}`);
+        t.same(await page(store, { limit, reverse: true }), [...all].reverse().slice(0, limit), `the last ${limit}`);
+      }
+      t.same(await page(store, { gte: "b", lt: "f" }), all.slice(0, 4), "gte belongs to the range, lt does not");
+      t.same(await page(store, { gte: "b", lt: "f", reverse: true }), all.slice(0, 4).reverse());
+      t.same(await page(store, { gte: "x", lt: "a" }), []);
+      await writing;
+      t.same(await page(store), all, "the same after the checkpoint");
+      await store.close();
+    },
+  );
 
-  t.test("a page reflects the state at the time of the call", async (t) => {
+  t.test("a page of scan results reflects the state at the time of the call", async (t) => {
     const store = await (await makePlace(t)).open();
     put(store, "a", "old");
     put(store, "b", "old");
@@ -250,7 +253,7 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     await store.close();
   });
 
-  t.test("a page is always delivered asynchronously, and needs a positive limit", async (t) => {
+  t.test("a scan always returns its page asynchronously, and requires a positive limit", async (t) => {
     const store = await (await makePlace(t)).open();
     let delivered = false;
     const reading = new Promise<void>((resolve) => {
@@ -266,7 +269,7 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     await store.close();
   });
 
-  t.test("the store's own records are never in a page", async (t) => {
+  t.test("scans never return the store's internal records", async (t) => {
     const store = await (await makePlace(t)).open();
     put(store, "a", "1");
     await checkpoint(store);

@@ -81,64 +81,72 @@ class Installation {
 
 const fate = fc.constantFrom("durable" as const, "lost" as const);
 
-t.test("a crash at any point of an install leaves the complete old state or the complete new one", async (t) => {
-  const seen = new Set<string>();
-  fc.assert(
-    fc.property(
-      fc.array(fc.record({ turns: fc.nat({ max: 14 }), log: fate, state: fate }), { maxLength: 6 }),
-      (lives) => {
-        const node = new Installation();
-        let before = { generation: 0, content: ",," };
-        for (const life of lives) {
-          node.passed.length = 0;
-          node.begin(before.generation + 1);
-          node.turns(life.turns);
-          node.crash(life.log, life.state);
-          const { log, state, generation, base, content } = node.open();
-          void log;
-          void state;
-          const next = before.generation + 1;
-          const wanted =
-            generation === before.generation ? [before.content] : [`${next},${next},${next}`, `${next},${next},later`];
-          if (generation !== before.generation && generation !== next) throw new Error(`generation ${generation}`);
-          if (!wanted.includes(content)) throw new Error(`generation ${generation} holds ${content}`);
-          if (base.index !== generation * 10) throw new Error(`the log begins at ${base.index}`);
-          if (node.passed.includes("switched") && generation !== next) throw new Error("the switch was durable");
-          if (JSON.stringify(node.disks.generations) !== JSON.stringify([generation])) throw new Error("leftovers");
-          before = { generation, content };
-          seen.add(`${node.passed.at(-1) ?? "nothing"} → ${generation === next ? "new" : "old"}`);
-          node.crash("lost", "lost");
-        }
-      },
-    ),
-    { numRuns: 600 },
-  );
-  t.match(
-    [...seen].sort().join("; "),
-    /added .*old.*begun .*old.*checkpointed .*new.*finished .*(new|old).*nothing .*old/,
-    "every boundary was met",
-  );
-});
+t.test(
+  "a crash at any point during a snapshot install leaves the complete old state or the complete new one",
+  async (t) => {
+    const seen = new Set<string>();
+    fc.assert(
+      fc.property(
+        fc.array(fc.record({ turns: fc.nat({ max: 14 }), log: fate, state: fate }), { maxLength: 6 }),
+        (lives) => {
+          const node = new Installation();
+          let before = { generation: 0, content: ",," };
+          for (const life of lives) {
+            node.passed.length = 0;
+            node.begin(before.generation + 1);
+            node.turns(life.turns);
+            node.crash(life.log, life.state);
+            const { log, state, generation, base, content } = node.open();
+            void log;
+            void state;
+            const next = before.generation + 1;
+            const wanted =
+              generation === before.generation
+                ? [before.content]
+                : [`${next},${next},${next}`, `${next},${next},later`];
+            if (generation !== before.generation && generation !== next) throw new Error(`generation ${generation}`);
+            if (!wanted.includes(content)) throw new Error(`generation ${generation} holds ${content}`);
+            if (base.index !== generation * 10) throw new Error(`the log begins at ${base.index}`);
+            if (node.passed.includes("switched") && generation !== next) throw new Error("the switch was durable");
+            if (JSON.stringify(node.disks.generations) !== JSON.stringify([generation])) throw new Error("leftovers");
+            before = { generation, content };
+            seen.add(`${node.passed.at(-1) ?? "nothing"} → ${generation === next ? "new" : "old"}`);
+            node.crash("lost", "lost");
+          }
+        },
+      ),
+      { numRuns: 600 },
+    );
+    t.match(
+      [...seen].sort().join("; "),
+      /added .*old.*begun .*old.*checkpointed .*new.*finished .*(new|old).*nothing .*old/,
+      "every boundary was met",
+    );
+  },
+);
 
-t.test("a full disk fails a build, and the old state stays usable", async (t) => {
-  const disk = new MemoryStateDisks();
-  const store = openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID });
-  const builder = await build(store, 1);
-  disk.failWrites(new Error("no space left on device"));
-  const failure = await failureOf(finish(builder));
-  t.equal(failure.code, "WRITE_FAILED");
-  t.match(failure.message, /no space left on device/);
-  disk.failWrites(undefined);
-  t.throws(() => builder.finish(() => t.fail("never called")));
-  t.throws(() => store.adopt(builder));
-  await new Promise<void>((resolve) => builder.abandon(resolve));
-  t.same(disk.generations, [0]);
-  const again = await build(store, 1);
-  await finish(again);
-  store.adopt(again);
-  await store.close();
-  t.same(disk.generations, [1]);
-});
+t.test(
+  "if the disk fills up while a snapshot is being installed, the install fails and the old state remains usable",
+  async (t) => {
+    const disk = new MemoryStateDisks();
+    const store = openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID });
+    const builder = await build(store, 1);
+    disk.failWrites(new Error("no space left on device"));
+    const failure = await failureOf(finish(builder));
+    t.equal(failure.code, "WRITE_FAILED");
+    t.match(failure.message, /no space left on device/);
+    disk.failWrites(undefined);
+    t.throws(() => builder.finish(() => t.fail("never called")));
+    t.throws(() => store.adopt(builder));
+    await new Promise<void>((resolve) => builder.abandon(resolve));
+    t.same(disk.generations, [0]);
+    const again = await build(store, 1);
+    await finish(again);
+    store.adopt(again);
+    await store.close();
+    t.same(disk.generations, [1]);
+  },
+);
 
 t.test("injected write failures also apply to disks created later", async (t) => {
   const disk = new MemoryStateDisks();

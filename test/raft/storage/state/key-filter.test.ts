@@ -153,22 +153,19 @@ t.test("a filter that is loaded at the start serves the first lookup, and a fail
   }
 });
 
-t.test(
-  "at 16 bits per key, fewer than one in 500 absent keys gets through, and deleted keys are dropped",
-  async (t) => {
-    const count = 32_768;
-    const filter = new KeyFilter(2 * count);
-    const load = () => filter.refresh(() => ({ next: (_, done) => done(undefined, []), close: () => {} }));
-    const passing = (from: number) =>
-      Array.from({ length: count }, (_, n) => documentKey("INV", `order-${from + n}`)).filter(
-        (key) => !filter.isAbsent(key),
-      ).length;
-    t.equal(passing(0), count, "nothing is absent before the filter is loaded");
-    load();
-    for (let n = 0; n < count; n++) filter.add(documentKey("INV", `order-${n}`));
-    t.equal(passing(0), count);
-    t.ok(passing(count) < count / 500, `${passing(count)} false positives`);
-    load();
-    t.equal(passing(0), 0);
-  },
-);
+t.test("at 16 bits per key, the false positive rate is below 1 in 500, and deleted keys are dropped", async (t) => {
+  const count = 32_768;
+  const filter = new KeyFilter(2 * count);
+  const load = () => filter.refresh(() => ({ next: (_, done) => done(undefined, []), close: () => {} }));
+  const passing = (from: number) =>
+    Array.from({ length: count }, (_, n) => documentKey("INV", `order-${from + n}`)).filter(
+      (key) => !filter.isAbsent(key),
+    ).length;
+  t.equal(passing(0), count, "nothing is absent before the filter is loaded");
+  load();
+  for (let n = 0; n < count; n++) filter.add(documentKey("INV", `order-${n}`));
+  t.equal(passing(0), count);
+  t.ok(passing(count) < count / 500, `${passing(count)} false positives`);
+  load();
+  t.equal(passing(0), 0);
+});

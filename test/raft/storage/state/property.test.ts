@@ -113,7 +113,7 @@ class Play {
   }
 }
 
-t.test("the store matches plain maps after any sequence of changes, checkpoints, crashes and pages", async () => {
+t.test("the store matches a reference model after any sequence of writes, checkpoints, crashes and scans", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
       const play = new Play();

@@ -68,7 +68,7 @@ t.test("a state that may have stale rows is rewritten exactly once", async (t) =
   t.same(disk.rows(MARKER_RANGE).at(-1), checkpoints);
 });
 
-t.test("a state that an older version has since written to is rewritten again", async (t) => {
+t.test("a repaired state is rewritten again if an older version has written to it since", async (t) => {
   const disk = new MemoryDisk();
   await written(disk, { a: "1" });
   emptyNewestMarker(disk);
@@ -82,7 +82,7 @@ t.test("a state that an older version has since written to is rewritten again", 
   await store.close();
 });
 
-t.test("a large state is rewritten in batches, and from the start if interrupted", async (t) => {
+t.test("a large state is rewritten in batches, and the rewrite starts over if it is interrupted", async (t) => {
   const disk = new MemoryDisk();
   const text = "x".repeat(1024 * 1024);
   await written(disk, { a: text, b: text, c: text, d: text, e: text });
@@ -99,7 +99,7 @@ t.test("a large state is rewritten in batches, and from the start if interrupted
   t.equal(CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location).mayReadStale, false);
 });
 
-t.test("only mutable rows are rewritten", (t) => {
+t.test("the stale row repair rewrites only mutable rows", (t) => {
   const isRenewed = (key: string) => CHANGING_RANGES.some(({ gte, lt }) => key >= gte && key < lt);
   const series = newSeries("INV", "2026", "");
   const keyed = { prefix: "INV", operation: "draw", principal: "till", key: "order-1" } as const;
