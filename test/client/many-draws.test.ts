@@ -61,6 +61,13 @@ t.test("a program exits by itself while its stream is open, but not during a dra
   t.ok(await answered("StreamNext"));
 });
 
+t.test("draws with their own deadline use the stream too", async (t) => {
+  const { edge, answered } = await countedNode(t);
+  const client = clientOf(t, edge.address);
+  for (let count = 0; count < 3; count++) await client.next("SG", { deadlineMs: 30_000 });
+  t.equal(await answered("StreamNext"), 1);
+});
+
 t.test("the client falls back to unary calls for an older node", async (t) => {
   const node = await scriptedNode(["answer"]);
   t.teardown(() => node.stop());

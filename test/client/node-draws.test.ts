@@ -88,6 +88,16 @@ t.test("with custom credentials, which may add a fresh token to each call, spars
   t.equal(await routesTaken(fakeNode(true), 4), "uuuu");
 });
 
+t.test("a draw that is too large for a stream opens none, which would keep the program running", async (t) => {
+  const fake = fakeNode();
+  await routesTaken(fake, 2);
+  const request = GetNextRequest.create({ documentRef: "x".repeat(5000) });
+  const attempt = { request, requestId: "id", timeoutMs: 10_000, isIdempotent: true };
+  const drawn = await fake.node.draw(attempt, async () => GetNextResponse.create({ fullNumber: "u" }));
+  t.equal(drawn.fullNumber, "u");
+  t.equal(fake.stream.listenerCount("data"), 0);
+});
+
 t.test("a draw can wait indefinitely", async (t) => {
   const { stream, draw } = busyNode();
   const patient = draw("patient", Number.POSITIVE_INFINITY);

@@ -93,9 +93,9 @@ export class DrawRouter {
     const began = performance.now();
     const isBusy = ++this.#inFlight > UNARY_IN_FLIGHT_MAX;
     try {
-      const stream = this.#chooseStream(began, isBusy, attempt.isIdempotent);
+      const stream = this.#chooseStream(began, isBusy, attempt);
       let result: DrawResult = {};
-      if (stream?.accepts(attempt) === true) {
+      if (stream?.accepts(attempt.requestId) === true) {
         const streamed = stream.draw(attempt, isBusy);
         // No proxy drops a busy stream as idle, and copies of its draws would add to the load.
         const mayResend = attempt.isIdempotent && (!isBusy || stream.isIdle);
@@ -116,8 +116,10 @@ export class DrawRouter {
   }
 
   /** @returns undefined if the draw should be a unary call */
-  #chooseStream(now: number, isBusy: boolean, isIdempotent: boolean): DrawStream | undefined {
+  #chooseStream(now: number, isBusy: boolean, { request, isIdempotent }: DrawAttempt): DrawStream | undefined {
     if (now < this.#backoff.all || !(isBusy || (isIdempotent && this.#isSteady(now)))) return undefined;
+    // Check this before opening a stream: one that never gets a response keeps the process alive.
+    if (textLength(request) > TEXTS_LENGTH_MAX) return undefined;
     // This draw couldn't be resent if a proxy has dropped the stream.
     if (!isIdempotent && this.#stream?.isIdle === true) this.endStream();
     if (this.#stream?.isOpen === true) return this.#stream;
@@ -270,10 +272,9 @@ class DrawStream {
     return this.#respondedAt !== undefined && this.#respondedAt > time;
   }
 
-  accepts({ request, requestId }: DrawAttempt): boolean {
+  accepts(requestId: string): boolean {
     // Responses are matched by request id, and callers may choose the same one twice.
-    const isTaken = this.#waiting.has(requestId) || this.#abandoned.has(requestId);
-    return !isTaken && textLength(request) <= TEXTS_LENGTH_MAX;
+    return !this.#waiting.has(requestId) && !this.#abandoned.has(requestId);
   }
 
   draw({ request, requestId, timeoutMs }: DrawAttempt, isBusy: boolean): Promise<DrawResult> {
@@ -376,6 +377,7 @@ function toError(failure: StreamedFailure | undefined, address: string, requestI
 
 function textLength(request: GetNextRequest): number {
   let length = 0;
-  for (const text of Object.values(request) as readonly string[]) length += text.length;
+  // The request also has the call's options, such as `deadlineMs`.
+  for (const value of Object.values(request)) if (typeof value === "string") length += value.length;
   return length;
 }
