@@ -6,7 +6,7 @@ import t from "tap";
 import { AUDIT_KINDS } from "../../src/sequence/audit-trail.js";
 import { root } from "../docs/page.js";
 
-t.test("loading the endpoints loads neither gRPC nor the server", async (t) => {
+t.test("importing the endpoint definitions loads neither gRPC nor the server", async (t) => {
   const { metafile } = await build({
     entryPoints: [fileURLToPath(new URL("../../src/api/endpoints.js", import.meta.url))],
     bundle: true,

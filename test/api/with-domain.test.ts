@@ -13,18 +13,21 @@ function configure(app: RestApp, prefix: string, payload: object, headers: Recor
   return call(app, { method: "POST", url: `/api/v1/config/${prefix}`, payload, headers: { ...ADMIN, ...headers } });
 }
 
-t.test("an unknown prefix is created with the defaults and keeps counting", async (t) => {
-  const app = await domainServer(t);
-  t.equal((await call(app, { url: "/api/v1/status/SG" })).status, 404);
-  t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000001");
-  const batch = await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 3 } });
-  t.same(batch.body["full_numbers"], ["SG000002", "SG000003", "SG000004"]);
-  t.match((await call(app, { url: "/api/v1/status/SG" })).body, { current_counter: 4, next_full_number: "SG000005" });
-  t.same((await call(app, { url: "/api/v1/preview/SG?count=2" })).body["full_numbers"], ["SG000005", "SG000006"]);
-  t.match((await call(app, { url: "/api/v1/config/SG" })).body, { prefix: "SG", version: 1, explicit: false });
-});
+t.test(
+  "drawing from an unknown prefix creates a sequence with default settings, and later draws continue it",
+  async (t) => {
+    const app = await domainServer(t);
+    t.equal((await call(app, { url: "/api/v1/status/SG" })).status, 404);
+    t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000001");
+    const batch = await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 3 } });
+    t.same(batch.body["full_numbers"], ["SG000002", "SG000003", "SG000004"]);
+    t.match((await call(app, { url: "/api/v1/status/SG" })).body, { current_counter: 4, next_full_number: "SG000005" });
+    t.same((await call(app, { url: "/api/v1/preview/SG?count=2" })).body["full_numbers"], ["SG000005", "SG000006"]);
+    t.match((await call(app, { url: "/api/v1/config/SG" })).body, { prefix: "SG", version: 1, explicit: false });
+  },
+);
 
-t.test("an invalid template is an error on format_template, and nothing changes", async (t) => {
+t.test("an invalid template is rejected with an error on the format_template field, and nothing changes", async (t) => {
   const app = await domainServer(t);
   const bad = [
     { format_template: "{PREFIX}-{YYYY}", reset_rule: "never" },
@@ -67,7 +70,7 @@ t.test("a definition round-trips with ETag, If-Match and 412", async (t) => {
   });
 });
 
-t.test("a draw from an inactive sequence is a 409, and one past its maximum is EXHAUSTED", async (t) => {
+t.test("a draw from an inactive sequence returns 409, and a draw past the maximum returns EXHAUSTED", async (t) => {
   const app = await domainServer(t);
   await configure(app, "OFF", { is_active: false });
   t.match((await call(app, { url: "/api/v1/next/OFF" })).body, { status: 409, code: "CONFLICT" });
@@ -100,7 +103,7 @@ t.test("a reset that would repeat numbers needs force", async (t) => {
   t.equal((await call(app, { url: "/api/v1/next/SG" })).body["full_number"], "SG000001");
 });
 
-t.test("a rejection uses the caller's field name, in its message too", async (t) => {
+t.test("a rejection uses the API's field name in both the error details and the message", async (t) => {
   const app = await domainServer(t);
   await configure(app, "SG", { maximum: 10 });
   const reset = (payload: object) => call(app, { method: "POST", url: "/api/v1/reset/SG", headers: ADMIN, payload });
@@ -121,7 +124,7 @@ t.test("a rejection uses the caller's field name, in its message too", async (t)
   });
 });
 
-t.test("counters of weeks and quarters are reset by the names of their periods", async (t) => {
+t.test("weekly and quarterly counters can be reset by period name", async (t) => {
   const app = await domainServer(t);
   await configure(app, "W", { format_template: "{IYYY}-{WW}-{SEQ}", reset_rule: "weekly" });
   await configure(app, "Q", { format_template: "{YYYY}Q{Q}-{SEQ}", reset_rule: "quarterly" });
@@ -137,7 +140,7 @@ t.test("counters of weeks and quarters are reset by the names of their periods",
   t.match((await reset("Q", "2026")).body.errors, [{ field: "period" }]);
 });
 
-t.test("a retry draws no second number after keys were switched on, given a name, and rotated", async (t) => {
+t.test("a retry doesn't draw a second number after API keys are enabled, named and rotated", async (t) => {
   const backend = await domainBackend(t);
   const retry = async (clients: KeySettings["clients"], key: string) => {
     const { app } = await startTestServer(t, { backend, access: new ApiKeys({ clients, admins: [] }) });

@@ -11,7 +11,7 @@ import { parseRedisBenchmark } from "../../bench/systems/redis.js";
 
 const latencyMs = { p50: 1, p95: 2, p99: 3, max: 4 };
 
-t.test("redis-benchmark's row is parsed, even with a comma in the command name", (t) => {
+t.test("redis-benchmark's result row is parsed, even with a comma in the command name", (t) => {
   const output = `"test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms","max_latency_ms"
 "incr A,B","5000.00","0.912","0.056","0.175","4.983","10.479","35.231"
 `;
@@ -26,7 +26,7 @@ t.test("redis-benchmark's row is parsed, even with a comma in the command name",
   t.end();
 });
 
-t.test("pgbench's log has a line for each number", (t) => {
+t.test("pgbench's log is parsed as one line per drawn number", (t) => {
   const log = "0 0 1000 0 1766180000 100\n1 0 3000 0 1766180000 200\n0 1 1000 0 1766180000 300\n";
   t.match(parsePgbench(log, 2, 2), { acknowledged: 3, failed: 0, unknownMax: 2, seconds: 2, latencyMs: { p50: 1 } });
   t.end();
@@ -57,7 +57,7 @@ t.test("the comparison states each system's guarantees once", (t) => {
   t.end();
 });
 
-t.test("of several runs the median is reported, unless one of them lost a number", (t) => {
+t.test("the median of several runs is reported, unless any run lost a number", (t) => {
   const runs = [900, 100, 200].map((acknowledged) => compared("Folio", 1, acknowledged));
   t.equal(medianRun(runs), runs[2]);
   const wrong = { ...compared("Folio", 1, 5), disagreement: "LOST" };
@@ -120,7 +120,7 @@ t.test("each etcd transaction gets one new document, in all three places", (t) =
   t.end();
 });
 
-t.test("a plot has each system's points where it was measured, and none in between", (t) => {
+t.test("a plot shows only each system's measured points, without interpolating between them", (t) => {
   const [rates, processor, ...more] = buildPlots(results);
   t.match(rates, {
     xs: [1, 64],
@@ -134,7 +134,7 @@ t.test("a plot has each system's points where it was measured, and none in betwe
   t.end();
 });
 
-t.test("names stay text in the page", (t) => {
+t.test("names are HTML-escaped in the results page", (t) => {
   const page = pageOf(results);
   t.match(page, /data-plot="[^"]*&lt;\/script&gt;&lt;b&gt;/);
   t.notMatch(page, "<b>");

@@ -3,7 +3,7 @@ import { autocannonLoad } from "../../bench/autocannon-load.js";
 import { measureServer } from "../../bench/running-cluster.js";
 import { inProcessCluster } from "../cluster/harness/real-cluster.js";
 
-t.test("a running cluster is measured with the caller's key, and a refusal says why", async (t) => {
+t.test("a running cluster is benchmarked with the caller's API key, and a rejection reports the reason", async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1, env: { API_KEYS: "till-key" } });
   const server = new URL(cluster.rest(1));
   const measure = (key?: string) =>

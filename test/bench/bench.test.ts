@@ -28,7 +28,7 @@ RESULT {"requests":1000,"us":2000000,"p50":500,"p95":1500,"p99":2500,"max":9000,
   t.end();
 });
 
-t.test("h2load's log gives one latency per success, the rest failed", (t) => {
+t.test("h2load's log yields one latency per successful request, and other requests count as failed", (t) => {
   const log = "1700000000000001\t200\t1000\n1700000000000002\t200\t2000\n1700000000000003\t-1\t50\n";
   const outcome = parseH2load(log, 1, 8);
   t.match(outcome, { acknowledged: 2, failed: 1, unknownMax: 9, seconds: 1 });
@@ -36,27 +36,30 @@ t.test("h2load's log gives one latency per success, the rest failed", (t) => {
   t.end();
 });
 
-t.test("metrics are summed over labels, and sharing is the mean of what was added in between", (t) => {
-  const before = parseMetrics(
-    [
-      "# HELP raft_commands_per_entry x",
-      "# TYPE raft_commands_per_entry histogram",
-      'raft_commands_per_entry_bucket{le="1"} 5',
-      "raft_commands_per_entry_sum 10",
-      "raft_commands_per_entry_count 10",
-      'raft_transitions_total{kind="a"} 1',
-      'raft_transitions_total{kind="b"} 2',
-      "",
-    ].join("\n"),
-  );
-  t.equal(before.get("raft_transitions_total"), 3);
-  t.notOk(before.has("raft_commands_per_entry_bucket"));
-  const after = parseMetrics("raft_commands_per_entry_sum 650\nraft_commands_per_entry_count 20\n");
-  t.strictSame(sharing(before, after), { commandsPerEntry: 64, entriesPerSync: undefined });
-  t.end();
-});
+t.test(
+  "metrics are summed across labels, and mean batch sizes are computed from the difference between two scrapes",
+  (t) => {
+    const before = parseMetrics(
+      [
+        "# HELP raft_commands_per_entry x",
+        "# TYPE raft_commands_per_entry histogram",
+        'raft_commands_per_entry_bucket{le="1"} 5',
+        "raft_commands_per_entry_sum 10",
+        "raft_commands_per_entry_count 10",
+        'raft_transitions_total{kind="a"} 1',
+        'raft_transitions_total{kind="b"} 2',
+        "",
+      ].join("\n"),
+    );
+    t.equal(before.get("raft_transitions_total"), 3);
+    t.notOk(before.has("raft_commands_per_entry_bucket"));
+    const after = parseMetrics("raft_commands_per_entry_sum 650\nraft_commands_per_entry_count 20\n");
+    t.strictSame(sharing(before, after), { commandsPerEntry: 64, entriesPerSync: undefined });
+    t.end();
+  },
+);
 
-t.test("a sequence that lost a number, or made one up, is caught", (t) => {
+t.test("the benchmark detects lost numbers and unaccounted-for extra numbers", (t) => {
   const outcome = { acknowledged: 100, failed: 1, unknownMax: 5, seconds: 1, latencyMs };
   t.equal(disagreement(100, outcome), "");
   t.equal(disagreement(105, outcome), "");
@@ -98,40 +101,46 @@ t.test("options have defaults, and invalid values are rejected with the option's
   t.end();
 });
 
-t.test("the table shows rate, ratio to the bare server and whether the status agrees", (t) => {
-  const outcome = { acknowledged: 1000, failed: 0, unknownMax: 1, seconds: 2, latencyMs };
-  const row: Row = {
-    protocol: "rest",
-    generator: "wrk",
-    inFlight: 64,
-    cluster: outcome,
-    echo: { ...outcome, acknowledged: 4000 },
-    commandsPerEntry: 12.34,
-    entriesPerSync: undefined,
-    processorUsPerNumber: Number.NaN,
-    timeLine: { waits: 1.5, written: 2.5, applied: 0.5, atEdge: 0.25 },
-    disagreement: "",
-  };
-  t.match(table([row]), /rest wrk.*64.*500.*1\.00.*2\.00.*3\.00.*4\.00.*0.*12\.3.*-.*2000.*0\.25.*agrees/);
-  t.match(timeLineTable([row]), /rest.*64.*1\.50.*2\.50.*0\.50.*0\.25/);
-  t.match(table([{ ...row, disagreement: "LOST: 1" }]), /LOST: 1/);
-  t.end();
-});
+t.test(
+  "the results table shows throughput, the ratio to the baseline server, and whether the sequence status matches",
+  (t) => {
+    const outcome = { acknowledged: 1000, failed: 0, unknownMax: 1, seconds: 2, latencyMs };
+    const row: Row = {
+      protocol: "rest",
+      generator: "wrk",
+      inFlight: 64,
+      cluster: outcome,
+      echo: { ...outcome, acknowledged: 4000 },
+      commandsPerEntry: 12.34,
+      entriesPerSync: undefined,
+      processorUsPerNumber: Number.NaN,
+      timeLine: { waits: 1.5, written: 2.5, applied: 0.5, atEdge: 0.25 },
+      disagreement: "",
+    };
+    t.match(table([row]), /rest wrk.*64.*500.*1\.00.*2\.00.*3\.00.*4\.00.*0.*12\.3.*-.*2000.*0\.25.*agrees/);
+    t.match(timeLineTable([row]), /rest.*64.*1\.50.*2\.50.*0\.50.*0\.25/);
+    t.match(table([{ ...row, disagreement: "LOST: 1" }]), /LOST: 1/);
+    t.end();
+  },
+);
 
-t.test("the built-in gRPC loads get real answers from a bare server, and fail where there is none", async (t) => {
-  const server = await EchoProcess.start("grpc");
-  t.teardown(() => server.stop());
-  const plan = { host: "127.0.0.1", port: server.port, prefix: "SG", inFlight: 6, seconds: 0.2 };
-  for (const load of [http2Load, streamLoad]) {
-    const outcome = await load.run(plan);
-    t.ok(outcome.acknowledged >= plan.inFlight);
-    t.equal(outcome.failed, 0);
-  }
-  const arrivals = await callAtRandom(plan, getNext("SG"), { ratePerSecond: 200, seconds: 0.1 });
-  t.ok(arrivals.acknowledged > 0);
-  t.equal(arrivals.failed, 0);
-  await server.stop();
-  for (const load of [http2Load, streamLoad]) {
-    await t.rejects(load.run(plan), { code: "ECONNREFUSED" }, "a server that is gone is an error, not a zero");
-  }
-});
+t.test(
+  "the built-in gRPC load generators get responses from a baseline server, and fail when no server is listening",
+  async (t) => {
+    const server = await EchoProcess.start("grpc");
+    t.teardown(() => server.stop());
+    const plan = { host: "127.0.0.1", port: server.port, prefix: "SG", inFlight: 6, seconds: 0.2 };
+    for (const load of [http2Load, streamLoad]) {
+      const outcome = await load.run(plan);
+      t.ok(outcome.acknowledged >= plan.inFlight);
+      t.equal(outcome.failed, 0);
+    }
+    const arrivals = await callAtRandom(plan, getNext("SG"), { ratePerSecond: 200, seconds: 0.1 });
+    t.ok(arrivals.acknowledged > 0);
+    t.equal(arrivals.failed, 0);
+    await server.stop();
+    for (const load of [http2Load, streamLoad]) {
+      await t.rejects(load.run(plan), { code: "ECONNREFUSED" }, "a server that is gone is an error, not a zero");
+    }
+  },
+);

@@ -66,7 +66,7 @@ t.test("invalid options are rejected, and former fault names still work", async 
   t.equal(command, `npm run chaos -- --nodes 5 --seed ${seed}`);
 });
 
-t.test("a seed decides the schedule, which can hit every node but never a majority", async (t) => {
+t.test("the seed determines the fault schedule, which can affect any node but never a majority at once", async (t) => {
   const schedule = (line: string) => planSchedule(parse(line), 55);
   t.same(schedule("--seed 7"), schedule("--seed 7"));
   t.notSame(schedule("--seed 7"), schedule("--seed 8"));
@@ -92,7 +92,7 @@ t.test("a seed decides the schedule, which can hit every node but never a majori
   t.ok(schedule("--target follower --nodes 5 --faults kill").every(({ roles }) => !roles.includes(0)));
 });
 
-t.test("a wrong history is reported at the calls that contradict each other", async (t) => {
+t.test("the history checker reports a violation along with the calls that contradict each other", async (t) => {
   const found = (calls: readonly Call[]) =>
     checkHistory(calls).map(({ rule, calls }) => [rule, calls.map(({ id }) => id)]);
   t.same(found(CORRECT), []);
@@ -105,7 +105,7 @@ t.test("a wrong history is reported at the calls that contradict each other", as
   t.same(found([call(0, "draw", "unexpected")]), [["expected errors only", [0]]]);
 });
 
-t.test("the page turns red for a planted fault, and shows errors as text", async (t) => {
+t.test("the report page shows a failure for an injected bug, and HTML-escapes error messages", async (t) => {
   t.match(pageWith(CORRECT), 'class="verdict correct"');
   for (const kind of ["duplicate", "stale-read"] as const) {
     const page = pageWith(plant(CORRECT, kind));
@@ -115,24 +115,27 @@ t.test("the page turns red for a planted fault, and shows errors as text", async
   t.match(pageWith([call(0, "draw", "unexpected")]), "&lt;b&gt;reason");
 });
 
-t.test("a pause ends with the next new number, and lasts until the end if none comes", async (t) => {
-  const fault = (index: number, fromMs: number) =>
-    ({ index, kind: "kill", nodes: [1], hitsLeader: true, fromMs, toMs: fromMs + 50 }) as const;
-  const calls = [
-    ...[call(0, "draw", 1), call(110, "draw", "failed"), call(120, "draw", "unknown"), call(150, "read", 1)],
-    ...[call(200, "draw", 1, "d0"), call(298, "draw", 2), call(398, "draw", 3)],
-  ];
-  const { faults, byKind, timeline, checked } = summarize(runWith(calls, [fault(0, 100), fault(1, 400)]));
-  t.same(
-    faults.map(({ pauseMs }) => pauseMs),
-    [200, 600],
-  );
-  t.match(byKind, [{ count: 2, medianPauseMs: 400, longestPauseMs: 600, withoutRetries: { failed: 1, unknown: 1 } }]);
-  t.same(timeline.numbersPerSecond, [4, 8, 0, 0]);
-  t.same(checked, { calls: 7, numbers: 3, reads: 1 });
-});
+t.test(
+  "a pause is measured until the next new number is issued, or until the end of the run if there is none",
+  async (t) => {
+    const fault = (index: number, fromMs: number) =>
+      ({ index, kind: "kill", nodes: [1], hitsLeader: true, fromMs, toMs: fromMs + 50 }) as const;
+    const calls = [
+      ...[call(0, "draw", 1), call(110, "draw", "failed"), call(120, "draw", "unknown"), call(150, "read", 1)],
+      ...[call(200, "draw", 1, "d0"), call(298, "draw", 2), call(398, "draw", 3)],
+    ];
+    const { faults, byKind, timeline, checked } = summarize(runWith(calls, [fault(0, 100), fault(1, 400)]));
+    t.same(
+      faults.map(({ pauseMs }) => pauseMs),
+      [200, 600],
+    );
+    t.match(byKind, [{ count: 2, medianPauseMs: 400, longestPauseMs: 600, withoutRetries: { failed: 1, unknown: 1 } }]);
+    t.same(timeline.numbersPerSecond, [4, 8, 0, 0]);
+    t.same(checked, { calls: 7, numbers: 3, reads: 1 });
+  },
+);
 
-t.test("a terminal shows the time left, the rate and the current fault", async (t) => {
+t.test("the terminal progress display shows the remaining time, the throughput and the current fault", async (t) => {
   const status = await new Promise<string>((resolve) => {
     const write = (text: string | Uint8Array) => {
       if (String(text).includes("left")) resolve(String(text));

@@ -44,7 +44,7 @@ t.test("the time before a caller joins doesn't count as a pause", (t) => {
   t.end();
 });
 
-t.test("machine stalls are subtracted from a pause", (t) => {
+t.test("time during which the host machine stalled is subtracted from a measured pause", (t) => {
   const answers = new Answers([drawn(1, 0, 100, 1), drawn(2, 0, 60, 2), drawn(2, 60, 100, 3)]);
   const stalls = [
     { from: -50, to: 30 },
@@ -57,7 +57,7 @@ t.test("machine stalls are subtracted from a pause", (t) => {
   t.end();
 });
 
-t.test("handovers are judged by the longest pause, minus machine stalls", (t) => {
+t.test("leadership handovers are evaluated by their longest pause, excluding host machine stalls", (t) => {
   const handOvers = Array.from({ length: 30 }, (_, place) => {
     const from = place * 2000;
     return { quiet: { from, to: from + 1000 }, during: { from: from + 1000, to: from + 2000 }, callMs: 20 };
@@ -98,7 +98,7 @@ t.test("failed calls and duplicate numbers count as faults", (t) => {
   t.end();
 });
 
-t.test("file damage is seeded and matches its description", (t) => {
+t.test("injected file corruption is deterministic for a seed and matches its description", (t) => {
   const log = { CURRENT: "MANIFEST-1", LOG: "notes", "1.ldb": "x".repeat(2000) };
   const folder = t.testdir({ "claim.json": "no store's", log, state: { "2.log": "y" } });
   const some = (seed: number) => {

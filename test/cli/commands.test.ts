@@ -39,7 +39,7 @@ t.test("each draw gets its own idempotency key", async (t) => {
   t.match(command?.kind === "draw" && command.idempotencyKey, /^[0-9a-f-]{36}$/);
 });
 
-t.test("batch draws many numbers", async (t) => {
+t.test("folio batch draws multiple numbers", async (t) => {
   const { backend, url } = await restNode(t);
   backend.result = async () => ({ ...drawn, count: 3, ranges: [{ first: 1, last: 3 }] });
   const plain = await folio("batch SG 3 --plain --contiguous", { FOLIO_SERVER: url });
@@ -116,7 +116,7 @@ t.test("folio config shows, changes and lists definitions", async (t) => {
   t.match(nothing.stderr, /nothing to change/);
 });
 
-t.test("reset moves a counter", async (t) => {
+t.test("folio reset changes a counter's value", async (t) => {
   const { backend, url } = await restNode(t);
   backend.result = async () => resetDone;
   const line =
@@ -153,7 +153,7 @@ const record = {
   count: 1,
 } as const;
 
-t.test("audit shows a page, its filters, and how to get the next page", async (t) => {
+t.test("folio audit shows one page of records, the active filters, and how to get the next page", async (t) => {
   const { backend, url } = await restNode(t);
   backend.answer = async (query) => {
     const last = query.kind === "audit" && query.after === "2-0";
@@ -196,16 +196,19 @@ t.test("CSV output contains the whole audit trail unless a limit is given", asyn
   t.equal(page.stderr, "more: --after 2-0\n");
 });
 
-t.test("audit without a prefix shows all sequences, newest first if asked, or one document", async (t) => {
-  const { backend, url } = await restNode(t);
-  backend.answer = async () => ({ kind: "audit", records: [record], next: undefined });
-  const page = await folio("audit -o table --newest-first --document-ref order-1", { FOLIO_SERVER: url });
-  t.match(page.stdout, /│ drawn +│ SG/, page.stderr);
-  t.match(backend.queries[0]?.query, { newestFirst: true, filter: { documentRef: "order-1" } });
-  t.notOk("prefix" in (backend.queries[0]?.query ?? {}));
-});
+t.test(
+  "folio audit without a prefix covers all sequences, and can sort newest first or filter by document",
+  async (t) => {
+    const { backend, url } = await restNode(t);
+    backend.answer = async () => ({ kind: "audit", records: [record], next: undefined });
+    const page = await folio("audit -o table --newest-first --document-ref order-1", { FOLIO_SERVER: url });
+    t.match(page.stdout, /│ drawn +│ SG/, page.stderr);
+    t.match(backend.queries[0]?.query, { newestFirst: true, filter: { documentRef: "order-1" } });
+    t.notOk("prefix" in (backend.queries[0]?.query ?? {}));
+  },
+);
 
-t.test("members shows role, term, indices and how far each is behind", async (t) => {
+t.test("folio members shows each member's role, term, log indices and replication lag", async (t) => {
   const { backend, url } = await restNode(t);
   const leader: MemberView = {
     id: 3,

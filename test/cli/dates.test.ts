@@ -23,7 +23,7 @@ t.test("dates are parsed in all common notations", (t) => {
   t.end();
 });
 
-t.test("an ambiguous date is rejected with both readings, and an invalid one with the expected format", (t) => {
+t.test("an ambiguous date is rejected with both interpretations, and an invalid date with the expected format", (t) => {
   t.throws(() => day("03/04/2026"), /ambiguous: use 2026-04-03 or 2026-03-04/);
   t.throws(() => day("3-4-2026"), /ambiguous: use 2026-04-03 or 2026-03-04/);
   for (const text of ["31.02.2026", "2026-02-29", "2026-13-01", "32/13/2026"]) {
@@ -35,7 +35,7 @@ t.test("an ambiguous date is rejected with both readings, and an invalid one wit
   t.end();
 });
 
-t.test("yesterday, today and tomorrow use this machine's date", (t) => {
+t.test("`yesterday`, `today` and `tomorrow` are resolved using the local machine's date", (t) => {
   const now = new Date();
   const on = (days: number) => {
     const date = new Date(now.getFullYear(), now.getMonth(), now.getDate() + days, 12);
@@ -60,7 +60,7 @@ t.test("a date range includes its last day; timestamps are used as given", (t) =
   t.end();
 });
 
-t.test("a period is a year, a month or a day", (t) => {
+t.test("a period can be given as a year, a month or a day", (t) => {
   for (const text of ["", "2026", "2026-12", "2026-12-18"]) t.equal(period(text), text);
   t.equal(period("12/2026"), "2026-12");
   t.equal(period("1.2026"), "2026-01");

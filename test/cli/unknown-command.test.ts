@@ -21,7 +21,7 @@ t.test("a mistyped command never suggests a destructive one", async (t) => {
   t.match((await folio("next SG --serve x")).stderr, /\(Did you mean --server\?\)/);
 });
 
-t.test("harmless command suggestions are kept", async (t) => {
+t.test("a mistyped command still gets suggestions for non-destructive commands", async (t) => {
   const said = (names: string) => withoutUnsafeSuggestions(`error: unknown command 'x'\n(Did you mean ${names}?)\n`);
   t.equal(said("one of reset, next, list"), "error: unknown command 'x'\n(Did you mean one of next, list?)\n");
   t.equal(said("one of void, find"), "error: unknown command 'x'\n(Did you mean find?)\n");
@@ -29,7 +29,7 @@ t.test("harmless command suggestions are kept", async (t) => {
   t.equal(withoutUnsafeSuggestions("error: missing argument"), "error: missing argument");
 });
 
-t.test("commonly guessed commands point to the right one", async (t) => {
+t.test("commonly guessed command names suggest the correct command", async (t) => {
   const hints = {
     list: "config list",
     "draw INV": "next PREFIX",

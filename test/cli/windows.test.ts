@@ -71,7 +71,7 @@ t.test("a process still exits if it can't re-raise the signal it received", asyn
   t.same(ended, [1, "SIGINT"]);
 });
 
-t.test("a store is locked by opening its file exclusively", async (t) => {
+t.test("a data store is locked by opening its lock file exclusively", async (t) => {
   let held = true;
   const file = {
     close: async () => {

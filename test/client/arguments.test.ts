@@ -99,7 +99,7 @@ async function outcomeOf(folio: FolioCalls, call: string, values: readonly unkno
   return (Symbol.asyncIterator in result ? result.next() : result).catch((error: unknown) => error);
 }
 
-t.test("a wrong type or a misspelt option, anywhere in any call, is rejected before anything is sent", async (t) => {
+t.test("a wrong type or misspelled option in any client call is rejected before a request is sent", async (t) => {
   const methods = [PlainCalls, FolioCalls].flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype));
   t.same(new Set(methods), new Set([...Object.keys(CALLS), "constructor", "close"]), "the test knows every call");
   const folio = new Unconnected();
@@ -119,7 +119,7 @@ t.test("a wrong type or a misspelt option, anywhere in any call, is rejected bef
   }
 });
 
-t.test("the error says what to change", async (t) => {
+t.test("argument errors tell the caller what to change", async (t) => {
   const folio = new TestFolio();
   const id = Promise.resolve("4711");
   const next = (options: unknown) => outcomeOf(folio, "next", ["INV", options]);
@@ -133,7 +133,7 @@ t.test("the error says what to change", async (t) => {
   await t.rejects(orders.credit(1, { key: id as unknown as string }), { code: "VALIDATION_ERROR", field: "key" });
 });
 
-t.test("integer ids, nulls and results that are passed back in keep working", async (t) => {
+t.test("integer ids, nulls and results from earlier calls are still accepted as arguments", async (t) => {
   const folio = new TestFolio();
   const drawn = await folio.next("INV", { documentRef: "4711" });
   for (const documentRef of [4711, 4711n]) {
@@ -147,22 +147,25 @@ t.test("integer ids, nulls and results that are passed back in keep working", as
   });
 });
 
-t.test("rows with other fields and shared options are accepted, and only unknown options warn", async (t) => {
-  const warnings = t.capture(console, "warn", () => undefined);
-  const folio = new TestFolio();
-  const batch = await folio.nextBatch("INV", 3);
-  t.match(await folio.void({ ...batch, counter: 1 }, { reason: "spoilt" }), { state: "void", counter: 1 });
-  const row = { id: 7, prefix: "INV", fullNumber: "INV000002", full_number: "INV000002", size: 1, total: 9.5 };
-  t.match(await folio.void(row, { reason: "spoilt" }), { state: "void", counter: 2 });
-  const shared = { documentRef: "a", consistency: "local", clientId: "erp" } as const;
-  t.match(await folio.next("INV", shared), { counter: 4 });
-  t.match(await folio.status("INV", shared), { currentCounter: 4 });
-  t.same(warnings.args(), []);
-  for (const _ of [1, 2]) await outcomeOf(folio, "next", ["INV", { orderId: "a" }]);
-  t.same(warnings.args(), [["folio-numbers: orderId is not a known option, and is ignored."]]);
-});
+t.test(
+  "database rows with extra fields and shared option objects are accepted, and only unknown options log a warning",
+  async (t) => {
+    const warnings = t.capture(console, "warn", () => undefined);
+    const folio = new TestFolio();
+    const batch = await folio.nextBatch("INV", 3);
+    t.match(await folio.void({ ...batch, counter: 1 }, { reason: "spoilt" }), { state: "void", counter: 1 });
+    const row = { id: 7, prefix: "INV", fullNumber: "INV000002", full_number: "INV000002", size: 1, total: 9.5 };
+    t.match(await folio.void(row, { reason: "spoilt" }), { state: "void", counter: 2 });
+    const shared = { documentRef: "a", consistency: "local", clientId: "erp" } as const;
+    t.match(await folio.next("INV", shared), { counter: 4 });
+    t.match(await folio.status("INV", shared), { currentCounter: 4 });
+    t.same(warnings.args(), []);
+    for (const _ of [1, 2]) await outcomeOf(folio, "next", ["INV", { orderId: "a" }]);
+    t.same(warnings.args(), [["folio-numbers: orderId is not a known option, and is ignored."]]);
+  },
+);
 
-t.test("generated keys don't come from the cached entropy that a copy of the process would share", async (t) => {
+t.test("generated idempotency keys don't use cached entropy, which a cloned process would share", async (t) => {
   mock.method(crypto, "randomUUID", () => "00000000-0000-4000-8000-000000000000");
   syncBuiltinESMExports();
   t.teardown(() => {

@@ -76,7 +76,7 @@ function comparable(value: unknown, name = ""): unknown {
   return Object.fromEntries(present.map(([field, inner]) => [field, comparable(inner, field)]));
 }
 
-t.test("every call returns the same over REST as over gRPC", async (t) => {
+t.test("every call returns the same result over REST as over gRPC", async (t) => {
   const clusters = await Promise.all([inProcessCluster(t, { nodes: 1 }), inProcessCluster(t, { nodes: 1 })]);
   const grpc = new GrpcClient({ addresses: [clusters[0].grpc(1)], apiKey: ADMIN_KEY });
   t.teardown(() => grpc.close());
@@ -98,7 +98,7 @@ t.test("every call returns the same over REST as over gRPC", async (t) => {
   }
 });
 
-t.test("creating a client per request doesn't fill the cluster with keys", async (t) => {
+t.test("creating a client per request doesn't exhaust the cluster's idempotency key storage", async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1, env: { IDEMPOTENCY_KEYS_MAX: "5" } });
   const connect = () => new FolioClient({ addresses: [cluster.rest(1)] });
   for (let count = 0; count < 20; count++) {
@@ -108,18 +108,21 @@ t.test("creating a client per request doesn't fill the cluster with keys", async
   t.equal((await connect().status("INV")).currentCounter, 40);
 });
 
-t.test("ids of unsaved rows are accepted, with a warning from the client and from doctor", async (t) => {
-  const warnings = t.capture(console, "warn", () => undefined);
-  const cluster = await inProcessCluster(t, { nodes: 1 });
-  const folio = new FolioClient({ addresses: [cluster.rest(1)] });
-  const doctor = async () => (await command(["doctor", "--server", cluster.rest(1)])).stdout;
-  await folio.next("INV", { documentRef: "nullable-1" });
-  t.notMatch(await doctor(), "document_ref ends in");
-  for (const _ of [1, 2]) t.match(await folio.next("INV", { documentRef: "invoice-undefined" }), { counter: 2 });
-  t.match(warnings.args(), { length: 1, 0: [/documentRef ends in "undefined"/] });
-  t.match(await doctor(), /sequence INV.*a document_ref ends in/s);
-  t.match(await command(["next", "INV", "--server", cluster.grpc(1)]), { code: 6, stderr: /this is the gRPC port/ });
-});
+t.test(
+  "a document reference such as `invoice-undefined` is accepted, with a warning from the client and from doctor",
+  async (t) => {
+    const warnings = t.capture(console, "warn", () => undefined);
+    const cluster = await inProcessCluster(t, { nodes: 1 });
+    const folio = new FolioClient({ addresses: [cluster.rest(1)] });
+    const doctor = async () => (await command(["doctor", "--server", cluster.rest(1)])).stdout;
+    await folio.next("INV", { documentRef: "nullable-1" });
+    t.notMatch(await doctor(), "document_ref ends in");
+    for (const _ of [1, 2]) t.match(await folio.next("INV", { documentRef: "invoice-undefined" }), { counter: 2 });
+    t.match(warnings.args(), { length: 1, 0: [/documentRef ends in "undefined"/] });
+    t.match(await doctor(), /sequence INV.*a document_ref ends in/s);
+    t.match(await command(["next", "INV", "--server", cluster.grpc(1)]), { code: 6, stderr: /this is the gRPC port/ });
+  },
+);
 
 /** A server that gives every request the same response. */
 async function serverOf(t: Test, status: number, body: object) {
@@ -133,12 +136,12 @@ async function serverOf(t: Test, status: number, body: object) {
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
 }
 
-t.test("a proxy's 404 doesn't mean that a document has no number", async (t) => {
+t.test("a 404 from a proxy isn't interpreted as the document having no number", async (t) => {
   const { url } = await serverOf(t, 404, { message: "no such route" });
   await t.rejects(new FolioClient({ addresses: [url] }).find("INV", "a"), { code: "NOT_FOUND" });
 });
 
-t.test("a 503 that isn't Folio's own leaves the outcome unknown", async (t) => {
+t.test("a 503 that didn't come from Folio is reported as an unknown outcome", async (t) => {
   const { url, requests } = await serverOf(t, 503, { code: "unavailable", message: "the deadline passed" });
   await t.rejects(new FolioClient({ addresses: [url] }).reset("INV", 1, { reason: "a" }), { code: "OUTCOME_UNKNOWN" });
   t.equal(requests.length, 1);

@@ -25,7 +25,7 @@ async function failureOf(call: Promise<unknown>): Promise<FolioError> {
   throw new Error("the call should have failed with a FolioError");
 }
 
-t.test("a draw carries all of its options and its request id", async (t) => {
+t.test("a draw sends all of its options and its request id", async (t) => {
   const { folio, backend } = await clientOf(t);
   const number = await folio.next("SG", {
     requestId: "r-1",
@@ -51,7 +51,7 @@ t.test("a draw carries all of its options and its request id", async (t) => {
   ]);
 });
 
-t.test("a batch has its ranges, and is contiguous unless told otherwise", async (t) => {
+t.test("a batch returns its ranges and is contiguous by default", async (t) => {
   const { folio, backend } = await clientOf(t);
   backend.result = async () => ({ ...drawn, count: 2, ranges: [{ first: 4, last: 5 }] });
   t.match(await folio.nextBatch("SG", 2), {
@@ -64,7 +64,7 @@ t.test("a batch has its ranges, and is contiguous unless told otherwise", async 
   t.match(backend.commands, [{ contiguous: true }, { contiguous: false }]);
 });
 
-t.test("a status returns the next number, or says that there is none", async (t) => {
+t.test("status returns the next number, or indicates that none is left", async (t) => {
   const { folio, backend } = await clientOf(t);
   backend.answer = async () => statusAnswer;
   t.match(await folio.status("SG"), {
@@ -124,7 +124,7 @@ t.test("a reset returns the old and new values", async (t) => {
   t.match(backend.commands, [{ newValue: 50, reason: "moved", period: "2026", force: false }]);
 });
 
-t.test("health reports on the node that was asked", async (t) => {
+t.test("health reports on the specific node that was queried", async (t) => {
   const { folio, backend } = await clientOf(t);
   t.match(await folio.health(), { serving: true, details: { node_id: "2" } });
   backend.view = { ...backend.view, ready: false, reason: "stopping" };
@@ -154,7 +154,7 @@ t.test("a change or a reset with an unknown outcome is not retried", async (t) =
   t.equal(backend.commands.length, 2);
 });
 
-t.test("an import that may have happened is never reported as not executed", async (t) => {
+t.test("an import that may have been applied is never reported as not executed", async (t) => {
   const world = new World();
   world.configured("INV", {});
   const { folio, backend } = await clientOf(t);

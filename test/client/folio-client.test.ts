@@ -49,7 +49,7 @@ t.test("a draw returns its counter as a JavaScript number", async (t) => {
   t.match(drawn, { fullNumber: "SG000001", prefix: "SG", counter: 1, replayed: false });
 });
 
-t.test("calls are spread over the addresses", async (t) => {
+t.test("calls are distributed across the configured addresses", async (t) => {
   const { client, nodes } = await world(t, [["answer"], ["answer"], ["answer"]]);
   for (let count = 0; count < 9; count += 1) await client.next("SG");
   t.same(
@@ -58,7 +58,7 @@ t.test("calls are spread over the addresses", async (t) => {
   );
 });
 
-t.test("a call rejected before execution is retried on another node, with the same key", async (t) => {
+t.test("a call rejected before execution is retried on another node with the same idempotency key", async (t) => {
   const { client, nodes } = await world(t, [
     ["refuse", "answer"],
     ["refuse", "answer"],
@@ -70,7 +70,7 @@ t.test("a call rejected before execution is retried on another node, with the sa
   t.match(keys[0], /^~[\w-]{16}\.1~1~\w{12}$/);
 });
 
-t.test("a silent connection is replaced by a new one to the same address", async (t) => {
+t.test("an unresponsive connection is replaced by a new one to the same address", async (t) => {
   const node = await scriptedNode(["answer"]);
   // One address for all nodes, and the one behind this connection is lost.
   const proxy = await StallingProxy.start(Number(node.address.split(":")[1]));
@@ -89,14 +89,14 @@ t.test("a silent connection is replaced by a new one to the same address", async
   }
 });
 
-t.test("every draw gets its own key", async (t) => {
+t.test("every draw gets its own idempotency key", async (t) => {
   const { client, nodes } = await world(t, [["answer"]]);
   await client.next("SG");
   await client.next("SG");
   t.not(nodes[0]?.draws[0]?.idempotencyKey, nodes[0]?.draws[1]?.idempotencyKey);
 });
 
-t.test("a keyed draw with an unknown outcome is retried", async (t) => {
+t.test("a draw with an idempotency key is retried when its outcome is unknown", async (t) => {
   const { client, nodes } = await world(t, [["unknown", "answer"]]);
   t.equal((await client.next("SG", { idempotencyKey: "order-1" })).counter, 1);
   t.same(
@@ -105,19 +105,19 @@ t.test("a keyed draw with an unknown outcome is retried", async (t) => {
   );
 });
 
-t.test("a draw without a key isn't retried when its outcome is unknown", async (t) => {
+t.test("a draw without an idempotency key isn't retried when its outcome is unknown", async (t) => {
   const { client, nodes } = await world(t, [["unknown"], ["unknown"]]);
   await failureOf(t, client.next("SG", { idempotencyKey: "" }), "OUTCOME_UNKNOWN");
   t.equal(drawCount(nodes), 1);
 });
 
-t.test("a draw without a key isn't retried when its connection breaks", async (t) => {
+t.test("a draw without an idempotency key isn't retried when its connection breaks", async (t) => {
   const { client, nodes } = await world(t, [["drop"], ["drop"]]);
   await failureOf(t, client.next("SG", { idempotencyKey: "" }), "OUTCOME_UNKNOWN");
   t.equal(drawCount(nodes), 1);
 });
 
-t.test("a keyed draw whose connection breaks goes to another node", async (t) => {
+t.test("a draw with an idempotency key fails over to another node when its connection breaks", async (t) => {
   const nodes = await Promise.all([scriptedNode(["drop"]), scriptedNode(["answer"])]);
   const client = new FolioClient({ addresses: nodes.map((node) => node.address) });
   t.teardown(() => {
@@ -128,7 +128,7 @@ t.test("a keyed draw whose connection breaks goes to another node", async (t) =>
   t.equal(nodes[0]?.draws.length, 1, "the broken node was asked once");
 });
 
-t.test("a draw without a key fails over to another node if it never connected", async (t) => {
+t.test("a draw without an idempotency key fails over to another node if it never connected", async (t) => {
   const live = await scriptedNode(["answer"]);
   const addresses = [await deadAddress(), live.address];
   const client = new FolioClient({ addresses });
@@ -178,7 +178,7 @@ t.test("FORBIDDEN, RATE_LIMIT_EXCEEDED or EXHAUSTED on a retry leaves the outcom
   }
 });
 
-t.test("a key that belongs to another request is an error on any attempt", async (t) => {
+t.test("an idempotency key already used for a different request causes an error on any attempt", async (t) => {
   const { client } = await world(t, [["unknown", "mismatch"]]);
   await failureOf(t, client.next("SG", { idempotencyKey: "order-1" }), "IDEMPOTENCY_MISMATCH");
 });
@@ -210,7 +210,7 @@ t.test("a hung node doesn't use up the deadline of a retryable call", async (t) 
   t.equal((await client.next("SG")).counter, 1);
 });
 
-t.test("attempts are bounded", async (t) => {
+t.test("the number of retry attempts is limited", async (t) => {
   const { client, nodes } = await world(t, [["refuse"]], {
     retry: { attemptsMax: 5, backoffFirstMs: 1, backoffMaxMs: 1 },
   });
@@ -227,7 +227,7 @@ t.test("a non-retryable error fails immediately, naming the field and the reques
   t.equal(drawCount(nodes), 1);
 });
 
-t.test("a read with an unknown outcome is retried, and finally counts as not executed", async (t) => {
+t.test("a read with an unknown outcome is retried, and is reported as not executed if all attempts fail", async (t) => {
   const { client, nodes } = await world(t, [["unknown"]], {
     retry: { attemptsMax: 3, backoffFirstMs: 1, backoffMaxMs: 1 },
   });
@@ -240,7 +240,7 @@ t.test("an unimplemented RPC is not retried", async (t) => {
   await failureOf(t, client.getConfig("SG"), "NOT_FOUND");
 });
 
-t.test("values that do not fit their field never leave the client", async (t) => {
+t.test("values that don't fit their field are rejected by the client before sending", async (t) => {
   const { client, nodes } = await world(t, [["answer"]]);
   const count = await failureOf(t, client.nextBatch("SG", 1.5), "VALIDATION_ERROR");
   t.equal(count.field, "count");

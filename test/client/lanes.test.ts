@@ -17,7 +17,7 @@ function keyFrom(lanes: Lanes, failure?: FolioError): Promise<string> {
   });
 }
 
-t.test("a lane that was idle for an hour is dropped", async (t) => {
+t.test("an idempotency lane is discarded after being idle for an hour", async (t) => {
   let now = 0;
   const lanes = new Lanes(() => now);
   await keyFrom(lanes);
@@ -27,7 +27,7 @@ t.test("a lane that was idle for an hour is dropped", async (t) => {
   t.match(await keyFrom(lanes), ".2~1~");
 });
 
-t.test("a rejected new lane does not hide one that works", async (t) => {
+t.test("when the server rejects a new idempotency lane, the client keeps using an existing one", async (t) => {
   const lanes = new Lanes();
   await Promise.allSettled([keyFrom(lanes), keyFrom(lanes, new FolioError("NOT_EXECUTED", "no room for another key"))]);
   t.match(await keyFrom(lanes), ".1~2~");
@@ -133,19 +133,22 @@ class Simulation {
   }
 }
 
-t.test("through retries, late copies, vanished and copied clients, each number has one caller", async (t) => {
-  const seen = new Set<string>();
-  const wrong: object[] = [];
-  for (let seed = 1; seed <= 12; seed++) {
-    const simulation = new Simulation(seed);
-    for (let step = 1; step <= 800; step++) {
-      simulation.step();
-      if (step % 25 === 0) simulation.copy();
-      await settled();
+t.test(
+  "each number goes to exactly one caller despite retries, delayed duplicates, and clients that disappear or are cloned",
+  async (t) => {
+    const seen = new Set<string>();
+    const wrong: object[] = [];
+    for (let seed = 1; seed <= 12; seed++) {
+      const simulation = new Simulation(seed);
+      for (let step = 1; step <= 800; step++) {
+        simulation.step();
+        if (step % 25 === 0) simulation.copy();
+        await settled();
+      }
+      wrong.push(...simulation.calls.filter((call) => !simulation.isRight(call)).map((call) => ({ seed, ...call })));
+      for (const event of simulation.seen) seen.add(event);
     }
-    wrong.push(...simulation.calls.filter((call) => !simulation.isRight(call)).map((call) => ({ seed, ...call })));
-    for (const event of simulation.seen) seen.add(event);
-  }
-  t.same(wrong.slice(0, 3), []);
-  t.same([...seen].sort(), ["found by its key", "late copy", "lost turn", "replay"]);
-});
+    t.same(wrong.slice(0, 3), []);
+    t.same([...seen].sort(), ["found by its key", "late copy", "lost turn", "replay"]);
+  },
+);

@@ -47,7 +47,7 @@ t.test("concurrent draws share a stream, and each gets its own number", async (t
   t.equal(await answered("GetNext"), 9, "a single one is a unary call");
 });
 
-t.test("a program exits by itself while its stream is open, but not during a draw", async (t) => {
+t.test("an open stream doesn't keep the process alive unless a draw is in flight", async (t) => {
   const { edge, answered } = await countedNode(t);
   const program = `
     const { FolioClient } = await import(${JSON.stringify(new URL("../../src/client/folio-client.js", import.meta.url))});

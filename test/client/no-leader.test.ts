@@ -49,7 +49,7 @@ const restCalls: Readonly<Record<string, RestCall>> = {
   "hand-over": { method: "POST", path: "/cluster/leader", body: {}, repeatability: "once" },
 };
 
-t.test("without a leader every call over REST ends as certainly not executed, before its deadline", async (t) => {
+t.test("without a leader, every REST call fails as not executed before its deadline", async (t) => {
   const { restUrl, adminKey } = await lonelyNode(t);
   const cases = Object.entries(restCalls).flatMap(([name, call]) =>
     [1, 3].flatMap((servers) => deadlinesMs.map((deadlineMs) => ({ name, call, servers, deadlineMs }))),
@@ -65,7 +65,7 @@ t.test("without a leader every call over REST ends as certainly not executed, be
   }
 });
 
-t.test("without a leader every call over gRPC ends as certainly not executed, before its deadline", async (t) => {
+t.test("without a leader, every gRPC call fails as not executed before its deadline", async (t) => {
   const { grpcAddress, adminKey } = await lonelyNode(t);
   const calls: Readonly<Record<string, (client: FolioClient) => Promise<unknown>>> = {
     draw: (client) => client.next("SG"),

@@ -22,7 +22,7 @@ async function connected(t: Test): Promise<NodeConnection> {
   return connection;
 }
 
-t.test("a connection that is still being set up outlasts the attempts that wait for it", async (t) => {
+t.test("a connection that is still being established is kept when the calls waiting for it time out", async (t) => {
   const sockets: Socket[] = [];
   // It takes connections and says nothing, as one that needs long for TLS.
   const server = createServer((socket) => sockets.push(socket.on("error", () => undefined)));
@@ -51,7 +51,7 @@ t.test("a connection is replaced only after an attempt gets no response", async 
   t.not(connection.channel, channel);
 });
 
-t.test("OUTCOME_UNKNOWN from a node counts as a response", async (t) => {
+t.test("an OUTCOME_UNKNOWN error from a node counts as a response when checking connection health", async (t) => {
   const node = await scriptedNode(["unknown"]);
   const client = new FolioClient({ addresses: [node.address], deadlineMs: 5000, retry: { attemptsMax: 1 } });
   t.teardown(() => {

@@ -73,20 +73,26 @@ async function routesTaken({ stream, node }: ReturnType<typeof fakeNode>, count:
   return routes;
 }
 
-t.test("sparse draws use a stream after two unary calls, until a long pause", async (t) => {
-  let now = 0;
-  t.capture(performance, "now", () => now);
-  const fake = fakeNode();
-  t.equal(await routesTaken(fake, 4), "uuss");
-  now += 10_000;
-  t.equal(await routesTaken(fake, 1), "s");
-  now += 10_001;
-  t.equal(await routesTaken(fake, 3), "uus");
-});
+t.test(
+  "infrequent draws switch to a stream after two unary calls, and back to unary calls after a long pause",
+  async (t) => {
+    let now = 0;
+    t.capture(performance, "now", () => now);
+    const fake = fakeNode();
+    t.equal(await routesTaken(fake, 4), "uuss");
+    now += 10_000;
+    t.equal(await routesTaken(fake, 1), "s");
+    now += 10_001;
+    t.equal(await routesTaken(fake, 3), "uus");
+  },
+);
 
-t.test("with custom credentials, which may add a fresh token to each call, sparse draws stay unary", async (t) => {
-  t.equal(await routesTaken(fakeNode(true), 4), "uuuu");
-});
+t.test(
+  "with custom credentials, which may add a fresh token to each call, infrequent draws keep using unary calls",
+  async (t) => {
+    t.equal(await routesTaken(fakeNode(true), 4), "uuuu");
+  },
+);
 
 t.test("a draw that is too large for a stream opens none, which would keep the program running", async (t) => {
   const fake = fakeNode();

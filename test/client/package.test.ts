@@ -2,7 +2,7 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import t from "tap";
 
-t.test("importing the package loads the client and its protocol, nothing of the server", async (t) => {
+t.test("importing the package loads the client and its protocol, but no server code", async (t) => {
   const { metafile } = await build({
     entryPoints: [fileURLToPath(import.meta.resolve("folio-numbers"))],
     bundle: true,
@@ -23,7 +23,7 @@ t.test("importing the package loads the client and its protocol, nothing of the 
   );
 });
 
-t.test("the built entry point for tests loads, and draws", async (t) => {
+t.test("the built testing entry point loads and can draw numbers", async (t) => {
   const { TestFolio } = await import(import.meta.resolve("folio-numbers/testing"));
   t.match(await new TestFolio().next("INV"), { fullNumber: "INV000001" });
 });

@@ -20,22 +20,25 @@ async function failureOf(t: Test, call: Promise<unknown>, code: FolioErrorCode):
 
 const draw: RestCall = { method: "POST", path: "/next", body: { prefix: "SG" }, repeatability: "keyed" };
 
-t.test("a call with an unknown outcome reports the key to retry with, given or generated", async (t) => {
-  const { client, backend } = await world(t);
-  backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
-  const given = await failureOf(t, client.call({ ...draw, idempotencyKey: "order-1" }), "OUTCOME_UNKNOWN");
-  t.equal(given.idempotencyKey, "order-1");
-  t.equal(given.message, "the deadline passed; to find out, repeat it with the idempotency key order-1");
-  t.match(given.requestId, /^[0-9a-f-]{36}$/);
+t.test(
+  "a call with an unknown outcome reports the idempotency key to retry with, whether supplied or generated",
+  async (t) => {
+    const { client, backend } = await world(t);
+    backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
+    const given = await failureOf(t, client.call({ ...draw, idempotencyKey: "order-1" }), "OUTCOME_UNKNOWN");
+    t.equal(given.idempotencyKey, "order-1");
+    t.equal(given.message, "the deadline passed; to find out, repeat it with the idempotency key order-1");
+    t.match(given.requestId, /^[0-9a-f-]{36}$/);
 
-  const made = await failureOf(t, client.call(draw), "OUTCOME_UNKNOWN");
-  const { idempotencyKey = "" } = made;
-  t.match(idempotencyKey, /^[0-9a-f-]{36}$/);
-  t.match(made.message, idempotencyKey);
-  t.match(backend.commands.slice(-2), [{ idempotencyKey }, { idempotencyKey }], "it is the key of all attempts");
-});
+    const made = await failureOf(t, client.call(draw), "OUTCOME_UNKNOWN");
+    const { idempotencyKey = "" } = made;
+    t.match(idempotencyKey, /^[0-9a-f-]{36}$/);
+    t.match(made.message, idempotencyKey);
+    t.match(backend.commands.slice(-2), [{ idempotencyKey }, { idempotencyKey }], "it is the key of all attempts");
+  },
+);
 
-t.test("no key is reported if the outcome is known or the call had no key", async (t) => {
+t.test("no idempotency key is reported if the outcome is known or the call didn't use one", async (t) => {
   const { client, backend } = await world(t);
   backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "there is no leader", 1000));
   const refused = await failureOf(t, client.call({ ...draw, idempotencyKey: "order-1" }), "NOT_EXECUTED");
@@ -50,7 +53,7 @@ t.test("no key is reported if the outcome is known or the call had no key", asyn
   t.equal(once.message, "the deadline passed");
 });
 
-t.test("a draw for a document is retried without a key", async (t) => {
+t.test("a draw with a document reference is retried even without an idempotency key", async (t) => {
   const { client, backend } = await world(t);
   backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
   const error = await failureOf(

@@ -11,20 +11,23 @@ const KEYS_MAX = 2000;
 const CALLERS = 64;
 const VICTIMS = ["leader", "follower", "leader", "leader"] as const;
 
-t.test(`each client draws ${NUMBERS} numbers with room for ${KEYS_MAX} keys while nodes are killed`, async (t) => {
-  const cluster = await realCluster(t, { env: { IDEMPOTENCY_KEYS_MAX: String(KEYS_MAX), LOG_REQUESTS: "false" } });
-  await t.test("TypeScript", (t) => drawsAll(t, cluster, typescriptDriver(t), "TypeScript"));
-  for (const language of [python, go]) {
-    await t.test(language.name, async (t) => {
-      const missing = language.missing();
-      if (missing !== undefined) return void t.fail(missing);
-      const { drivers } = await language.install(await folderFor(t));
-      for (const [name, driver] of Object.entries(drivers)) {
-        await t.test(`with ${name}`, (t) => drawsAll(t, cluster, driver(t), name));
-      }
-    });
-  }
-});
+t.test(
+  `each client draws ${NUMBERS} numbers with a limit of ${KEYS_MAX} idempotency keys while nodes are killed`,
+  async (t) => {
+    const cluster = await realCluster(t, { env: { IDEMPOTENCY_KEYS_MAX: String(KEYS_MAX), LOG_REQUESTS: "false" } });
+    await t.test("TypeScript", (t) => drawsAll(t, cluster, typescriptDriver(t), "TypeScript"));
+    for (const language of [python, go]) {
+      await t.test(language.name, async (t) => {
+        const missing = language.missing();
+        if (missing !== undefined) return void t.fail(missing);
+        const { drivers } = await language.install(await folderFor(t));
+        for (const [name, driver] of Object.entries(drivers)) {
+          await t.test(`with ${name}`, (t) => drawsAll(t, cluster, driver(t), name));
+        }
+      });
+    }
+  },
+);
 
 async function drawsAll(t: Test, cluster: LocalCluster, driver: Driver, prefix: string): Promise<void> {
   await driver.run("client", { addresses: cluster.ids.map((id) => cluster.grpc(id)) });

@@ -78,11 +78,13 @@ t.test("all clients behave the same", async (t) => {
         await t.test(`with ${name}`, (t) => behaves(t, language.name, driver(t)));
       }
       const { ownTests } = workbench;
-      if (ownTests) await t.test("in real programs", (t) => ownTests(t, { guarded: cluster, open }));
-      await t.test("its sources and its README", (t) => isInOrder(t, workbench, open));
+      if (ownTests) await t.test("the client works in real programs", (t) => ownTests(t, { guarded: cluster, open }));
+      await t.test("the client's source passes its linters, and its README examples run", (t) =>
+        isInOrder(t, workbench, open),
+      );
     });
   }
-  await t.test("any language over REST", (t) => testAnyLanguage(t, cluster, mustHaveAll));
+  await t.test("the REST API can be used without a client library", (t) => testAnyLanguage(t, cluster, mustHaveAll));
 });
 
 async function isInOrder(t: Test, workbench: Workbench, cluster: LocalCluster): Promise<void> {

@@ -30,20 +30,26 @@ const GENERATORS = {
   },
 };
 
-t.test("clients generated from a node without keys compile, and draw at a node with keys", async (t) => {
-  const cwd = await folderFor(t);
-  const env = { PATH: [join(cwd, "node_modules/.bin"), process.env["PATH"]].join(delimiter) };
-  const shell = (line: string) => outputOf({ program: "sh", parameters: ["-c", line], cwd, env });
-  await writeFile(join(cwd, "package.json"), '{ "type": "module", "allowScripts": { "node": true, "esbuild": true } }');
-  await shell(`npm install --prefer-offline --no-audit ${TOOLS}`);
-  const open = await inProcessCluster(t, { nodes: 1 });
-  const guarded = await inProcessCluster(t, { nodes: 1, env: { API_KEYS: KEY } });
-  await writeFile(join(cwd, "openapi.json"), await (await fetch(`${open.rest(1)}/openapi.json`)).text());
+t.test(
+  "clients generated from a node without API keys compile, and can draw from a node that requires keys",
+  async (t) => {
+    const cwd = await folderFor(t);
+    const env = { PATH: [join(cwd, "node_modules/.bin"), process.env["PATH"]].join(delimiter) };
+    const shell = (line: string) => outputOf({ program: "sh", parameters: ["-c", line], cwd, env });
+    await writeFile(
+      join(cwd, "package.json"),
+      '{ "type": "module", "allowScripts": { "node": true, "esbuild": true } }',
+    );
+    await shell(`npm install --prefer-offline --no-audit ${TOOLS}`);
+    const open = await inProcessCluster(t, { nodes: 1 });
+    const guarded = await inProcessCluster(t, { nodes: 1, env: { API_KEYS: KEY } });
+    await writeFile(join(cwd, "openapi.json"), await (await fetch(`${open.rest(1)}/openapi.json`)).text());
 
-  for (const [name, { generate, program, number }] of Object.entries(GENERATORS)) {
-    await shell(generate);
-    await writeFile(join(cwd, `${name}.ts`), program(guarded.rest(1)));
-    await shell(`tsc --noEmit --strict --skipLibCheck --target es2022 --module preserve ${name}.ts`);
-    t.equal(await shell(`tsx ${name}.ts`), `${number}\n`, name);
-  }
-});
+    for (const [name, { generate, program, number }] of Object.entries(GENERATORS)) {
+      await shell(generate);
+      await writeFile(join(cwd, `${name}.ts`), program(guarded.rest(1)));
+      await shell(`tsc --noEmit --strict --skipLibCheck --target es2022 --module preserve ${name}.ts`);
+      t.equal(await shell(`tsx ${name}.ts`), `${number}\n`, name);
+    }
+  },
+);

@@ -33,7 +33,7 @@ export async function testPythonPrograms(t: Test, python: Command, { open, guard
     await t.test(scenario, async (t) => void t.match(await outputOf({ ...python, parameters }), expected));
   }
 
-  await t.test("four workers of gunicorn --preload draw while the leader is killed", async (t) => {
+  await t.test("four `gunicorn --preload` workers draw numbers while the leader is killed", async (t) => {
     const addresses = guarded.ids.map((id) => guarded.grpc(id)).join(",");
     const url = await startGunicorn(t, { ...python, env: { ...python.env, FOLIO_ADDRESSES: addresses } });
     const drawn: { readonly worker: number; readonly counter: number }[] = [];

@@ -70,14 +70,14 @@ for (const { title, nodes, size } of clusters) {
     }
   });
 
-  t.test(`${title}: every variable is one that a node reads`, (t) => {
+  t.test(`${title}: every environment variable is a recognized node setting`, (t) => {
     for (const [name, node] of nodes) {
       t.strictSame(unreadVariables(node), [], name);
     }
     t.end();
   });
 
-  t.test(`${title}: node i is published where a local cluster has it, on loopback only`, (t) => {
+  t.test(`${title}: each node is published on the same ports as in a local cluster, on loopback only`, (t) => {
     for (const [place, [, node]] of nodes.entries()) {
       const { rest, grpc } = localPorts(place + 1);
       const config = loadConfig(environmentOf(node));
@@ -131,7 +131,7 @@ t.test("stores and central stock are published on the legacy ports without clash
   t.end();
 });
 
-t.test("daily backups run a valid folio command against all initial members, onto a volume", async (t) => {
+t.test("daily backups run a valid folio command against all initial members and write to a volume", async (t) => {
   const service = three.services["backup"];
   const [name = "", folder = "", ...options] = service?.command ?? [];
   const command = backupCommand().exitOverride();
@@ -147,7 +147,7 @@ t.test("daily backups run a valid folio command against all initial members, ont
   t.strictSame(service?.profiles, ["backups"]);
 });
 
-t.test("one address routes to every possible node, but only while it is ready", (t) => {
+t.test("a single address routes to every node, but only while that node is ready", (t) => {
   const [rest = "", grpc = ""] = read("cluster/proxy/haproxy.cfg").split("\nbackend ").slice(1);
   const { port, grpcPort } = loadConfig({});
   const founders = startedBy(five, "five").map(([name]) => name);
@@ -257,19 +257,22 @@ t.test("all nodes and the restore service share one archive, unless .env overrid
   t.match(instructions("RUN").join("\n"), /install -d -o node .* \/archive/, "the image's user may write there");
 });
 
-t.test("Compose has no built-in key, admin calls need one, and nothing is exposed by default", (t) => {
-  const ports = Object.values(three.services).flatMap((service) => service.ports ?? []);
-  t.ok(ports.every((port) => port.startsWith("127.0.0.1:")));
-  for (const [, node] of startedBy(five, "five")) {
-    const config = loadConfig(environmentOf(node));
-    t.strictSame([config.apiKeys, config.adminApiKeys], [[], []]);
-    t.strictSame(
-      [config.demoEnabled, config.stock, config.store, config.orders.atRest],
-      [false, undefined, undefined, false],
-    );
-  }
-  t.end();
-});
+t.test(
+  "the Compose file has no built-in API key, requires one for admin calls, and exposes nothing by default",
+  (t) => {
+    const ports = Object.values(three.services).flatMap((service) => service.ports ?? []);
+    t.ok(ports.every((port) => port.startsWith("127.0.0.1:")));
+    for (const [, node] of startedBy(five, "five")) {
+      const config = loadConfig(environmentOf(node));
+      t.strictSame([config.apiKeys, config.adminApiKeys], [[], []]);
+      t.strictSame(
+        [config.demoEnabled, config.stock, config.store, config.orders.atRest],
+        [false, undefined, undefined, false],
+      );
+    }
+    t.end();
+  },
+);
 
 t.test("proxy, monitoring and order settings in .env reach every node", (t) => {
   const told = { TRUSTED_PROXIES: "172.16.0.0/12", MONITORING_KEYS: "watch-key", ORDERS_ENABLED: "true" };
@@ -327,7 +330,7 @@ t.test("the image only copies files that exist and that .dockerignore allows", (
   t.end();
 });
 
-t.test("tests run on the oldest supported Node version and on the image's version", (t) => {
+t.test("tests run on the oldest supported Node.js version and on the version in the Docker image", (t) => {
   const { engines } = JSON.parse(read("package.json")) as { readonly engines: { readonly node: string } };
   const releases = /^node_releases=\((.+)\)$/m.exec(read(".ci/run"))?.[1]?.split(" ") ?? [];
   const [, inImage] = /^node:(\d+)-/.exec(instructions("FROM")[0] ?? "") ?? [];
@@ -336,7 +339,7 @@ t.test("tests run on the oldest supported Node version and on the image's versio
   t.end();
 });
 
-t.test("the image runs `folio node` without privileges, stops by SIGTERM and keeps data in a volume", (t) => {
+t.test("the image runs `folio node` unprivileged, stops on SIGTERM and stores data in a volume", (t) => {
   const { bin, version, license } = JSON.parse(read("package.json")) as {
     readonly bin: { readonly folio: string };
     readonly version: string;

@@ -129,13 +129,17 @@ function skipWithout(commit: string, ...program: readonly [string, ...string[]])
 
 for (const release of RELEASES) {
   const { commit } = release;
-  t.test(`${commit} starts with today's Compose file`, { skip: skipWithout(commit, "docker", "compose") }, (t) =>
+  t.test(`${commit} starts with the current Compose file`, { skip: skipWithout(commit, "docker", "compose") }, (t) =>
     check(t, release, composeVariables(t), [1, 2, 3, LEARNER]),
   );
   for (const replicas of release.replicas) {
-    t.test(`${commit} starts with today's chart and ${replicas} voters`, { skip: skipWithout(commit, "helm") }, (t) => {
-      const nodes = chartVariables(replicas);
-      return check(t, release, nodes, [...nodes.keys()]);
-    });
+    t.test(
+      `${commit} starts with the current Helm chart and ${replicas} voters`,
+      { skip: skipWithout(commit, "helm") },
+      (t) => {
+        const nodes = chartVariables(replicas);
+        return check(t, release, nodes, [...nodes.keys()]);
+      },
+    );
   }
 }

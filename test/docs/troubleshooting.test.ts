@@ -66,7 +66,7 @@ t.test("every message that the troubleshooting page quotes exists in the source"
   t.same(outdated, []);
 });
 
-t.test("a quote fails if its message was reworded, or survives only in a comment", async (t) => {
+t.test("the check fails for a quoted message that was reworded or now appears only in a comment", async (t) => {
   const strings = extractStrings(`// the disk is full\nfail(\`node \${id} is not in \` + "PEERS or JOIN");`);
   const page = "| message | fix |\n|---|---|\n| `Node 2 is not in PEERS` | `ulimit -n` |\n\nSee `the disk is full`.";
   t.same(findQuotes(page), ["Node 2 is not in PEERS", "the disk is full"]);

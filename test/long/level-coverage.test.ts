@@ -3,7 +3,7 @@ import { RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
 import { instrument } from "../released/logs/coverage.js";
 import { findDifference, readRecording, replay } from "../released/logs/replay.js";
 
-t.test("the recorded logs execute every branch that depends on a released level", async (t) => {
+t.test("the recorded logs execute every branch that depends on a released feature level", async (t) => {
   const { version, findMissed } = await instrument();
   t.ok(findMissed().length > 200, "the probes are in place");
   const differences: string[] = [];

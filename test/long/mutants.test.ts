@@ -14,7 +14,7 @@ const CHECKERS: Readonly<Record<string, string>> = {
   "19a": "forwarded once",
 };
 
-t.test("bugs planted in a copy of the source are caught", async (t) => {
+t.test("bugs injected into a copy of the source are detected", async (t) => {
   for (const bug of QUICK) {
     const mutant = MUTANTS.find((candidate) => candidate.bug === bug);
     if (mutant === undefined) throw new Error(`there is no mutant ${bug}`);

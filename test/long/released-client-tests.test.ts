@@ -69,7 +69,7 @@ async function loadTests(commit: string, files: readonly string[]): Promise<[str
 
 for (const [commit, files] of Object.entries(RELEASES)) {
   const skip = !hasCommit(commit) && "this checkout has no history";
-  t.test(`the client tests of ${commit} still pass`, { skip }, async (t) => {
+  t.test(`the client tests from release ${commit} still pass`, { skip }, async (t) => {
     const tests = await loadTests(commit, files);
     t.ok(tests.length > 30, `${tests.length} tests`);
     for (const [title, run] of tests) if (!(title in OUTDATED)) await t.test(title, run);

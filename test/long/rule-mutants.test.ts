@@ -24,7 +24,7 @@ const FROM: Readonly<Record<string, number>> = {
 };
 
 for (const mutant of RULE_MUTANTS) {
-  t.test(`the model notices when ${mutant.name}`, async (t) => {
+  t.test(`the model-based test fails when ${mutant.name}`, async (t) => {
     let life = FROM[mutant.bug] ?? 0;
     const failure = await withMutatedModule(mutant, "test/sequence/model/run.js", (mutated: ModelModule) =>
       mutated.playLives({ seed: 1, from: life, count: LIVES_MAX, shrinks: false, onLife: () => life++ }),

@@ -79,7 +79,7 @@ function run(options: NodeProcessOptions): Promise<NodeRun> {
 const CRASHING = "65fb1376";
 
 t.test(
-  `a cluster that ${CRASHING} can no longer start has all its numbers`,
+  `a cluster that ${CRASHING} can no longer start keeps all its numbers after an upgrade`,
   { skip: skipWithout(CRASHING) },
   async (t) => {
     let command = commandOfVersion(CRASHING);
@@ -120,7 +120,7 @@ t.test(
 for (const { commit, level } of RELEASED_LEVELS.filter(({ level }) => level < NEWEST_LEVEL)) {
   const skip = skipWithout(commit);
   t.test(
-    `a cluster of ${commit} is upgraded node by node under load, and keeps all its data`,
+    `a cluster running ${commit} is upgraded node by node under load, and keeps all its data`,
     { skip },
     async (t: Test) => {
       let command = commandOfVersion(commit);

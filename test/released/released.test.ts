@@ -35,7 +35,7 @@ function changed(from: string, to: string): Surface {
   return read(text.replace(from, to));
 }
 
-t.test("whatever breaks a program is named", async (t) => {
+t.test("every breaking API change is detected and named", async (t) => {
   const breaking: readonly (readonly [string, string, RegExp])[] = [
     ["rest POST:/next json.count\t", "rest POST:/next json.number\t", /json\.count is gone/],
     ["takes=integer", "takes=string", /json\.count has `takes=string` now/],
@@ -65,7 +65,7 @@ t.test("whatever breaks a program is named", async (t) => {
   }
 });
 
-t.test("additions and looser limits break nothing", async (t) => {
+t.test("additions and relaxed limits aren't reported as breaking changes", async (t) => {
   const harmless: readonly (readonly [string, string])[] = [
     ["rest POST:/next\n", "rest POST:/next\nrest POST:/next json.site\ttakes=string\n"],
     ["rest POST:/next\n", "rest POST:/next\nrest POST:/void json\trequired\nrest POST:/void\n"],

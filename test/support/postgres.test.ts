@@ -2,7 +2,7 @@ import pg from "pg";
 import t from "tap";
 import { postgres, withoutPostgres } from "./postgres.js";
 
-t.test("each test has a PostgreSQL of its own", { skip: withoutPostgres() }, async (t) => {
+t.test("each test gets its own PostgreSQL instance", { skip: withoutPostgres() }, async (t) => {
   const [one, other] = await Promise.all([postgres(t), postgres(t)]);
   const tables = async (server: pg.ClientConfig, statement: string) => {
     const client = new pg.Client(server);

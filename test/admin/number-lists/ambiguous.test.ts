@@ -48,7 +48,7 @@ t.test("a number column is detected despite a misleading header or a symbol befo
   await t.rejects(read(LETTERED, "Own,Job / #R-71,R-30 / #R-72,R-31"), /several columns/);
 });
 
-t.test("a list with one plausible column of numbers is read without a question", async (t) => {
+t.test("a list with one plausible column of numbers is read without prompting the user", async (t) => {
   for (const rows of [
     "Number,Net amount (EUR),Qty / 71,300,1 / 72,310,2",
     "Job,Amount / 71,30.00 / 72,31.50",
@@ -60,7 +60,7 @@ t.test("a list with one plausible column of numbers is read without a question",
   t.equal((await read(DIGITS, "Number,Document / 71,a-1 / 72,a-2")).numbers, "71 a-1, 72 a-2");
 });
 
-t.test("one unusual id doesn't disqualify a document column", async (t) => {
+t.test("one unusual id doesn't prevent a column from being detected as the document column", async (t) => {
   for (const name of ["Document", "Vorgang"]) {
     const { numbers } = await read(LETTERED, `Invoice,${name} / R-1,A7KQ2ZP0XM / R-2,WJKNUQAFIS`);
     t.equal(numbers, "R-1 A7KQ2ZP0XM, R-2 WJKNUQAFIS", name);
@@ -96,7 +96,7 @@ t.test("a column isn't chosen as the document column just because it is the only
   }
 });
 
-t.test("two-digit years prompt a question that lists every possible reading", async (t) => {
+t.test("ambiguous dates with two-digit years trigger a prompt that lists every interpretation", async (t) => {
   const dated = (first: string, second: string) => `Invoice,Date / R-1,${first} / R-2,${second}`;
   for (const [day, next] of [
     ["2025-12-01", "2026-01-01"],
@@ -113,7 +113,7 @@ t.test("two-digit years prompt a question that lists every possible reading", as
   t.equal((await read(LETTERED, dated("99-12-01", "99-12-02"))).numbers, "R-1 1999-12-01, R-2 1999-12-02");
 });
 
-t.test("the preview names columns that may hold dates or a second series", async (t) => {
+t.test("the import preview points out columns that may contain dates or a second series", async (t) => {
   for (const cells of [
     ["45658", "45659", "45660"],
     ["1735689600", "1735776000", "1735862400"],

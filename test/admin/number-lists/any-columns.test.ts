@@ -55,7 +55,7 @@ const lists = fc.constantFrom("{SEQ}", "{PREFIX}-{SEQ:4}").chain((template) => {
   });
 });
 
-t.test("a list with shuffled, renamed and decoy columns is read correctly or prompts a question", async (t) => {
+t.test("a list with shuffled, renamed and decoy columns is either parsed correctly or triggers a prompt", async (t) => {
   const outcomes = { asked: 0, unasked: 0 };
   const property = fc.asyncProperty(lists, async ({ template, format, number, date, document, series, ...list }) => {
     const columns = [number, date, document, series, ...list.decoys]

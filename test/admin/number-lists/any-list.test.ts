@@ -6,7 +6,7 @@ import { INV, placed } from "./placed.js";
 
 const SEEDED = { numRuns: 60, seed: 43 };
 
-t.test("pasted lists keep every number and document, whatever columns each header has", async (t) => {
+t.test("concatenated lists keep every number and document, even if their headers have different columns", async (t) => {
   const header = fc
     .shuffledSubarray(["Date", "Order", "Customer", "Total"])
     .chain((names) => fc.nat(names.length).map((place) => names.toSpliced(place, 0, "Number")));
@@ -31,7 +31,7 @@ t.test("pasted lists keep every number and document, whatever columns each heade
   await t.resolves(fc.assert(property, SEEDED));
 });
 
-t.test("a number that was split into two columns is read back, with or without its zeros", async (t) => {
+t.test("a number split across two columns is reassembled, with or without leading zeros", async (t) => {
   const counters = fc.array(fc.oneof(fc.nat(20), fc.nat(99_999)), { minLength: 1, maxLength: 5 });
   const property = fc.asyncProperty(
     fc.constantFrom("", "-", "/", "."),

@@ -165,7 +165,7 @@ t.test("the error for a file that isn't a list says what kind of file it is", as
   t.match(await errorMessage(INV, workbook({ List: [["Number"]] }), { sheets: ["Other"] }), /Other.*List/);
 });
 
-t.test("each series lists its numbers once, along with gaps and duplicates", async (t) => {
+t.test("a parsed list reports each series' numbers once, along with its gaps and duplicates", async (t) => {
   const { numbers } = await placed(INV, await readFile(new URL("invoices.csv", SAMPLES)));
   t.match(groupBySeries(numbers, 1), [
     {

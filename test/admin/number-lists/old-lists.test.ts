@@ -67,7 +67,7 @@ t.test("the user picks the sheets when they have numbers in different columns", 
   t.same(summary(await placed(SEQ, customers)), ["1001", "1002"]);
 });
 
-t.test("the header decides when several columns could contain the numbers", async (t) => {
+t.test("the header name breaks the tie when several columns could contain the numbers", async (t) => {
   for (const [list, numbers] of [
     ["Num,Customer,Amount\n1001,Birch,120\n,deposit,75\n1002,Ostra,60", ["1001", "1002"]],
     ["Nr.;Rechnungsnummer\n1;1001\n2;1002", ["1001", "1002"]],
@@ -137,14 +137,21 @@ t.test("Folio's own exports yield every number, including batched, reserved and 
   }
 });
 
-t.test("an export of several sequences names the sequence of each foreign row", async (t) => {
-  const record = { time: "2025-02-03T08:00:00.000Z", period: "2025", ranges: [{ first_counter: 1, last_counter: 2 }] };
-  const drawn = { ...record, kind: "drawn", prefix: "INV", first_full_number: "INV2025-0001" };
-  const reserved = { ...record, kind: "reserved", prefix: "CN" };
-  const list = await placed(INV, JSON.stringify([drawn, reserved]));
-  t.same(summary(list), ["INV2025-0001", "INV2025-0002"]);
-  t.match(list.misfits, [{ line: 2, reason: "the row belongs to sequence CN" }]);
-});
+t.test(
+  "in an export of several sequences, rows from other sequences are reported with their sequence's name",
+  async (t) => {
+    const record = {
+      time: "2025-02-03T08:00:00.000Z",
+      period: "2025",
+      ranges: [{ first_counter: 1, last_counter: 2 }],
+    };
+    const drawn = { ...record, kind: "drawn", prefix: "INV", first_full_number: "INV2025-0001" };
+    const reserved = { ...record, kind: "reserved", prefix: "CN" };
+    const list = await placed(INV, JSON.stringify([drawn, reserved]));
+    t.same(summary(list), ["INV2025-0001", "INV2025-0002"]);
+    t.match(list.misfits, [{ line: 2, reason: "the row belongs to sequence CN" }]);
+  },
+);
 
 t.test("numbers reformatted by a spreadsheet are accepted if they are unambiguous", async (t) => {
   for (const [text, number] of [

@@ -65,7 +65,7 @@ t.test("reconciliation respects check digits and the sequence's step", async (t)
   t.equal(held.numbersIssued, 6);
 });
 
-t.test("a list for some years and sites isn't expected to include the others", async (t) => {
+t.test("reconciling a list that covers only some years and sites doesn't report the others as missing", async (t) => {
   const held = await reconciliation([BY_SITE], "Invoice\nINV-SIN-2024-0001\nINV-SIN-2026-0001\n");
   for (const date of ["2023-01-01", "2024-01-01", "2025-01-01", "2026-01-01", "2027-01-01"]) {
     for (const site of ["MUC", "SIN"]) held.issue(issue(BY_SITE, 1, 1, { date, site }));

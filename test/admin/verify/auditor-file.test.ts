@@ -32,7 +32,7 @@ function* edits(value: unknown, path: Path = []): Generator<{ path: string; edit
   }
 }
 
-t.test("the file that `folio close` saves", async (t) => {
+t.test("the auditor's file saved by `folio close`", async (t) => {
   const { world, script, types } = await person(t);
   const folder = t.testdir();
   const path = (name: string) => join(folder, name);
@@ -63,7 +63,7 @@ t.test("the file that `folio close` saves", async (t) => {
     return types(["verify", ...before, path("edited.json")]);
   };
 
-  await t.test("the auditor's file verifies offline and contains no other sequence", async (t) => {
+  await t.test("the auditor's file verifies offline and contains no data from other sequences", async (t) => {
     t.has(file, { total: 5, void: 1, released: 2, skipped: 3 });
     t.match(await verifyEdited(text), {
       code: 0,

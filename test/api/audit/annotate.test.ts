@@ -5,7 +5,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";
 
-t.test("an explanation appears in the records of its sequence and its document", async (t) => {
+t.test("an explanation appears in the audit records of both its sequence and its document", async (t) => {
   const backend = await domainBackend(t);
   const { app } = await startTestServer(t, { backend });
   await call(app, { url: "/api/v1/next/INV?document_ref=invoice-1" });
@@ -30,7 +30,7 @@ t.test("an explanation appears in the records of its sequence and its document",
   });
 });
 
-t.test("explanations are rejected until all members support them", (t) => {
+t.test("adding an explanation is rejected until all cluster members support the feature", (t) => {
   const world = new World();
   world.drawn(draw("INV"));
   const command = { kind: "explain", provenance: NOBODY, prefix: "INV", reason: "x", documentRef: "" } as const;

@@ -23,7 +23,7 @@ t.test("a node limits concurrent exports and rejects the next one immediately", 
   t.match(await pages().next(), { done: false });
 });
 
-t.test("a page isn't kept in memory while its reader is stalled", async (t) => {
+t.test("an export page isn't kept in memory while the client is stalled", async (t) => {
   const collect = garbageCollector();
   const exports = new RecordExports(await domainBackend(t, invoices()));
   let held: WeakRef<object> | undefined;

@@ -8,7 +8,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { startTestServer } from "../harness/rest.js";
 
-t.test("an export has only the requested sequence's records, as NDJSON or as a table", async (t) => {
+t.test("an export contains only the requested sequence's records, in both NDJSON and table formats", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const get = (url: string) => app.inject({ method: "GET", url: `/api/v1${url}` });

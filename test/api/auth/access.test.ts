@@ -89,7 +89,7 @@ t.test("an unauthorized request is rejected before its body is read", async (t) 
   t.equal((await call(app, { method: "POST", url: "/api/v1/next", headers, payload: "{malformed" })).status, 401);
 });
 
-t.test("the journal records the key's name, never the key itself", async (t) => {
+t.test("the journal records the API key's name, never its secret", async (t) => {
   const { app, backend } = await startTestServer(t, { access: new ApiKeys({ clients: ["secret-key"], admins: [] }) });
   await call(app, { url: "/api/v1/next/SG", headers: { "x-api-key": "secret-key" } });
   t.match(backend.commands[0]?.provenance.principal, /^key:[0-9a-f]{8}$/);

@@ -15,7 +15,7 @@ t.test("a key's name is stable and doesn't contain the key", async (t) => {
   t.equal(alone.ok && alone.principal, names[2]?.ok && names[2].principal);
 });
 
-t.test("an administrator key identifies its caller even when client requests need no key", async (t) => {
+t.test("an administrator key identifies the caller even when regular requests don't require a key", async (t) => {
   const access = new ApiKeys({ clients: [], admins: ["admin-key"] });
   t.match(access.authorise("admin-key", "drawer"), { ok: true, principal: /^key:/ });
   t.same(access.authorise("whatever", "drawer"), { ok: true, principal: "anonymous" });
@@ -30,14 +30,14 @@ t.test("without administrator keys, administrator requests are rejected with an 
   });
 });
 
-t.test("empty, nearly matching and oversized keys are not recognized", async (t) => {
+t.test("empty, nearly matching and oversized API keys are rejected", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: [] });
   for (const key of ["", "client-ke", "client-key ", "Client-key", "k".repeat(100_000)]) {
     t.match(access.authorise(key, "drawer"), { ok: false, refusal: { code: "UNAUTHENTICATED" } });
   }
 });
 
-t.test("a caller keeps its name across key changes, and is found by its former names", async (t) => {
+t.test("a caller keeps its name across key rotations, and its former identities are still recognized", async (t) => {
   const bare = new ApiKeys({ clients: ["old"], admins: [] }).authorise("old", "drawer");
   const digest = bare.ok ? bare.principal : "";
   t.match(bare, { earlierPrincipals: ["anonymous"] }, "as it was before there were keys");

@@ -34,7 +34,7 @@ t.test("X-Forwarded-For is ignored if no proxy is trusted", async (t) => {
   t.equal((await answer("203.0.113.2")).status, 429);
 });
 
-t.test("a same-origin page behind a trusted proxy with a different host name can draw", async (t) => {
+t.test("a same-origin page can draw numbers through a trusted proxy that uses a different host name", async (t) => {
   const { app } = await startTestServer(t, { proxies });
   const headers = { host: "10.0.0.7:8080", "x-forwarded-host": "folio.example", origin: "http://folio.example" };
   t.equal((await call(app, { url: URL, headers, remoteAddress: PROXY })).status, 200);
@@ -56,7 +56,7 @@ async function ask(socket: Socket): Promise<string> {
   return answer.toString();
 }
 
-t.test("idle connections use the configured keep-alive timeout, which is advertised", async (t) => {
+t.test("idle connections use the configured keep-alive timeout, which the server advertises to clients", async (t) => {
   const { app } = await startTestServer(t, { keepAliveTimeoutMs: 620_000 });
   await app.listenAt("127.0.0.1", 0);
   t.match(await ask(await connected(t, app)), /^keep-alive: timeout=620\r$/im);
@@ -67,7 +67,7 @@ t.test("idle connections use the configured keep-alive timeout, which is adverti
   await once(socket, "close");
 });
 
-t.test("a connection pre-opened by a load balancer outlasts the request timeout", async (t) => {
+t.test("a connection pre-opened by a load balancer stays open past the request timeout", async (t) => {
   const { app } = await startTestServer(t);
   // Node looks at these when it begins to listen, and at every look.
   Object.assign(app.server, { connectionsCheckingInterval: 5, headersTimeout: 1, requestTimeout: 1 });

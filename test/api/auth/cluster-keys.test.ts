@@ -6,7 +6,7 @@ import { draw, NOBODY } from "../../sequence/world.js";
 import { call } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
-t.test("each role can make its own calls, and errors name the missing role", async (t) => {
+t.test("each role can make the calls it is allowed to, and permission errors name the missing role", async (t) => {
   const { asked: request, make, app } = await startServerWithKeys(t);
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "open, as long as nobody has a key");
   const calls = [
@@ -32,7 +32,7 @@ t.test("each role can make its own calls, and errors name the missing role", asy
 });
 
 t.test(
-  "a retry after a key rotation and rename draws no second number, and the key itself is never stored",
+  "a retry after an API key is rotated and renamed doesn't draw a second number, and the secret is never stored",
   async (t) => {
     const { world, app, asked: request, make } = await startServerWithKeys(t);
     const first = await make("erp", "drawer");
@@ -65,7 +65,7 @@ t.test(
   },
 );
 
-t.test("a change is not executed if its key was revoked earlier in the log, on any node", async (t) => {
+t.test("no node executes a change whose API key was revoked earlier in the log", async (t) => {
   const { world, app, asked: request, make } = await startServerWithKeys(t);
   const key = await make("erp", "drawer");
   const keyId = keyIdOf(createHash("sha256").update(key).digest("hex"));
@@ -105,7 +105,7 @@ t.test(
   },
 );
 
-t.test("callers with no keys left are evicted, oldest first, to make room for new ones", async (t) => {
+t.test("callers with no remaining API keys are evicted, oldest first, to make room for new callers", async (t) => {
   const { world, asked: request, make } = await startServerWithKeys(t);
   const holders = Array.from({ length: 1000 }, (_, place): KeyHolder => {
     const digest = createHash("sha256").update(String(place)).digest("hex");
@@ -125,7 +125,7 @@ t.test("callers with no keys left are evicted, oldest first, to make room for ne
   });
 });
 
-t.test("a key restricted to some sequences can't change others", async (t) => {
+t.test("an API key restricted to specific sequences can't modify other sequences", async (t) => {
   const { asked: request, make } = await startServerWithKeys(t);
   const key = await make("shop", "drawer", { prefixes: ["INV"] });
   t.match(await request("POST", "/next", { prefix: "INV" }, key), { status: 200 });
@@ -135,7 +135,7 @@ t.test("a key restricted to some sequences can't change others", async (t) => {
   t.match(await request("POST", "/next", { prefix: "INV2" }, key), { status: 200 });
 });
 
-t.test("a key restricted to some sequences can't read others", async (t) => {
+t.test("an API key restricted to specific sequences can't read other sequences", async (t) => {
   const { asked: request, make } = await startServerWithKeys(t);
   for (const prefix of ["INV", "SG"]) await request("POST", "/next", { prefix });
   const key = await make("shop", "operator", { prefixes: ["INV"] });
@@ -170,7 +170,7 @@ t.test("a key restricted to some sequences can't read others", async (t) => {
 });
 
 t.test(
-  "a key that is restricted to the legacy site service's sequence can read that sequence without naming it",
+  "an API key restricted to the legacy site service's default sequence can read it without passing a prefix",
   async (t) => {
     const { asked: request, make } = await startServerWithKeys(t);
     const invoices = await make("sites", "drawer", { prefixes: ["INVOICE"] });
@@ -185,7 +185,7 @@ t.test(
   },
 );
 
-t.test("a key restricted to sites can't change other sites' numbers", async (t) => {
+t.test("an API key restricted to specific sites can't modify other sites' numbers", async (t) => {
   const { asked: request, make } = await startServerWithKeys(t);
   const config = { format_template: "{SITE}-{SEQ:4}", scope: "site" };
   t.match(await request("POST", "/config/POS", config), { status: 200 });
@@ -260,7 +260,7 @@ t.test(
   },
 );
 
-t.test("a key's own rate limit is kept when its other restrictions change", async (t) => {
+t.test("a per-key rate limit is preserved when the key's other restrictions are updated", async (t) => {
   const { asked: request, make } = await startServerWithKeys(t);
   const key = await make("batch", "drawer", { calls_per_minute: 2 });
   t.match(await request("POST", "/keys/batch", { prefixes: ["SG"] }), { body: { calls_per_minute: 2 } });
@@ -276,7 +276,7 @@ t.test("a key's own rate limit is kept when its other restrictions change", asyn
   t.match(await request("GET", "/status/SG"), { status: 200 }, "nobody else waits");
 });
 
-t.test("an event stream closes when its key is no longer valid", async (t) => {
+t.test("an event stream closes when its API key is no longer valid", async (t) => {
   const { asked: request, make, app } = await startServerWithKeys(t);
   const key = await make("erp", "reader");
   await request("POST", "/next", { prefix: "SG" });
@@ -292,7 +292,7 @@ t.test("an event stream closes when its key is no longer valid", async (t) => {
   t.notMatch(told, "reset");
 });
 
-t.test("invalid key requests name the field", async (t) => {
+t.test("errors for invalid key management requests name the offending field", async (t) => {
   const { asked: request, make } = await startServerWithKeys(t);
   for (const [payload, field] of [
     [{ name: "anonymous", role: "reader" }, "name"],

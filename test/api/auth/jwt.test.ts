@@ -74,7 +74,7 @@ async function provider(t: Test) {
   return { state, settings, tokens, refresh };
 }
 
-t.test("only the provider's unexpired access tokens for Folio are accepted", async (t) => {
+t.test("only unexpired access tokens that the identity provider issued for Folio are accepted", async (t) => {
   const { tokens, settings } = await provider(t);
   t.same(await tokens.bearer(await token()), { principal: "token:shop", role: "drawer" });
   const faults: readonly (readonly [Token, RegExp])[] = [
@@ -120,15 +120,18 @@ t.test("key rotation and provider outages are handled; unknown key ids don't flo
   t.equal(state.asked, 3);
 });
 
-t.test("keys withdrawn by the provider stop working at the next refresh, even after an idle period", async (t) => {
-  const { state, tokens, refresh } = await provider(t);
-  t.match(await tokens.bearer(await token()), { role: "drawer" });
-  state.keys = publicKeys.slice(1);
-  await refresh();
-  t.match(await tokens.bearer(await token()), { fault: String });
-});
+t.test(
+  "signing keys removed by the identity provider stop working at the next refresh, even after an idle period",
+  async (t) => {
+    const { state, tokens, refresh } = await provider(t);
+    t.match(await tokens.bearer(await token()), { role: "drawer" });
+    state.keys = publicKeys.slice(1);
+    await refresh();
+    t.match(await tokens.bearer(await token()), { fault: String });
+  },
+);
 
-t.test("no request waits while known keys are refreshed", async (t) => {
+t.test("requests aren't blocked while cached signing keys are refreshed", async (t) => {
   const { state, tokens, refresh } = await provider(t);
   t.match(await tokens.bearer(await token()), { role: "drawer" });
   state.isSilent = true;
@@ -165,7 +168,7 @@ t.test("access tokens with a nonce, from older Keycloak versions, are accepted",
   });
 });
 
-t.test("an endless response isn't accepted as a key set", async (t) => {
+t.test("a key set response that never ends is rejected", async (t) => {
   const { state, tokens } = await provider(t);
   state.keys = publicKeys.map((key) => ({ ...key, x5c: ["x".repeat(1_000_000)] }));
   t.match(await tokens.bearer(await token()), { fault: /keys could not be fetched/ });

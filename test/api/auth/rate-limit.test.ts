@@ -15,7 +15,7 @@ t.test("each caller gets `limit` calls per window, and the window resets for all
   t.match(limiter.spend("a"), { allowed: true, resetMs: 1000 });
 });
 
-t.test("callers beyond the tracking limit share one budget", async (t) => {
+t.test("once the maximum number of tracked callers is reached, additional callers share one rate limit", async (t) => {
   const limiter = new RateLimiter({ limit: 1, windowMs: 1000, now: () => 0 });
   for (let caller = 0; caller < 100_000; caller++) limiter.spend(`caller ${caller}`);
   t.match(limiter.spend("one more"), { allowed: true });
@@ -23,7 +23,7 @@ t.test("callers beyond the tracking limit share one budget", async (t) => {
   t.match(limiter.spend("caller 5"), { allowed: false, current: 2 });
 });
 
-t.test("calls with a key are limited per key, and other calls per address", async (t) => {
+t.test("authenticated calls are rate limited per API key, and other calls per IP address", async (t) => {
   t.equal(budgetKey({ ok: true, principal: "key:12345678" }, "192.0.2.1"), "key:12345678");
   t.equal(budgetKey({ ok: true, principal: "anonymous" }, "192.0.2.1"), "address:192.0.2.1");
   t.equal(budgetKey({ ok: true, principal: "anonymous" }, "::ffff:192.0.2.1"), "address:192.0.2.1");

@@ -69,7 +69,7 @@ t.test("no REST route leaks another sequence to a restricted key", async (t) => 
   }
 });
 
-t.test("a restricted key can make every call about its own sequences", async (t) => {
+t.test("a restricted key can make every REST call for the sequences it has access to", async (t) => {
   // Calls of the older service for sites mean INVOICE where they name none.
   const { document, asShop } = await restrictedServer(t, ["INV", "INVOICE"]);
   for (const one of callsAbout("INV", document)) {

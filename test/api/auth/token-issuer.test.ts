@@ -9,7 +9,7 @@ import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const SECRET = "a secret that no other test knows";
 
-t.test("a token acts as its key for an hour, or until the key is no longer valid", async (t) => {
+t.test("an issued token has its API key's permissions for an hour, or until the key becomes invalid", async (t) => {
   const world = new World();
   const held = new ReplicatedKeys(
     () => world.machine.tables.keyRing(),

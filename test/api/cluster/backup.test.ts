@@ -8,7 +8,7 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const url = "/api/v1/cluster/backup";
 
-t.test("a backup is streamed unchanged, and must not be cached", async (t) => {
+t.test("a backup is streamed unchanged and marked as not cacheable", async (t) => {
   const { app } = await startTestServer(t);
   const answer = await call(app, { url, headers: ADMIN });
   t.equal(answer.status, 200);
@@ -16,7 +16,7 @@ t.test("a backup is streamed unchanged, and must not be cached", async (t) => {
   t.match(answer.headers, { "content-type": "application/octet-stream", "cache-control": "no-store" });
 });
 
-t.test("a backup that can't start returns a problem, not a partial file", async (t) => {
+t.test("a backup that can't start returns an error response, not a partial file", async (t) => {
   const { app, administration } = await startTestServer(t);
   administration.chunks = () => failing(new OperatingFailure("NOT_EXECUTED", "two backups are under way", 5000));
   t.match(await call(app, { url, headers: ADMIN }), { status: 503, body: { code: "NOT_EXECUTED" } });
@@ -89,25 +89,28 @@ function endless() {
   return { seen, released, chunks };
 }
 
-t.test("a backup doesn't read ahead of a slow client, and is released when the client disconnects", async (t) => {
-  const { app, administration } = await startTestServer(t);
-  const { seen, released, chunks } = endless();
-  administration.chunks = chunks;
-  const origin = await app.listen({ host: "127.0.0.1", port: 0 });
-  const client = request(`${origin}${url}`, { headers: ADMIN });
-  client.end();
-  const [response] = await once(client, "response");
-  // Not read: the sockets fill, and then the copy stands still.
-  let before = -1;
-  while (before !== seen.taken) {
-    before = seen.taken;
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
-  t.ok(before < 1000, `${before} chunks were read ahead`);
-  response.on("error", () => undefined);
-  client.destroy();
-  await released;
-});
+t.test(
+  "a backup stream applies backpressure for a slow client, and frees its resources when the client disconnects",
+  async (t) => {
+    const { app, administration } = await startTestServer(t);
+    const { seen, released, chunks } = endless();
+    administration.chunks = chunks;
+    const origin = await app.listen({ host: "127.0.0.1", port: 0 });
+    const client = request(`${origin}${url}`, { headers: ADMIN });
+    client.end();
+    const [response] = await once(client, "response");
+    // Not read: the sockets fill, and then the copy stands still.
+    let before = -1;
+    while (before !== seen.taken) {
+      before = seen.taken;
+      await new Promise((resolve) => setTimeout(resolve, 100));
+    }
+    t.ok(before < 1000, `${before} chunks were read ahead`);
+    response.on("error", () => undefined);
+    client.destroy();
+    await released;
+  },
+);
 
 t.test("a backup that fails midway aborts the connection", async (t) => {
   const { app, administration, log } = await startTestServer(t);

@@ -18,7 +18,7 @@ t.test("a serving node reports live, ready and healthy", async (t) => {
   t.match(body, { status: "ok", healthy: true, node_id: 2, leader_id: 3, version: "1.2.3", cluster_healthy: true });
 });
 
-t.test("a node that isn't serving is live, and reports why it isn't ready", async (t) => {
+t.test("a node that isn't serving passes the liveness check and reports why it isn't ready", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.view = { ...backend.view, ready: false, healthy: false, leaderId: undefined, reason: "no leader is known" };
   t.equal((await call(app, { url: "/livez" })).status, 200);
@@ -53,7 +53,7 @@ t.test("metrics are served in the Prometheus text format", async (t) => {
   t.match(text, /# TYPE sequential_id_generation_duration_seconds histogram/);
 });
 
-t.test("with monitoring keys configured, metrics and details need one, but probes don't", async (t) => {
+t.test("when monitoring keys are configured, metrics and health details require a key, but probes don't", async (t) => {
   const monitors = new ApiKeys({ clients: ["watch-key"], admins: [] });
   const { app } = await startTestServer(t, { monitors });
   const beside = buildMetricsApp(createMetrics().registry, undefined, monitors);

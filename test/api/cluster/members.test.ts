@@ -25,7 +25,7 @@ t.test("a node is added by id and address, as a learner unless a voter is reques
   ]);
 });
 
-t.test("promote and remove require a node id; for a leadership transfer it is optional", async (t) => {
+t.test("promote and remove require a node id, but a leadership transfer doesn't", async (t) => {
   const { app, administration } = await startTestServer(t);
   const promoted = await call(app, { method: "POST", url: `${members}/4/promote`, headers: ADMIN });
   t.match(promoted, { status: 200, body: { message: "node 4 is a learner" } });
@@ -45,22 +45,25 @@ t.test("promote and remove require a node id; for a leadership transfer it is op
   ]);
 });
 
-t.test("member changes return 409 if rejected, 503 without a leader and 504 if the outcome is unknown", async (t) => {
-  const { app, administration } = await startTestServer(t);
-  const remove = () => call(app, { method: "DELETE", url: `${members}/4`, headers: ADMIN });
-  administration.outcome = async () => ({ kind: "refused", detail: "another change is under way" });
-  t.match(await remove(), { status: 409, body: { code: "CONFLICT", detail: "another change is under way" } });
-  administration.outcome = async () => {
-    throw new OperatingFailure("NOT_EXECUTED", "no leader took it", 1000);
-  };
-  const unheard = await remove();
-  t.match(unheard, { status: 503, body: { code: "NOT_EXECUTED" } });
-  t.equal(unheard.headers["retry-after"], "1");
-  administration.outcome = async () => {
-    throw new OperatingFailure("OUTCOME_UNKNOWN", "it may have happened");
-  };
-  t.match(await remove(), { status: 504, body: { code: "OUTCOME_UNKNOWN" } });
-});
+t.test(
+  "membership changes return 409 if rejected, 503 without a leader and 504 if the outcome is unknown",
+  async (t) => {
+    const { app, administration } = await startTestServer(t);
+    const remove = () => call(app, { method: "DELETE", url: `${members}/4`, headers: ADMIN });
+    administration.outcome = async () => ({ kind: "refused", detail: "another change is under way" });
+    t.match(await remove(), { status: 409, body: { code: "CONFLICT", detail: "another change is under way" } });
+    administration.outcome = async () => {
+      throw new OperatingFailure("NOT_EXECUTED", "no leader took it", 1000);
+    };
+    const unheard = await remove();
+    t.match(unheard, { status: 503, body: { code: "NOT_EXECUTED" } });
+    t.equal(unheard.headers["retry-after"], "1");
+    administration.outcome = async () => {
+      throw new OperatingFailure("OUTCOME_UNKNOWN", "it may have happened");
+    };
+    t.match(await remove(), { status: 504, body: { code: "OUTCOME_UNKNOWN" } });
+  },
+);
 
 t.test("a membership change waits until the caller's deadline", async (t) => {
   const { app, administration } = await startTestServer(t);
@@ -74,7 +77,7 @@ t.test("a membership change waits until the caller's deadline", async (t) => {
   t.same(administration.deadlinesMs, [1500, 1500, 1500, 1500, undefined]);
 });
 
-t.test("an unknown member id is a 404 that lists the valid ids", async (t) => {
+t.test("an unknown member id returns a 404 that lists the valid ids", async (t) => {
   const { app, administration } = await startTestServer(t);
   administration.outcome = async () => ({ kind: "absent", detail: "node 99 is not a member; members are 1, 2, 3" });
   for (const [method, url] of [
@@ -89,7 +92,7 @@ t.test("an unknown member id is a 404 that lists the valid ids", async (t) => {
   }
 });
 
-t.test("an invalid membership request names the field and never reaches the cluster", async (t) => {
+t.test("an invalid membership request is rejected with the field name before it reaches the cluster", async (t) => {
   const { app, administration } = await startTestServer(t);
   const fieldOf = ({ status, body }: Answer) => [status, body.errors?.[0]?.field];
   const post = (payload: object) => call(app, { method: "POST", url: members, headers: ADMIN, payload });
@@ -114,7 +117,7 @@ t.test("an invalid membership request names the field and never reaches the clus
   t.same(administration.changes, []);
 });
 
-t.test("the response says so if a node was added and has since been removed", async (t) => {
+t.test("the response to adding a node indicates when that node has since been removed", async (t) => {
   const { app, administration } = await startTestServer(t);
   administration.outcome = async () => ({ kind: "done", leaderId: undefined, members: [] });
   const payload = { id: 4, address: "[::1]:7070" };

@@ -39,7 +39,7 @@ t.test("a node limits event subscribers, and frees a slot when one leaves", asyn
   t.match((await feed.follow(query, patient, asRead).next()).value, nothing);
 });
 
-t.test("a page isn't kept in memory while its reader is stalled", async (t) => {
+t.test("a page of events isn't kept in memory while the subscriber is stalled", async (t) => {
   const collect = garbageCollector();
   const backend = new ScriptedBackend();
   let held: WeakRef<object> | undefined;
@@ -57,7 +57,7 @@ t.test("a page isn't kept in memory while its reader is stalled", async (t) => {
   await pages.return();
 });
 
-t.test("the feed doesn't read ahead of a stalled reader", async (t) => {
+t.test("the event feed applies backpressure when a subscriber stalls", async (t) => {
   const { app, backend } = await startTestServer(t);
   const who = { principal: "", generatedBy: "", correlationId: "", requestId: "" };
   const clientId = "x".repeat(10_000);

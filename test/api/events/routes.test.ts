@@ -35,7 +35,7 @@ async function eventServer(t: Test) {
   return { app, draw, events, world };
 }
 
-t.test("events are paged by a single offset, and every page has an offset to resume from", async (t) => {
+t.test("events are paginated by a single offset, and every page includes the offset to resume from", async (t) => {
   const { app, draw, events } = await eventServer(t);
   t.same(await events(""), { ids: [], next: "0-0" });
   await draw("A");
@@ -62,7 +62,7 @@ t.test("a long poll returns as soon as an event matches its filters", async (t) 
   t.same(await events("after=3-0&wait_seconds=1"), { ids: [], next: "3-0" }, "the time is over");
 });
 
-t.test("invalid long poll requests are rejected by field name", async (t) => {
+t.test("invalid long poll requests are rejected with an error that names the field", async (t) => {
   const { app, draw } = await eventServer(t);
   await draw("A");
   const wrong = [
@@ -101,80 +101,89 @@ async function openStream(url: string, headers: Readonly<Record<string, string>>
   return { response, until, close: () => closing.abort() };
 }
 
-t.test("a stream resumes after the reader's last event, and closes when the node stops", async (t) => {
-  const { app, draw } = await eventServer(t);
-  await app.listenAt("127.0.0.1", 0);
-  const url = `http://127.0.0.1:${(app.server.address() as AddressInfo).port}/api/v1/events?prefix=A`;
-  await draw("A");
-  const first = await openStream(url);
-  t.equal(first.response.headers.get("content-type"), "text/event-stream");
-  await first.until(/id: 1-0~\w{8}\n\n/);
-  await draw("B");
-  await draw("A");
-  const text = await first.until(/id: 3-0~\w{8}\ndata: .*\n\n/);
-  const data = [...text.matchAll(/^data: (.*)$/gm)].map(([, json = ""]) => JSON.parse(json) as Event);
-  t.same(
-    data.map(({ message_id: id, kind, prefix }) => [id, kind, prefix]),
-    [
-      ["1-0", "drawn", "A"],
-      ["3-0", "drawn", "A"],
-    ],
-  );
-  first.close();
-  const again = await openStream(url, { "last-event-id": "1-0" });
-  const later = await again.until(/id: 3-0~\w{8}\n\n/);
-  t.notMatch(later, "1-0");
-  t.match(later, '"message_id":"3-0"');
-  const closed = app.close();
-  await again.until(/never/);
-  await closed;
-});
+t.test(
+  "an event stream resumes after the last event the client received, and closes when the node stops",
+  async (t) => {
+    const { app, draw } = await eventServer(t);
+    await app.listenAt("127.0.0.1", 0);
+    const url = `http://127.0.0.1:${(app.server.address() as AddressInfo).port}/api/v1/events?prefix=A`;
+    await draw("A");
+    const first = await openStream(url);
+    t.equal(first.response.headers.get("content-type"), "text/event-stream");
+    await first.until(/id: 1-0~\w{8}\n\n/);
+    await draw("B");
+    await draw("A");
+    const text = await first.until(/id: 3-0~\w{8}\ndata: .*\n\n/);
+    const data = [...text.matchAll(/^data: (.*)$/gm)].map(([, json = ""]) => JSON.parse(json) as Event);
+    t.same(
+      data.map(({ message_id: id, kind, prefix }) => [id, kind, prefix]),
+      [
+        ["1-0", "drawn", "A"],
+        ["3-0", "drawn", "A"],
+      ],
+    );
+    first.close();
+    const again = await openStream(url, { "last-event-id": "1-0" });
+    const later = await again.until(/id: 3-0~\w{8}\n\n/);
+    t.notMatch(later, "1-0");
+    t.match(later, '"message_id":"3-0"');
+    const closed = app.close();
+    await again.until(/never/);
+    await closed;
+  },
+);
 
-t.test("a restored cluster accepts offsets from before the backup and rejects those it lost", async (t) => {
-  const lost = await eventServer(t);
-  await lost.draw("A");
-  const restored = await eventServer(t);
-  await restored.world.install(lost.world);
-  await lost.draw("A");
-  const page = async (server: typeof lost, query = "", headers = {}) =>
-    call(server.app, { url: `/api/v1/events?${query}`, headers });
-  const { events, next } = (await page(lost)).body as { events: { cursor: string }[]; next: string };
-  t.equal(events.at(-1)?.cursor, next);
-  // The new log passes the point that the reader had come to.
-  for (let count = 0; count < 3; count++) await restored.draw("A");
-  const refused = await page(restored, `after=${next}`);
-  t.match(refused, {
-    status: 400,
-    body: { errors: [{ field: "after", message: /lost in a restore.*folio restore/ }] },
-  });
-  const accept = "text/event-stream";
-  t.match(await page(restored, "", { accept, "last-event-id": next }), { status: 400 });
-  t.match((await page(restored, `after=${events[0]?.cursor}`)).body["events"], [
-    { message_id: "2-0" },
-    { message_id: "3-0" },
-    { message_id: "4-0" },
-  ]);
-  t.same((await restored.events("after=2-0")).ids, ["3-0", "4-0"], "what callers of earlier versions have kept");
-  t.match(await page(restored, "after=2-7"), { status: 400 }, "there is no such event");
-});
+t.test(
+  "a restored cluster accepts event offsets from before the backup and rejects offsets lost in the restore",
+  async (t) => {
+    const lost = await eventServer(t);
+    await lost.draw("A");
+    const restored = await eventServer(t);
+    await restored.world.install(lost.world);
+    await lost.draw("A");
+    const page = async (server: typeof lost, query = "", headers = {}) =>
+      call(server.app, { url: `/api/v1/events?${query}`, headers });
+    const { events, next } = (await page(lost)).body as { events: { cursor: string }[]; next: string };
+    t.equal(events.at(-1)?.cursor, next);
+    // The new log passes the point that the reader had come to.
+    for (let count = 0; count < 3; count++) await restored.draw("A");
+    const refused = await page(restored, `after=${next}`);
+    t.match(refused, {
+      status: 400,
+      body: { errors: [{ field: "after", message: /lost in a restore.*folio restore/ }] },
+    });
+    const accept = "text/event-stream";
+    t.match(await page(restored, "", { accept, "last-event-id": next }), { status: 400 });
+    t.match((await page(restored, `after=${events[0]?.cursor}`)).body["events"], [
+      { message_id: "2-0" },
+      { message_id: "3-0" },
+      { message_id: "4-0" },
+    ]);
+    t.same((await restored.events("after=2-0")).ids, ["3-0", "4-0"], "what callers of earlier versions have kept");
+    t.match(await page(restored, "after=2-7"), { status: 400 }, "there is no such event");
+  },
+);
 
-t.test("browsers get an SSE retry delay where other clients get a 503", async (t) => {
-  const { app, backend } = await startTestServer(t);
-  backend.answer = async () => {
-    throw new OperatingFailure("NOT_EXECUTED", "no leader is known", 3000);
-  };
-  const accept = "text/event-stream";
-  const ask = (headers: Record<string, string>) => call(app, { url: "/api/v1/events", headers });
-  for (const page of [{ "sec-fetch-site": "same-origin" }, { referer: "http://localhost:80/shop" }]) {
-    const { status, headers, text } = await ask({ accept, ...page });
-    t.match({ status, text }, { status: 200, text: "retry: 3000\n\n" });
-    t.equal(headers["content-type"], accept);
-  }
-  t.match(await ask({ accept }), { status: 503, body: { code: "NOT_EXECUTED" } });
-  t.match(await ask({ "sec-fetch-site": "same-origin" }), { status: 503 }, "no EventSource");
-});
+t.test(
+  "when the event stream is unavailable, browsers get an SSE retry delay and other clients get a 503",
+  async (t) => {
+    const { app, backend } = await startTestServer(t);
+    backend.answer = async () => {
+      throw new OperatingFailure("NOT_EXECUTED", "no leader is known", 3000);
+    };
+    const accept = "text/event-stream";
+    const ask = (headers: Record<string, string>) => call(app, { url: "/api/v1/events", headers });
+    for (const page of [{ "sec-fetch-site": "same-origin" }, { referer: "http://localhost:80/shop" }]) {
+      const { status, headers, text } = await ask({ accept, ...page });
+      t.match({ status, text }, { status: 200, text: "retry: 3000\n\n" });
+      t.equal(headers["content-type"], accept);
+    }
+    t.match(await ask({ accept }), { status: 503, body: { code: "NOT_EXECUTED" } });
+    t.match(await ask({ "sec-fetch-site": "same-origin" }), { status: 503 }, "no EventSource");
+  },
+);
 
-t.test("a browser can follow events with a ticket in the URL while its key is valid", async (t) => {
+t.test("a browser can subscribe to events with a ticket in the URL as long as its API key is valid", async (t) => {
   const { app, asked: request, make } = await startServerWithKeys(t);
   const key = await make("shop", "reader", { prefixes: ["A"] });
   await request("POST", "/next", { prefix: "A" });

@@ -44,7 +44,7 @@ t.test("the client's event stream resumes on another node when one shuts down", 
   await events.return();
 });
 
-t.test("an event stream closes when its key is no longer valid", async (t) => {
+t.test("an event stream closes when its API key is no longer valid", async (t) => {
   const world = new World();
   const limits = { prefixes: [], sites: [], callsPerMinute: 0 };
   const holder = { name: "erp", role: "reader", formerNames: [], limits };
@@ -155,7 +155,7 @@ t.test("a node that shuts down tells its callers to resume on another node", asy
   t.equal(detailsOf(error).reason, "NOT_EXECUTED");
 });
 
-t.test("the stream doesn't read ahead of a stalled caller", async (t) => {
+t.test("the gRPC event stream applies backpressure when the client stalls", async (t) => {
   const { backend, client, address } = await startTestServer(t);
   const who = { principal: "", generatedBy: "", correlationId: "", requestId: "" };
   const event: AuditRecord = {
@@ -181,7 +181,7 @@ t.test("the stream doesn't read ahead of a stalled caller", async (t) => {
   t.ok(pages < 4, `${pages} pages were read`);
 });
 
-t.test("a caller that disconnects during a page read frees its slot immediately", async (t) => {
+t.test("a subscriber that disconnects while a page of events is being read frees its slot immediately", async (t) => {
   const { backend, client } = await startTestServer(t);
   backend.answer = async () => ({ kind: "export", lines: ["{}"], next: 5, until: 9 });
   const request = ExportRecordsRequest.create({ prefix: "SG" });

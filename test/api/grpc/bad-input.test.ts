@@ -84,7 +84,7 @@ t.test("count must be between 1 and 1 000 000", async (t) => {
   }
 });
 
-t.test("an int64 outside 0 to 2^53-1 is rejected by name before it can lose precision", async (t) => {
+t.test("an int64 outside 0 to 2^53-1 is rejected with the field name instead of losing precision", async (t) => {
   const server = await startTestServer(t);
   for (const newValue of [-1n, 2n ** 53n, 2n ** 63n - 1n, -(2n ** 63n)]) {
     const request = ResetCounterRequest.fromPartial({ prefix: "SG", newValue, reason: "r" });
@@ -247,7 +247,7 @@ function rawCall(server: TestServer, headers: Record<string, string>, body: Buff
   });
 }
 
-t.test("a request that isn't gRPC gets a response and does no harm", async (t) => {
+t.test("a non-gRPC request gets a response and doesn't disrupt the server", async (t) => {
   const server = await startTestServer(t);
   const grpc = { "content-type": "application/grpc" };
   const message = Buffer.from([0, 0, 0, 0, 4, 0x0a, 0x02, 0x53, 0x47]);

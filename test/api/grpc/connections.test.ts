@@ -25,7 +25,7 @@ function isHealthy(t: Test, address: string): Promise<boolean> {
   );
 }
 
-t.test("the longest-idle connection is evicted to make room, and this is logged once", async (t) => {
+t.test("at the connection limit, the longest-idle connection is evicted, and this is logged once", async (t) => {
   const { address, port, log } = await startTestServer(t, { connectionsMax: 2 });
   await takesTwoConnections(t, port);
   t.match(
@@ -50,7 +50,7 @@ t.test("a connection isn't evicted until its call has finished", async (t) => {
   await until(() => session.destroyed);
 });
 
-t.test("silent connections don't delay draining", async (t) => {
+t.test("connections that never send data don't delay draining", async (t) => {
   const { port, server } = await startTestServer(t, { drainMs: 1 });
   const silent = await silentConnection(t, port);
   const closed = once(silent, "close");
@@ -73,7 +73,7 @@ for (const [what, callerOf] of [
   });
 }
 
-t.test("close drops every connection immediately", { timeout: 20_000 }, async (t) => {
+t.test("closing the server drops every connection immediately", { timeout: 20_000 }, async (t) => {
   const { port, server, client } = await startTestServer(t);
   const caller = await silentConnection(t, port, { allowHalfOpen: true });
   caller.write(HTTP2_PREFACE);
@@ -91,7 +91,7 @@ t.test("close drops every connection immediately", { timeout: 20_000 }, async (t
   t.ok(caller.destroyed);
 });
 
-t.test("a connection that stays silent is dropped; an active one is kept", async (t) => {
+t.test("a connection that never sends data is dropped, while an active one is kept", async (t) => {
   const taken: Socket[] = [];
   const listener = new Listener({
     onConnection: (socket) => taken.push(socket.resume()),
@@ -140,7 +140,7 @@ t.test(
   },
 );
 
-t.test("an address of a host name that can't be bound is skipped, whatever the reason", async (t) => {
+t.test("if one of a host name's addresses can't be bound for any reason, it is skipped", async (t) => {
   // A link-local address without its link, one of the documentation's, and one of this machine's.
   const addresses = ["fe80::1", "192.0.2.1", "127.0.0.1"];
   const { server } = await startTestServer(t, {

@@ -50,7 +50,7 @@ t.test("a domain rejection maps to a gRPC status, code, message and field", asyn
   }
 });
 
-t.test("an error names the field as the RPC's request message does", async (t) => {
+t.test("an error uses the field name from the RPC's request message", async (t) => {
   const server = await startTestServer(t);
   const cases: readonly [string, string, string][] = [
     ["template", "config.format", "newValue"],
@@ -73,7 +73,7 @@ t.test("an error names the field as the RPC's request message does", async (t) =
   }
 });
 
-t.test("NOT_EXECUTED and OUTCOME_UNKNOWN have different statuses", async (t) => {
+t.test("NOT_EXECUTED and OUTCOME_UNKNOWN map to different gRPC status codes", async (t) => {
   const server = await startTestServer(t);
   server.backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "there is no leader", 2500));
   const refused = await errorOf(next(server));
@@ -102,7 +102,7 @@ t.test("an unexpected error is logged in full and returned without details", asy
   t.equal((await errorOf(next(server))).code, status.INTERNAL);
 });
 
-t.test("a broken invariant ends the process", async (t) => {
+t.test("an invariant violation terminates the process", async (t) => {
   const server = await startTestServer(t);
   server.backend.result = () => Promise.reject(new InvariantViolation("two leaders in one term"));
   t.equal((await errorOf(next(server))).code, status.INTERNAL);
@@ -187,7 +187,7 @@ t.test("without administrator keys, all administrator calls are rejected", async
   t.equal(detailsOf(error).reason, "FORBIDDEN");
 });
 
-t.test("a rate-limited call learns when to retry; health checks aren't limited", async (t) => {
+t.test("a rate-limited call is told when to retry, and health checks aren't rate limited", async (t) => {
   const limiter = new RateLimiter({ limit: 2, windowMs: 60_000, now: () => 5000 });
   const server = await startTestServer(t, { limiter });
   for (let count = 0; count < 5; count += 1) await responseOf((done) => server.client.health({}, done));
@@ -206,7 +206,7 @@ async function deadlineOf(t: Test, remainingMs: number): Promise<number | undefi
   return backend.proposeOptions[0]?.deadlineMs;
 }
 
-t.test("the client's deadline caps the proposal's, leaving time for the response", async (t) => {
+t.test("the client's deadline caps the Raft proposal's deadline, leaving time to send the response", async (t) => {
   const { client, backend } = await startTestServer(t);
   await responseOf((done) => client.getNext(draw, done));
   t.same(backend.proposeOptions, [undefined], "no deadline, no opinion");

@@ -82,7 +82,7 @@ async function watchFor(t: Test, raw: Client, wanted: number): Promise<void> {
   t.pass(`the watcher was told ${wanted}`);
 }
 
-t.test("the standard health service follows the node's readiness, for both of its names", async (t) => {
+t.test("the standard gRPC health service reflects the node's readiness under both service names", async (t) => {
   const { raw, backend } = await startTestServer(t);
   t.equal(await healthOf(raw, ""), SERVING);
   t.equal(await healthOf(raw, SERVICE), SERVING);
@@ -145,13 +145,13 @@ t.test("draining times out if a call never finishes", async (t) => {
   t.ok(code === status.CANCELLED || code === status.UNAVAILABLE, status[code]);
 });
 
-t.test("a port in use is an error that names the address", async (t) => {
+t.test("if the port is already in use, the error names the address", async (t) => {
   const { port } = await startTestServer(t);
   const other = startTestServer(t).then(({ server }) => server.listen("127.0.0.1", port));
   await t.rejects(other, { message: new RegExp(`^gRPC cannot listen on 127\\.0\\.0\\.1:${port}: .*EADDRINUSE`) });
 });
 
-t.test("the server listens on an IPv6 host, or names it in brackets in the error", async (t) => {
+t.test("the server listens on an IPv6 host, or fails with an error that shows the address in brackets", async (t) => {
   const { server } = await startTestServer(t);
   const listening = await server.listen("::1", 0).then(
     () => true,

@@ -82,7 +82,7 @@ t.test("GetNextBatch draws a contiguous range by default", async (t) => {
   t.match(backend.commands[1], { contiguous: false });
 });
 
-t.test("a batch of several ranges reports the start of the first and the end of the last", async (t) => {
+t.test("a batch with several ranges reports the start of its first range and the end of its last range", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({
     ...drawn,
@@ -100,7 +100,7 @@ t.test("a batch of several ranges reports the start of the first and the end of 
   t.equal(response.ranges.length, 2);
 });
 
-t.test("above 10 000 numbers the response has ranges only", async (t) => {
+t.test("for batches of more than 10,000 numbers, the response contains only ranges", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, count: 1_000_000, ranges: [{ first: 1, last: 1_000_000 }] });
   const request = GetNextBatchRequest.fromPartial({ prefix: "SG", count: 1_000_000 });
@@ -110,7 +110,7 @@ t.test("above 10 000 numbers the response has ranges only", async (t) => {
   t.equal(response.ranges[0]?.lastFullNumber, "SG1000000");
 });
 
-t.test("a batch of 10 000 lists every number", async (t) => {
+t.test("a batch of 10,000 lists every number", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, count: 10_000, ranges: [{ first: 1, last: 10_000 }] });
   const request = GetNextBatchRequest.fromPartial({ prefix: "SG", count: 10_000 });
@@ -202,7 +202,7 @@ t.test("GetStatus is linearizable by default", async (t) => {
   ]);
 });
 
-t.test("GetConfig says whether it found a definition", async (t) => {
+t.test("GetConfig reports whether the sequence definition exists", async (t) => {
   const { client, backend } = await startTestServer(t);
   t.same(await responseOf<wire.GetConfigResponse>((done) => client.getConfig({ prefix: "NEW" }, done)), {
     found: false,
@@ -282,7 +282,7 @@ t.test("Health and HealthCheck are aliases, need no key and reflect the node's s
   t.match(response, { status: HealthResponse_Status.NOT_SERVING, message: "no leader is known" });
 });
 
-t.test("a client's request id is journalled and echoed", async (t) => {
+t.test("a client's request id is recorded in the journal and echoed back", async (t) => {
   const { client, backend } = await startTestServer(t);
   const metadata = new Metadata();
   metadata.set("x-request-id", "req-1");
@@ -306,7 +306,7 @@ t.test("each call without a request id gets a generated one", async (t) => {
   t.not(ids[0], ids[1]);
 });
 
-t.test("GetNext says when it created the sequence", async (t) => {
+t.test("GetNext reports when it auto-created the sequence", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({ ...drawn, created: true });
   const request = GetNextRequest.fromPartial({ prefix: "SG" });

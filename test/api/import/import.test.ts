@@ -10,106 +10,114 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const yearly = configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
 
-t.test("REST imports old numbers; a dry run reports the same result and writes nothing", async (t) => {
-  const world = new World();
-  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
-  world.apply(yearly);
-  const send = async (payload: object) =>
-    await call(app, { method: "POST", url: "/api/v1/import/INV", headers: ADMIN, payload });
-  const numbers = [{ full_number: "INV2025-0003", count: 2, document_ref: "a" }, { full_number: "INV2025-0008" }];
-  const index = world.index;
-  const rehearsed = await send({ numbers, reason: "old", dry_run: true });
-  t.match(rehearsed, { status: 200, body: { taken_over: 3, repeated: 0 } });
-  const series = { period: "2025", scope_key: "", first_full_number: "INV2025-0003", last_full_number: "INV2025-0008" };
-  t.same(rehearsed.body["series"], [{ ...series, count: 3, missing: 5 }]);
-  t.equal(world.index, index);
-  const later = { numbers: [{ full_number: "INV2025-0009" }], reason: "old" };
-  t.match((await send({ ...later, dry_run: true, behind: ["INV2025-0008"] })).body["series"], [{ missing: 0 }]);
-  t.match((await send({ ...later, behind: ["INV2025-0008"] })).body.errors, [{ field: "behind" }]);
-  t.match((await send({ ...later, dry_run: true, behind: ["X"] })).body.errors, [{ field: "behind/0" }]);
-
-  t.same((await send({ numbers, reason: "old" })).body, rehearsed.body);
-  const again = await send({ numbers, reason: "old", dry_run: true });
-  t.match(again.body, { taken_over: 0, repeated: 3, series: [{ count: 3, missing: 0 }] });
-  const older = { numbers: [{ full_number: "INV2025-0002", count: 4 }], reason: "old" };
-  const filled = { taken_over: 2, repeated: 2, series: [{ count: 4, last_full_number: "INV2025-0005" }] };
-  t.match((await send({ ...older, dry_run: true })).body, filled);
-  t.match((await send(older)).body, filled);
-  world.number("INV", { documentDate: "2025-12-31" });
-  const late = { numbers: [{ full_number: "INV2025-0009" }], reason: "old" };
-  const refused = await send({ ...late, dry_run: true });
-  t.match(refused, { status: 409, body: { errors: [{ field: "numbers/0/full_number" }] } });
-  t.same((await send(late)).body["detail"], refused.body["detail"]);
-});
-
 t.test(
-  "the numbers of a large import are sent in order, one part at a time, and sending stops at the first failure",
+  "existing numbers can be imported over REST, and a dry run reports the same result without writing anything",
   async (t) => {
     const world = new World();
-    const domain = await domainBackend(t, world);
-    let underWay = 0;
-    let most = 0;
-    let sent = 0;
-    let failsAt = Number.POSITIVE_INFINITY;
-    const backend: Backend = {
-      ...domain,
-      propose: async (command, options) => {
-        const place = sent++;
-        most = Math.max(most, ++underWay);
-        await turn();
-        underWay--;
-        if (place >= failsAt) throw new OperatingFailure("NOT_EXECUTED", "nobody leads", 1000);
-        return domain.propose(command, options);
-      },
-    };
-    const { app } = await startTestServer(t, { backend });
+    const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
     world.apply(yearly);
-    const take = (year: number) => {
-      const numbers = Array.from({ length: 1000 }, (_, place) => ({
-        full_number: `INV${year}-${String(place + 1).padStart(4, "0")}`,
-      }));
-      const payload = { numbers, reason: "old" };
-      return call(app, { method: "POST", url: "/api/v1/import/INV", headers: ADMIN, payload });
+    const send = async (payload: object) =>
+      await call(app, { method: "POST", url: "/api/v1/import/INV", headers: ADMIN, payload });
+    const numbers = [{ full_number: "INV2025-0003", count: 2, document_ref: "a" }, { full_number: "INV2025-0008" }];
+    const index = world.index;
+    const rehearsed = await send({ numbers, reason: "old", dry_run: true });
+    t.match(rehearsed, { status: 200, body: { taken_over: 3, repeated: 0 } });
+    const series = {
+      period: "2025",
+      scope_key: "",
+      first_full_number: "INV2025-0003",
+      last_full_number: "INV2025-0008",
     };
-    t.match(await take(2024), { status: 200, body: { taken_over: 1000, series: [{ missing: 0 }] } });
-    t.ok(most > 1 && most < 500, `${most} at once`);
-    sent = 0;
-    failsAt = 100;
-    t.match(await take(2025), { status: 504, body: { code: "OUTCOME_UNKNOWN" } });
-    t.ok(sent < 500, `${sent} were sent`);
+    t.same(rehearsed.body["series"], [{ ...series, count: 3, missing: 5 }]);
+    t.equal(world.index, index);
+    const later = { numbers: [{ full_number: "INV2025-0009" }], reason: "old" };
+    t.match((await send({ ...later, dry_run: true, behind: ["INV2025-0008"] })).body["series"], [{ missing: 0 }]);
+    t.match((await send({ ...later, behind: ["INV2025-0008"] })).body.errors, [{ field: "behind" }]);
+    t.match((await send({ ...later, dry_run: true, behind: ["X"] })).body.errors, [{ field: "behind/0" }]);
+
+    t.same((await send({ numbers, reason: "old" })).body, rehearsed.body);
+    const again = await send({ numbers, reason: "old", dry_run: true });
+    t.match(again.body, { taken_over: 0, repeated: 3, series: [{ count: 3, missing: 0 }] });
+    const older = { numbers: [{ full_number: "INV2025-0002", count: 4 }], reason: "old" };
+    const filled = { taken_over: 2, repeated: 2, series: [{ count: 4, last_full_number: "INV2025-0005" }] };
+    t.match((await send({ ...older, dry_run: true })).body, filled);
+    t.match((await send(older)).body, filled);
+    world.number("INV", { documentDate: "2025-12-31" });
+    const late = { numbers: [{ full_number: "INV2025-0009" }], reason: "old" };
+    const refused = await send({ ...late, dry_run: true });
+    t.match(refused, { status: 409, body: { errors: [{ field: "numbers/0/full_number" }] } });
+    t.same((await send(late)).body["detail"], refused.body["detail"]);
   },
 );
 
-t.test("later documents are checked against the imported dates, not the day of the import", async (t) => {
-  for (const level of [3, 4]) {
-    const world = new World();
-    world.level = level;
-    const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
-    world.apply(configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", chronological: true }));
-    world.apply(configure("PLAIN", { template: "{PREFIX}{SEQ:4}", chronological: true }));
-    const take = async (number: string, day?: string) => {
-      const numbers = [{ full_number: number, ...(day && { document_date: day }) }];
-      const payload = { numbers, reason: "old" };
-      const prefix = number.replace(/\d.*/, "");
-      t.equal(
-        (await call(app, { method: "POST", url: `/api/v1/import/${prefix}`, headers: ADMIN, payload })).status,
-        200,
-      );
-    };
-    const next = async (prefix: string, day: string) => {
-      const payload = { prefix, document_date: day };
-      const { status, body } = await call(app, { method: "POST", url: "/api/v1/next", payload });
-      return status === 200 ? body["full_number"] : status;
-    };
-    await take("INV2026-0001", "2026-11-10");
-    t.equal(await next("INV", "2026-11-09"), 409);
-    await take("INV2026-0002");
-    await take("PLAIN0001");
-    // The import is of 20 November.
-    t.equal(await next("INV", "2026-11-12"), level === 3 ? 409 : "INV2026-0003");
-    t.equal(await next("PLAIN", "2026-01-05"), level === 3 ? 409 : "PLAIN0002");
-  }
+t.test("a large import is sent in sequential chunks and stops at the first failure", async (t) => {
+  const world = new World();
+  const domain = await domainBackend(t, world);
+  let underWay = 0;
+  let most = 0;
+  let sent = 0;
+  let failsAt = Number.POSITIVE_INFINITY;
+  const backend: Backend = {
+    ...domain,
+    propose: async (command, options) => {
+      const place = sent++;
+      most = Math.max(most, ++underWay);
+      await turn();
+      underWay--;
+      if (place >= failsAt) throw new OperatingFailure("NOT_EXECUTED", "nobody leads", 1000);
+      return domain.propose(command, options);
+    },
+  };
+  const { app } = await startTestServer(t, { backend });
+  world.apply(yearly);
+  const take = (year: number) => {
+    const numbers = Array.from({ length: 1000 }, (_, place) => ({
+      full_number: `INV${year}-${String(place + 1).padStart(4, "0")}`,
+    }));
+    const payload = { numbers, reason: "old" };
+    return call(app, { method: "POST", url: "/api/v1/import/INV", headers: ADMIN, payload });
+  };
+  t.match(await take(2024), { status: 200, body: { taken_over: 1000, series: [{ missing: 0 }] } });
+  t.ok(most > 1 && most < 500, `${most} at once`);
+  sent = 0;
+  failsAt = 100;
+  t.match(await take(2025), { status: 504, body: { code: "OUTCOME_UNKNOWN" } });
+  t.ok(sent < 500, `${sent} were sent`);
 });
+
+t.test(
+  "documents numbered after an import are checked against the imported dates, not the date the import ran",
+  async (t) => {
+    for (const level of [3, 4]) {
+      const world = new World();
+      world.level = level;
+      const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
+      world.apply(configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", chronological: true }));
+      world.apply(configure("PLAIN", { template: "{PREFIX}{SEQ:4}", chronological: true }));
+      const take = async (number: string, day?: string) => {
+        const numbers = [{ full_number: number, ...(day && { document_date: day }) }];
+        const payload = { numbers, reason: "old" };
+        const prefix = number.replace(/\d.*/, "");
+        t.equal(
+          (await call(app, { method: "POST", url: `/api/v1/import/${prefix}`, headers: ADMIN, payload })).status,
+          200,
+        );
+      };
+      const next = async (prefix: string, day: string) => {
+        const payload = { prefix, document_date: day };
+        const { status, body } = await call(app, { method: "POST", url: "/api/v1/next", payload });
+        return status === 200 ? body["full_number"] : status;
+      };
+      await take("INV2026-0001", "2026-11-10");
+      t.equal(await next("INV", "2026-11-09"), 409);
+      await take("INV2026-0002");
+      await take("PLAIN0001");
+      // The import is of 20 November.
+      t.equal(await next("INV", "2026-11-12"), level === 3 ? 409 : "INV2026-0003");
+      t.equal(await next("PLAIN", "2026-01-05"), level === 3 ? 409 : "PLAIN0002");
+    }
+  },
+);
 
 t.test("the client imports a list of any length and reports errors by list index", async (t) => {
   const world = new World();

@@ -58,7 +58,7 @@ t.test("the status reports the health of the legacy service's components", async
   t.match(body, { current_counter: 1, next_counter: 2, last_audit_counter: 1, ...healthy });
 });
 
-t.test("/sequences/:prefix defines, reads and deletes what /config/:prefix shows", async (t) => {
+t.test("/sequences/:prefix creates, reads and deletes the same definitions that /config/:prefix returns", async (t) => {
   const { app } = await journallingServer(t);
   const url = "/api/v1/sequences/SG";
   const define = (headers: object) =>
@@ -75,7 +75,7 @@ t.test("/sequences/:prefix defines, reads and deletes what /config/:prefix shows
   t.match(await call(app, { url }), { status: 404 });
 });
 
-t.test("OpenAPI marks older paths and fields as deprecated, and not those that replace them", async (t) => {
+t.test("the OpenAPI document marks legacy paths and fields as deprecated, but not their replacements", async (t) => {
   const { app } = await journallingServer(t);
   const marked = new Set<string>();
   JSON.parse((await call(app, { url: "/openapi.json" })).text, (name, value) => {

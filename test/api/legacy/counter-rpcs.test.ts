@@ -84,25 +84,28 @@ t.test("a definition is created on request, and updates change only the given fi
   t.same(found, { exists: true, config: present });
 });
 
-t.test("errors use the legacy field names, and the same keys are required", async (t) => {
-  const { client, commands } = await olderServer(t);
-  const config = (change: object) => wire.UpdateConfigRequest.fromPartial({ prefix: "SG", ...change });
-  const many = (count: number) => wire.GetNextBatchRequest.fromPartial({ prefix: "SG", count });
-  const reset = { prefix: "SG", setTo: 1n, reason: "audit", adminUser: "", force: false };
-  const wrong = [
-    [await errorOf((done) => client.getNext(wire.GetNextRequest.fromPartial({}), done)), /^prefix /],
-    [await errorOf((done) => client.getNextBatch(many(0), done)), /^count /],
-    [await errorOf((done) => client.getNextBatch(many(10_001), done)), /^count .* 10000/],
-    [await errorOf((done) => client.resetCounter({ ...reset, setTo: -1n }, admin, done)), /^set_to /],
-    [await errorOf((done) => client.resetCounter({ ...reset, reason: "" }, admin, done)), /^reason /],
-    [await errorOf((done) => client.updateConfig(config({ paddingLength: -1 }), admin, done)), /^padding_length /],
-    [await errorOf((done) => client.updateConfig(config({ resetRule: "hourly" }), admin, done)), /^reset_rule /],
-  ] as const;
-  for (const [error, details] of wrong) t.match(error, { code: status.INVALID_ARGUMENT, details });
-  t.match(await errorOf((done) => client.resetCounter(reset, done)), { code: status.UNAUTHENTICATED });
-  t.match(await errorOf((done) => client.getStatus({ prefix: "NEW" }, done)), { code: status.NOT_FOUND });
-  t.same(commands, []);
-});
+t.test(
+  "legacy RPC errors use the legacy field names, and the RPCs require the same API keys as the current ones",
+  async (t) => {
+    const { client, commands } = await olderServer(t);
+    const config = (change: object) => wire.UpdateConfigRequest.fromPartial({ prefix: "SG", ...change });
+    const many = (count: number) => wire.GetNextBatchRequest.fromPartial({ prefix: "SG", count });
+    const reset = { prefix: "SG", setTo: 1n, reason: "audit", adminUser: "", force: false };
+    const wrong = [
+      [await errorOf((done) => client.getNext(wire.GetNextRequest.fromPartial({}), done)), /^prefix /],
+      [await errorOf((done) => client.getNextBatch(many(0), done)), /^count /],
+      [await errorOf((done) => client.getNextBatch(many(10_001), done)), /^count .* 10000/],
+      [await errorOf((done) => client.resetCounter({ ...reset, setTo: -1n }, admin, done)), /^set_to /],
+      [await errorOf((done) => client.resetCounter({ ...reset, reason: "" }, admin, done)), /^reason /],
+      [await errorOf((done) => client.updateConfig(config({ paddingLength: -1 }), admin, done)), /^padding_length /],
+      [await errorOf((done) => client.updateConfig(config({ resetRule: "hourly" }), admin, done)), /^reset_rule /],
+    ] as const;
+    for (const [error, details] of wrong) t.match(error, { code: status.INVALID_ARGUMENT, details });
+    t.match(await errorOf((done) => client.resetCounter(reset, done)), { code: status.UNAUTHENTICATED });
+    t.match(await errorOf((done) => client.getStatus({ prefix: "NEW" }, done)), { code: status.NOT_FOUND });
+    t.same(commands, []);
+  },
+);
 
 t.test("the legacy HealthCheck reports the node's health", async (t) => {
   const { client } = await olderServer(t);

@@ -15,7 +15,7 @@ async function startServer(t: Test, options: Parameters<typeof startTestServer>[
   return { world, log, get, post };
 }
 
-t.test("responses have every field that the older service's dashboard reads", async (t) => {
+t.test("responses include every field that the legacy service's dashboard reads", async (t) => {
   const { get, post } = await startServer(t, { demo: { kill: () => undefined } });
   // A server on which nothing has been drawn yet.
   t.match((await get("/stats")).body, { currentCounter: 0, totalGenerated: 0, availableGaps: 0, averageLatencyMs: 0 });
@@ -49,7 +49,7 @@ t.test("responses have every field that the older service's dashboard reads", as
   t.equal((JSON.parse((await get("/audit?limit=1000")).text) as unknown[]).length, 5, "the trail has all of them");
 });
 
-t.test("a released number is drawn first, as the legacy README specifies", async (t) => {
+t.test("a released number is reused before new ones are drawn, as the legacy README specifies", async (t) => {
   const { get, post } = await startServer(t);
   const request = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle", metadata: { any: 1 } };
   t.match((await post("/next", { ...request, count: 3, requestId: "r-1" })).body, {
@@ -199,29 +199,32 @@ t.test("a reset of all counters either resets every one or changes none", async 
   t.equal(world.number("LONG", at("LATE")), "LONG-LATE-1");
 });
 
-t.test("a misspelled field is rejected by name; other unknown fields are ignored and logged once", async (t) => {
-  const { log, get, post } = await startServer(t);
-  const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };
-  const refused = (message: RegExp) => ({ status: 400, body: { status: 400, message } });
-  t.match(await get(`/next?${A}&site=HQ`), refused(/did you mean siteId/));
-  t.match(await get(`/stats?perfix=INV`), refused(/did you mean prefix/));
-  t.match(await post("/next", { ...at, quantity: 3 }), refused(/did you mean count/));
-  t.match(await post("/next", { ...at, document_ref: "invoice-1" }), refused(/POST \/api\/v1\/next/));
-  t.match(await post("/next", { ...at, idempotencyKey: "k" }), refused(/header Idempotency-Key/));
-  t.match(await post("/release", { ...at, number: 1, sequenceNumber: 1, reason: "x" }), refused(/sequenceNumber/));
-  t.match(await post("/reset", { prefix: "INV" }, ADMIN), refused(/in the query/));
-  const older = { requestTime: "2026-12-20T08:00:00", metadata: { any: 1 } };
-  for (const number of [1, 2]) {
-    t.match(await post("/next", { ...at, ...older, colour: "red" }), {
-      status: 200,
-      body: { sequenceNumbers: [number] },
-    });
-  }
-  t.match(
-    log.filter(({ field }) => field !== undefined),
-    [{ field: "colour" }],
-  );
-});
+t.test(
+  "a misspelled field is rejected with an error that names it; other unknown fields are ignored and logged once",
+  async (t) => {
+    const { log, get, post } = await startServer(t);
+    const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };
+    const refused = (message: RegExp) => ({ status: 400, body: { status: 400, message } });
+    t.match(await get(`/next?${A}&site=HQ`), refused(/did you mean siteId/));
+    t.match(await get(`/stats?perfix=INV`), refused(/did you mean prefix/));
+    t.match(await post("/next", { ...at, quantity: 3 }), refused(/did you mean count/));
+    t.match(await post("/next", { ...at, document_ref: "invoice-1" }), refused(/POST \/api\/v1\/next/));
+    t.match(await post("/next", { ...at, idempotencyKey: "k" }), refused(/header Idempotency-Key/));
+    t.match(await post("/release", { ...at, number: 1, sequenceNumber: 1, reason: "x" }), refused(/sequenceNumber/));
+    t.match(await post("/reset", { prefix: "INV" }, ADMIN), refused(/in the query/));
+    const older = { requestTime: "2026-12-20T08:00:00", metadata: { any: 1 } };
+    for (const number of [1, 2]) {
+      t.match(await post("/next", { ...at, ...older, colour: "red" }), {
+        status: 200,
+        body: { sequenceNumbers: [number] },
+      });
+    }
+    t.match(
+      log.filter(({ field }) => field !== undefined),
+      [{ field: "colour" }],
+    );
+  },
+);
 
 t.test("a request id is not an idempotency key: reusing it draws new numbers", async (t) => {
   const { post } = await startServer(t);
@@ -260,7 +263,7 @@ t.test("without an operator key, only the demo sequence can be reset", async (t)
   t.match(await post("/reset?prefix=INV", undefined, ADMIN), { status: 200, body: { success: true } });
 });
 
-t.test("no draw creates a sequence if sequences must be defined first", async (t) => {
+t.test("legacy draws don't auto-create a sequence when sequences must be defined in advance", async (t) => {
   const { world, get } = await startServer(t);
   world.apply(seed({ autoCreate: false }));
   const refused = { status: 400, body: { success: false, error: /there is no sequence INVOICE/ } };

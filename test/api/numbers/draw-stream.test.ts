@@ -53,7 +53,7 @@ const until = async (holds: () => boolean): Promise<void> => {
   while (!holds()) await new Promise((resolve) => setImmediate(resolve));
 };
 
-t.test("each draw gets a GetNext response under its request id", async (t) => {
+t.test("each streamed draw gets a GetNext response tagged with its request id", async (t) => {
   const server = await startTestServer(t);
   const { answers, code } = await answersOf(server, [drawOf("a"), drawOf("b", "SG", { timeoutMs: 5000n })]);
   t.equal(code, status.OK);
@@ -114,22 +114,25 @@ t.test("an invalid draw fails without affecting the others", async (t) => {
   t.match(told.get("late"), { status: status.UNAVAILABLE, code: "NOT_EXECUTED", retryAfterSeconds: 2 });
 });
 
-t.test("a node that shuts down finishes the draws that it has read, and reads no more", async (t) => {
-  const server = await startTestServer(t);
-  const waiting = held(server);
-  const stream = server.client.streamNext();
-  const outcome = outcomeOf(stream);
-  send(stream, drawOf("taken"));
-  await until(() => waiting.length === 1);
-  const drained = server.server.drain();
-  send(stream, drawOf("late"));
-  waiting[0]?.();
-  t.match(await outcome, { code: status.UNAVAILABLE, reason: "NOT_EXECUTED", answers: [{ requestId: "taken" }] });
-  await drained;
-  t.equal(server.backend.commands.length, 1);
-});
+t.test(
+  "on shutdown, a node finishes the streamed draws it has already received and stops reading new ones",
+  async (t) => {
+    const server = await startTestServer(t);
+    const waiting = held(server);
+    const stream = server.client.streamNext();
+    const outcome = outcomeOf(stream);
+    send(stream, drawOf("taken"));
+    await until(() => waiting.length === 1);
+    const drained = server.server.drain();
+    send(stream, drawOf("late"));
+    waiting[0]?.();
+    t.match(await outcome, { code: status.UNAVAILABLE, reason: "NOT_EXECUTED", answers: [{ requestId: "taken" }] });
+    await drained;
+    t.equal(server.backend.commands.length, 1);
+  },
+);
 
-t.test("a draining node finishes the draws that it has read, and ends the stream cleanly", async (t) => {
+t.test("a draining node finishes the streamed draws it has already received and ends the stream cleanly", async (t) => {
   const server = await startTestServer(t);
   const waiting = held(server);
   const stream = server.client.streamNext();
@@ -193,7 +196,7 @@ t.test("a malformed or oversized message ends the stream", async (t) => {
   t.equal(server.backend.commands.length, 0);
 });
 
-t.test("with too many streams, the oldest idle one ends with OK", async (t) => {
+t.test("when too many streams are open, the oldest idle stream is closed with status OK", async (t) => {
   const warnings = t.capture(process, "emitWarning");
   const server = await startTestServer(t, { connectionsMax: 40 });
   const open = async () => {

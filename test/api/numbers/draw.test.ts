@@ -52,7 +52,7 @@ t.test("POST /next draws one number and returns every documented field", async (
   t.same(backend.commands, [expected]);
 });
 
-t.test("GET /next/:prefix is the same draw, with its fields in the query", async (t) => {
+t.test("GET /next/:prefix draws like POST /next, taking its fields from the query string", async (t) => {
   const { app, backend } = await startTestServer(t);
   const url = "/api/v1/next/SG.a_b-1?client_id=till%2017&document_date=2026-11-20&site=";
   const { status, body, headers } = await call(app, { url });
@@ -100,7 +100,7 @@ t.test("POST /batch and /batch/:prefix draw many numbers as one command", async 
   ]);
 });
 
-t.test("a batch expands up to 10 000 numbers and returns ranges above that", async (t) => {
+t.test("a batch response lists up to 10,000 numbers individually and returns ranges for larger batches", async (t) => {
   const { app } = await startTestServer(t);
   const full = await call(app, { method: "POST", url: "/api/v1/batch/SG", payload: { count: 10_000 } });
   t.equal(full.status, 200);
@@ -128,7 +128,7 @@ t.test("a batch of several ranges is expanded using the definition's step, in th
   t.match(body, { first_counter: 10, last_counter: 100, contiguous: false });
 });
 
-t.test("numbers are formatted with the definition and date of their draw", async (t) => {
+t.test("numbers are formatted using the definition and date in effect when they were drawn", async (t) => {
   const { app, backend } = await startTestServer(t);
   const yearly = { ...definition, prefix: "INV", template: "%s%d-%04d", padding: 4, resetRule: "yearly" } as const;
   backend.result = async () => ({ ...drawn, prefix: "INV", definition: yearly, period: "2026" });
@@ -144,7 +144,7 @@ t.test("counters up to 2^53-1 are returned exactly", async (t) => {
   t.match(text, /"counter":9007199254740991[,}]/);
 });
 
-t.test("Prefer: wait sets the caller's timeout; unknown preferences are ignored", async (t) => {
+t.test("the `Prefer: wait` header sets the request timeout, and unknown preferences are ignored", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const prefer of ["wait=4", "respond-async, wait=10", "wait=0", "wait=-1", "return=minimal", undefined]) {
     const headers = prefer === undefined ? {} : { prefer };

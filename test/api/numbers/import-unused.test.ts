@@ -21,20 +21,23 @@ async function imported(t: Test, profile: string) {
   return { post, gaps };
 }
 
-t.test("Brazil: gaps inside an imported list get a declaration deadline based on the list's dates", async (t) => {
-  const { post, gaps } = await imported(t, "brazil");
-  t.same(await gaps(), ["1-249 skipped", "252-253 skipped 2026-10-10"]);
-  t.same(await gaps("?state=released"), ["252-253 skipped 2026-10-10"]);
-  t.equal((await post("/void", { prefix: "NFE", counter: 253, reason: "cancelled" })).status, 200);
-  t.equal((await post("/release", { prefix: "NFE", full_number: "1/252", reason: "unused" })).status, 200);
-  for (const counter of [249, 255]) {
-    t.equal((await post("/release", { prefix: "NFE", counter, reason: "unused" })).status, 404);
-  }
-  t.same(await gaps(), ["1-249 skipped", "252-252 released 2026-10-10", "253-253 void"]);
-  t.equal((await post("/next", { prefix: "NFE" })).body["full_number"], "1/255");
-});
+t.test(
+  "with the Brazil profile, gaps in an imported list get a declaration deadline based on the list's dates",
+  async (t) => {
+    const { post, gaps } = await imported(t, "brazil");
+    t.same(await gaps(), ["1-249 skipped", "252-253 skipped 2026-10-10"]);
+    t.same(await gaps("?state=released"), ["252-253 skipped 2026-10-10"]);
+    t.equal((await post("/void", { prefix: "NFE", counter: 253, reason: "cancelled" })).status, 200);
+    t.equal((await post("/release", { prefix: "NFE", full_number: "1/252", reason: "unused" })).status, 200);
+    for (const counter of [249, 255]) {
+      t.equal((await post("/release", { prefix: "NFE", counter, reason: "unused" })).status, 404);
+    }
+    t.same(await gaps(), ["1-249 skipped", "252-252 released 2026-10-10", "253-253 void"]);
+    t.equal((await post("/next", { prefix: "NFE" })).body["full_number"], "1/255");
+  },
+);
 
-t.test("profiles other than Brazil have no unused numbers to declare", async (t) => {
+t.test("country profiles other than Brazil don't require unused numbers to be declared", async (t) => {
   const { post, gaps } = await imported(t, "free");
   t.same(await gaps("?state=released"), []);
   t.equal((await post("/void", { prefix: "NFE", counter: 253, reason: "cancelled" })).status, 404);

@@ -12,41 +12,44 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";
 
-t.test("the response, the audit trail, the log and a metric show that a range is running out", async (t) => {
-  const world = new World();
-  const lines: string[] = [];
-  const logger = pino({}, { write: (line: string) => lines.push(line) });
-  const registry = new Registry();
-  const watch = watchRanges(new RangeMetrics(registry), logger);
-  const inner = await domainBackend(t, world);
-  const backend = new MeasuredBackend(inner, new DrawMetrics(registry), undefined, { onDrawn: [watch] });
-  const { app } = await startTestServer(t, { backend });
-  const { address } = await startGrpcTestServer(t, { backend });
-  const client = new FolioClient({ addresses: [address] });
-  t.teardown(() => client.close());
-  world.configured("CL", { start: 501, maximum: 1500 });
+t.test(
+  "a number range that is running out is reported in the response, the audit trail, the log and a metric",
+  async (t) => {
+    const world = new World();
+    const lines: string[] = [];
+    const logger = pino({}, { write: (line: string) => lines.push(line) });
+    const registry = new Registry();
+    const watch = watchRanges(new RangeMetrics(registry), logger);
+    const inner = await domainBackend(t, world);
+    const backend = new MeasuredBackend(inner, new DrawMetrics(registry), undefined, { onDrawn: [watch] });
+    const { app } = await startTestServer(t, { backend });
+    const { address } = await startGrpcTestServer(t, { backend });
+    const client = new FolioClient({ addresses: [address] });
+    t.teardown(() => client.close());
+    world.configured("CL", { start: 501, maximum: 1500 });
 
-  t.match(await client.nextBatch("CL", 900), { lastCounter: 1400, remaining: undefined });
-  t.notMatch(JSON.stringify((await call(app, { url: "/api/v1/audit/CL" })).body), /"remaining"/);
-  t.same(lines, []);
-  const next = await call(app, { url: "/api/v1/next/CL" });
-  t.match(next.body, { counter: 1401, remaining: 99 });
-  t.match(await client.next("CL"), { remaining: 98 });
-  t.match((await call(app, { url: "/api/v1/status/CL" })).body, { remaining: 98 });
-  t.match(await client.status("CL"), { remaining: 98 });
-  t.match((await call(app, { url: "/api/v1/audit/CL?kind=drawn&order=desc&limit=1" })).body["records"], [
-    { remaining: 98 },
-  ]);
-  t.equal(lines.length, 1, "the log tells it once");
-  t.match(JSON.parse(lines[0] ?? ""), { level: 40, prefix: "CL", left: 99, maximum: 1500 });
-  t.match(await registry.metrics(), /sequence_range_used_ratio\{prefix="CL"\} 0\.902/);
+    t.match(await client.nextBatch("CL", 900), { lastCounter: 1400, remaining: undefined });
+    t.notMatch(JSON.stringify((await call(app, { url: "/api/v1/audit/CL" })).body), /"remaining"/);
+    t.same(lines, []);
+    const next = await call(app, { url: "/api/v1/next/CL" });
+    t.match(next.body, { counter: 1401, remaining: 99 });
+    t.match(await client.next("CL"), { remaining: 98 });
+    t.match((await call(app, { url: "/api/v1/status/CL" })).body, { remaining: 98 });
+    t.match(await client.status("CL"), { remaining: 98 });
+    t.match((await call(app, { url: "/api/v1/audit/CL?kind=drawn&order=desc&limit=1" })).body["records"], [
+      { remaining: 98 },
+    ]);
+    t.equal(lines.length, 1, "the log tells it once");
+    t.match(JSON.parse(lines[0] ?? ""), { level: 40, prefix: "CL", left: 99, maximum: 1500 });
+    t.match(await registry.metrics(), /sequence_range_used_ratio\{prefix="CL"\} 0\.902/);
 
-  await call(app, { url: "/api/v1/next/SG" });
-  t.match((await call(app, { url: "/api/v1/status/SG" })).body, { remaining: null });
-  t.notMatch(await registry.metrics(), /prefix="SG"\} 0/, "nobody set it an end");
-});
+    await call(app, { url: "/api/v1/next/SG" });
+    t.match((await call(app, { url: "/api/v1/status/SG" })).body, { remaining: null });
+    t.notMatch(await registry.metrics(), /prefix="SG"\} 0/, "nobody set it an end");
+  },
+);
 
-t.test("the remaining count respects the profile's maximum and the step", (t) => {
+t.test("the remaining count respects the country profile's maximum and the step", (t) => {
   const world = new World();
   const { definition } = world.configured("F", { template: "F001-{SEQ}", profile: "peru" });
   t.match(rangeUse(definition, 99_999_990), { left: 9, isEnding: true });

@@ -17,18 +17,21 @@ async function billing(t: Test, level = 6) {
   return { world, hold };
 }
 
-t.test("from level 6, a retry still returns a reserved number that was confirmed by its counter", async (t) => {
-  for (const [level, retry] of [
-    [5, { sequenceNumbers: [2], replayed: false }],
-    [6, { sequenceNumbers: [1], replayed: true }],
-  ] as const) {
-    const { world, hold } = await billing(t, level);
-    await hold("bill-17");
-    t.equal(world.apply(confirm({ prefix, counter: 1 })).kind, "confirmed");
-    world.time += HELD_MS;
-    t.match(await hold("bill-17"), retry, `level ${level}`);
-  }
-});
+t.test(
+  "at feature level 6 and above, a retry still returns a reserved number that was confirmed by counter value",
+  async (t) => {
+    for (const [level, retry] of [
+      [5, { sequenceNumbers: [2], replayed: false }],
+      [6, { sequenceNumbers: [1], replayed: true }],
+    ] as const) {
+      const { world, hold } = await billing(t, level);
+      await hold("bill-17");
+      t.equal(world.apply(confirm({ prefix, counter: 1 })).kind, "confirmed");
+      world.time += HELD_MS;
+      t.match(await hold("bill-17"), retry, `level ${level}`);
+    }
+  },
+);
 
 t.test("an idempotency key never replays reserved numbers that expired or were released", async (t) => {
   const { world, hold } = await billing(t);
@@ -56,7 +59,7 @@ t.test("a retry gets its reserved number even if suppressed_seconds changed in b
   t.match(await hold("bill-1"), { success: false, error: /another request/ }, "level 5 compares the time");
 });
 
-t.test("from level 6, document_required also applies when a reservation is confirmed", (t) => {
+t.test("at feature level 6 and above, document_required also applies when a reservation is confirmed", (t) => {
   const ways = {
     "the whole reservation": (reservation: string) => confirm({ prefix, reservation }),
     "a late reservation": (reservation: string) => confirm({ prefix, reservation }),

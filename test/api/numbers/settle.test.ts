@@ -16,7 +16,7 @@ async function startServer(t: Test) {
   return { world, backend, app, get, post };
 }
 
-t.test("a number is released with a reason, and the lowest one is drawn again under `reuse`", async (t) => {
+t.test("numbers can be released with a reason, and the `reuse` gap policy reissues the lowest one first", async (t) => {
   const { get, post } = await startServer(t);
   t.match(await post("/config/INV", { gap_policy: "reuse" }), { status: 200, body: { gap_policy: "reuse" } });
   for (let counter = 1; counter <= 3; counter++) await post("/next", { prefix: "INV" });
@@ -54,7 +54,7 @@ t.test("a reservation can be confirmed for a document, released, or left to expi
   t.match(tooLate, { status: 409, body: { errors: [{ field: "reservation_id" }] } });
 });
 
-t.test("a request with a message_id never affects a number that was drawn again", async (t) => {
+t.test("a repeated release with a message_id doesn't affect a number that has since been reissued", async (t) => {
   const { post } = await startServer(t);
   await post("/config/INV", { gap_policy: "reuse" });
   const { body } = await post("/next", { prefix: "INV" });
@@ -65,30 +65,33 @@ t.test("a request with a message_id never affects a number that was drawn again"
   t.match(await post("/release", mine), { status: 409, body: { errors: [{ field: "message_id" }] } });
 });
 
-t.test("a possible duplicate release must send a message_id, and a given site must match the number's", async (t) => {
-  const { post } = await startServer(t);
-  await post("/config/INV", { gap_policy: "reuse" });
-  const draw = async (site: string) => (await post("/next", { prefix: "INV", site })).body;
-  const release = { prefix: "INV", full_number: "INV000001", reason: "cancelled" };
-  await draw("s1");
-  t.match(await post("/release", { ...release, site: "s9" }), { status: 409, body: { errors: [{ field: "site" }] } });
-  t.match(await post("/release", release), { status: 200, body: { replayed: false } });
-  t.match(await post("/release", release), { status: 200, body: { replayed: true } });
-  const { message_id } = await draw("s2");
-  const request = { status: 409, body: { errors: [{ field: "message_id", expected: message_id }] } };
-  t.match(await post("/release", release), request, "its first answer may have been lost");
-  t.match(await draw("s3"), { full_number: "INV000002" }, "the first is still s2's");
-  for (const call of ["/void", "/confirm"]) {
-    const { reason, ...number } = { ...release, site: "s1" };
-    const others = await post(call, call === "/void" ? { ...number, reason } : number);
-    t.match(others, { status: 409, body: { errors: [{ field: "site", expected: "s2" }] } }, call);
-  }
-  t.match(await post("/release", { ...release, reason: "spoilt" }), { status: 200 }, "another request");
-  await draw("s2");
-  t.match(await post("/release", { ...release, reason: "spoilt", message_id: "1-0" }), { status: 409 });
-});
+t.test(
+  "releasing a reissued number requires its message_id, and the site, if given, must match the number's site",
+  async (t) => {
+    const { post } = await startServer(t);
+    await post("/config/INV", { gap_policy: "reuse" });
+    const draw = async (site: string) => (await post("/next", { prefix: "INV", site })).body;
+    const release = { prefix: "INV", full_number: "INV000001", reason: "cancelled" };
+    await draw("s1");
+    t.match(await post("/release", { ...release, site: "s9" }), { status: 409, body: { errors: [{ field: "site" }] } });
+    t.match(await post("/release", release), { status: 200, body: { replayed: false } });
+    t.match(await post("/release", release), { status: 200, body: { replayed: true } });
+    const { message_id } = await draw("s2");
+    const request = { status: 409, body: { errors: [{ field: "message_id", expected: message_id }] } };
+    t.match(await post("/release", release), request, "its first answer may have been lost");
+    t.match(await draw("s3"), { full_number: "INV000002" }, "the first is still s2's");
+    for (const call of ["/void", "/confirm"]) {
+      const { reason, ...number } = { ...release, site: "s1" };
+      const others = await post(call, call === "/void" ? { ...number, reason } : number);
+      t.match(others, { status: 409, body: { errors: [{ field: "site", expected: "s2" }] } }, call);
+    }
+    t.match(await post("/release", { ...release, reason: "spoilt" }), { status: 200 }, "another request");
+    await draw("s2");
+    t.match(await post("/release", { ...release, reason: "spoilt", message_id: "1-0" }), { status: 409 });
+  },
+);
 
-t.test("every gap shows who caused it, when, why, and who had the number", async (t) => {
+t.test("every gap records who caused it, when and why, and who held the number", async (t) => {
   const { world, get, post } = await startServer(t);
   for (let order = 1; order <= 4; order++) await post("/next", { prefix: "INV", document_ref: `order-${order}` });
   await post("/release", { prefix: "INV", counter: 2, reason: "cancelled", generated_by: "maria" });
@@ -158,7 +161,7 @@ t.test("validation reports a number that was issued twice without a release, wha
   t.match((await get("/validate?prefix=DAY")).body, { valid: true });
 });
 
-t.test("the command line says when a number is reused", async (t) => {
+t.test("the CLI indicates when a drawn number is a reused one", async (t) => {
   const { app } = await startServer(t);
   const server = `--server http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   const first = await folio(`next INV --document-ref invoice-1 ${server}`);
@@ -188,7 +191,7 @@ t.test("a number's history lists every time it was drawn", async (t) => {
   ]);
 });
 
-t.test("invalid settle requests name the field", async (t) => {
+t.test("errors for invalid confirm, release and void requests name the offending field", async (t) => {
   const { post } = await startServer(t);
   await post("/next", { prefix: "INV" });
   const wrong = [
@@ -209,7 +212,7 @@ t.test("invalid settle requests name the field", async (t) => {
   }
 });
 
-t.test("gRPC, the client and the command line settle numbers the same way as REST", async (t) => {
+t.test("gRPC, the client and the CLI finalize numbers the same way as REST", async (t) => {
   const { backend, app } = await startServer(t);
   const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
@@ -248,7 +251,7 @@ t.test("gRPC, the client and the command line settle numbers the same way as RES
   t.match(await ran("release INV --counter 5 --reason cancelled"), { state: "released", full_number: "INV000005" });
 });
 
-t.test("Brazil's list of unused numbers shows the deadline for declaring them", async (t) => {
+t.test("with the Brazil profile, the list of unused numbers shows the deadline for declaring them", async (t) => {
   const { get, post } = await startServer(t);
   await post("/config/NFE", { profile: "brazil", format_template: "1/{SEQ}" });
   await post("/batch", { prefix: "NFE", count: 3 });

@@ -53,26 +53,29 @@ t.test("status is linearizable by default, and names the node that served it", a
   ]);
 });
 
-t.test("an exhausted sequence that was never drawn from has null for missing values", async (t) => {
-  const { app, backend } = await startTestServer(t);
-  backend.answer = async () => ({
-    kind: "status",
-    definition,
-    period: "",
-    epoch: 0,
-    currentCounter: 0,
-    nextCounter: undefined,
-    nextFullNumber: undefined,
-    totalGenerated: 0,
-    lastGenerated: undefined,
-    released: 0,
-    reserved: 0,
-  });
-  const { body } = await call(app, { url: "/api/v1/status/SG" });
-  t.match(body, { next_counter: null, next_full_number: null, last_generated: null });
-});
+t.test(
+  "the status of an exhausted sequence with no draws returns null for the next number and last draw time",
+  async (t) => {
+    const { app, backend } = await startTestServer(t);
+    backend.answer = async () => ({
+      kind: "status",
+      definition,
+      period: "",
+      epoch: 0,
+      currentCounter: 0,
+      nextCounter: undefined,
+      nextFullNumber: undefined,
+      totalGenerated: 0,
+      lastGenerated: undefined,
+      released: 0,
+      reserved: 0,
+    });
+    const { body } = await call(app, { url: "/api/v1/status/SG" });
+    t.match(body, { next_counter: null, next_full_number: null, last_generated: null });
+  },
+);
 
-t.test("a prefix that was never used is a 404 everywhere", async (t) => {
+t.test("an unknown prefix returns 404 on the status, config, preview and audit routes", async (t) => {
   const { app } = await startTestServer(t);
   for (const path of ["status", "config", "preview", "audit"]) {
     const { status, body } = await call(app, { url: `/api/v1/${path}/NEVER` });
@@ -82,7 +85,7 @@ t.test("a prefix that was never used is a 404 everywhere", async (t) => {
   }
 });
 
-t.test("a preview draws nothing", async (t) => {
+t.test("a preview doesn't consume a number", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "preview", fullNumbers: ["SG000001", "SG000002"], period: "" });
   const { body } = await call(app, { url: "/api/v1/preview/SG?count=2&document_type=credit" });
@@ -141,7 +144,7 @@ const records: readonly AuditRecord[] = [
   },
 ];
 
-t.test("audit records have the fields of their kind, named as in the contract", async (t) => {
+t.test("each kind of audit record includes its own fields, named as in the API contract", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.answer = async () => ({ kind: "audit", records, next: "7-0" });
   const { status, body } = await call(app, { url: "/api/v1/audit/SG" });

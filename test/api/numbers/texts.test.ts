@@ -31,7 +31,7 @@ async function start(t: Test, wrap = (backend: Backend) => backend) {
 
 for (const level of [8, 9]) {
   t.test(
-    `level ${level}: a number from before a forced reset isn't confused with a newer one that has its counter`,
+    `feature level ${level}: a number from before a forced reset isn't confused with a newer one that has its counter`,
     async (t) => {
       const { world, post, next, define, settle, restart, stateOf, correct } = await start(t);
       world.level = level;
@@ -54,98 +54,110 @@ for (const level of [8, 9]) {
   );
 }
 
-t.test("a forced reset between the lookup and the command can't make it hit a different number", async (t) => {
-  const { next, define, settle, stateOf } = await start(t, (backend) => ({
-    ...backend,
-    propose: async (command) => {
-      if (command.kind === "void") {
-        await backend.propose(reset("INV", 0, { force: true }));
-        await backend.propose(draw("INV"));
-      }
-      return backend.propose(command);
-    },
-  }));
-  await define("A-{SEQ:4}");
-  await next();
-  t.equal((await settle("void", { full_number: "A-0001" })).status, 409);
-  t.equal(await stateOf("A-0001"), "issued");
-});
+t.test(
+  "voiding a number can't affect a different number if a forced reset happens between the lookup and the command",
+  async (t) => {
+    const { next, define, settle, stateOf } = await start(t, (backend) => ({
+      ...backend,
+      propose: async (command) => {
+        if (command.kind === "void") {
+          await backend.propose(reset("INV", 0, { force: true }));
+          await backend.propose(draw("INV"));
+        }
+        return backend.propose(command);
+      },
+    }));
+    await define("A-{SEQ:4}");
+    await next();
+    t.equal((await settle("void", { full_number: "A-0001" })).status, 409);
+    t.equal(await stateOf("A-0001"), "issued");
+  },
+);
 
-t.test("a new format starts at 1 without force, and old documents keep their numbers", async (t) => {
-  const { world, get, post, next, define, settle, restart, stateOf, correct } = await start(t);
-  await define("OLD-{SEQ:4}", { gap_policy: "reuse" });
-  await next({ document_ref: "october", document_date: "2026-10-05" });
-  await next({ document_ref: "a" });
-  await next({ document_ref: "b" });
-  await next();
-  const reservation = (await post("/reservations", { prefix: "INV", ttl_seconds: 60 })).body["reservation_id"];
-  await settle("release", { full_number: "OLD-0004" });
-  await post("/periods/INV/close", { period: "2026-10", mode: "hard", reason: "audited" });
-  t.equal((await restart()).status, 409, "not in the old format");
-  await define("NEW-{SEQ:4}");
-  t.match((await restart()).body, { message: /a new series begins/ });
-  await world.restart();
-  t.same([await next({ document_ref: "c" }), await next(), await next()], ["NEW-0001", "NEW-0002", "NEW-0003"]);
-  t.equal(await next({ document_ref: "a" }), "OLD-0002");
-  t.match((await post(`/reservations/${reservation}/confirm`, {})).body, { full_number: "OLD-0005" });
+t.test(
+  "after a format change, the counter can be reset to start at 1 without force, and existing documents keep their numbers",
+  async (t) => {
+    const { world, get, post, next, define, settle, restart, stateOf, correct } = await start(t);
+    await define("OLD-{SEQ:4}", { gap_policy: "reuse" });
+    await next({ document_ref: "october", document_date: "2026-10-05" });
+    await next({ document_ref: "a" });
+    await next({ document_ref: "b" });
+    await next();
+    const reservation = (await post("/reservations", { prefix: "INV", ttl_seconds: 60 })).body["reservation_id"];
+    await settle("release", { full_number: "OLD-0004" });
+    await post("/periods/INV/close", { period: "2026-10", mode: "hard", reason: "audited" });
+    t.equal((await restart()).status, 409, "not in the old format");
+    await define("NEW-{SEQ:4}");
+    t.match((await restart()).body, { message: /a new series begins/ });
+    await world.restart();
+    t.same([await next({ document_ref: "c" }), await next(), await next()], ["NEW-0001", "NEW-0002", "NEW-0003"]);
+    t.equal(await next({ document_ref: "a" }), "OLD-0002");
+    t.match((await post(`/reservations/${reservation}/confirm`, {})).body, { full_number: "OLD-0005" });
 
-  t.match(await settle("void", { full_number: "OLD-0001" }), { status: 409, body: { detail: /permanently closed/ } });
-  t.match(await settle("void", { counter: 3 }), { status: 409, body: { detail: /OLD-0003 or NEW-0003/ } });
-  t.equal((await settle("void", { full_number: "OLD-0003", counter: 2 })).status, 400);
-  t.equal((await settle("void", { full_number: "OLD-0003", counter: 3 })).status, 200);
-  t.match((await correct("OLD-0002", "2026-11-02")).body, { changed: true });
-  t.same([await stateOf("OLD-0003"), await stateOf("NEW-0003")], ["void", "issued"]);
-  t.equal(await next({ document_ref: "b" }), "NEW-0004", "the document of a void number draws again");
-  await settle("void", { full_number: "NEW-0002" });
+    t.match(await settle("void", { full_number: "OLD-0001" }), { status: 409, body: { detail: /permanently closed/ } });
+    t.match(await settle("void", { counter: 3 }), { status: 409, body: { detail: /OLD-0003 or NEW-0003/ } });
+    t.equal((await settle("void", { full_number: "OLD-0003", counter: 2 })).status, 400);
+    t.equal((await settle("void", { full_number: "OLD-0003", counter: 3 })).status, 200);
+    t.match((await correct("OLD-0002", "2026-11-02")).body, { changed: true });
+    t.same([await stateOf("OLD-0003"), await stateOf("NEW-0003")], ["void", "issued"]);
+    t.equal(await next({ document_ref: "b" }), "NEW-0004", "the document of a void number draws again");
+    await settle("void", { full_number: "NEW-0002" });
 
-  const gaps: string[] = [];
-  for (let after: unknown = ""; after !== null; ) {
-    const { body } = await get(`/gaps/INV?limit=1${after && `&after=${after}`}`);
-    for (const gap of Object(body["gaps"])) gaps.push(`${gap.epoch} ${gap.first_full_number} ${gap.state}`);
-    after = body["next"];
-  }
-  t.same(gaps, ["0 OLD-0003 void", "0 OLD-0004 released", "1 NEW-0002 void"]);
-  t.match((await get("/validate?limit=1")).body, { valid: true, series: [{ void: 1, confirmed: 1 }, { issued: 3 }] });
-  t.equal((await restart()).status, 409, "the new format is in use now");
-  await define("OLD-{SEQ:4}");
-  t.equal(await next(), "OLD-0006", "the old format continues above its numbers");
-});
+    const gaps: string[] = [];
+    for (let after: unknown = ""; after !== null; ) {
+      const { body } = await get(`/gaps/INV?limit=1${after && `&after=${after}`}`);
+      for (const gap of Object(body["gaps"])) gaps.push(`${gap.epoch} ${gap.first_full_number} ${gap.state}`);
+      after = body["next"];
+    }
+    t.same(gaps, ["0 OLD-0003 void", "0 OLD-0004 released", "1 NEW-0002 void"]);
+    t.match((await get("/validate?limit=1")).body, { valid: true, series: [{ void: 1, confirmed: 1 }, { issued: 3 }] });
+    t.equal((await restart()).status, 409, "the new format is in use now");
+    await define("OLD-{SEQ:4}");
+    t.equal(await next(), "OLD-0006", "the old format continues above its numbers");
+  },
+);
 
 for (const level of [8, 9]) {
-  t.test(`level ${level}: after a forced reset in a new format, a counter means the new number`, async (t) => {
-    const { world, next, define, settle, restart, stateOf } = await start(t);
-    world.level = level;
-    await define("OLD-{SEQ:4}");
-    await next();
-    await define("NEW-{SEQ:4}");
-    await restart({ force: true });
-    await next();
-    await world.restart();
-    t.match(await settle("void", { counter: 1 }), { status: 200, body: { full_number: "NEW-0001" } });
-    t.same([await stateOf("OLD-0001"), await stateOf("NEW-0001")], ["issued", "void"]);
+  t.test(
+    `feature level ${level}: after a format change and a forced reset, a counter value refers to the number in the new format`,
+    async (t) => {
+      const { world, next, define, settle, restart, stateOf } = await start(t);
+      world.level = level;
+      await define("OLD-{SEQ:4}");
+      await next();
+      await define("NEW-{SEQ:4}");
+      await restart({ force: true });
+      await next();
+      await world.restart();
+      t.match(await settle("void", { counter: 1 }), { status: 200, body: { full_number: "NEW-0001" } });
+      t.same([await stateOf("OLD-0001"), await stateOf("NEW-0001")], ["issued", "void"]);
 
-    world.level = 9;
-    await define("THIRD-{SEQ:4}");
-    await restart();
-    await next();
-    t.match(await settle("void", { counter: 1 }), { status: 409, body: { detail: /be NEW-0001 or THIRD-0001/ } });
-  });
+      world.level = 9;
+      await define("THIRD-{SEQ:4}");
+      await restart();
+      await next();
+      t.match(await settle("void", { counter: 1 }), { status: 409, body: { detail: /be NEW-0001 or THIRD-0001/ } });
+    },
+  );
 }
 
-t.test("each site starts a new series separately, even with a profile or after an upgrade", async (t) => {
-  const { world, next, define, restart } = await start(t);
-  world.level = 8;
-  await define("{SITE}-OLD{SEQ:3}", { scope: "site", profile: "ordered" });
-  for (const site of ["A", "B", "C"]) await next({ site });
-  world.level = 9;
-  await define("{SITE}-NEW{SEQ:3}");
-  t.equal(await next({ site: "C" }), "C-NEW002");
-  for (const site of ["A", "B"]) {
-    await restart({ site });
-    t.equal(await next({ site }), `${site}-NEW001`);
-  }
-  t.equal((await restart({ site: "C" })).status, 409);
-});
+t.test(
+  "after a format change, each site restarts its series independently, even with a country profile or after an upgrade",
+  async (t) => {
+    const { world, next, define, restart } = await start(t);
+    world.level = 8;
+    await define("{SITE}-OLD{SEQ:3}", { scope: "site", profile: "ordered" });
+    for (const site of ["A", "B", "C"]) await next({ site });
+    world.level = 9;
+    await define("{SITE}-NEW{SEQ:3}");
+    t.equal(await next({ site: "C" }), "C-NEW002");
+    for (const site of ["A", "B"]) {
+      await restart({ site });
+      t.equal(await next({ site }), `${site}-NEW001`);
+    }
+    t.equal((await restart({ site: "C" })).status, 409);
+  },
+);
 
 t.test("an import never mistakes a number for another one with the same counter", async (t) => {
   const { next, define, importing } = await start(t);
@@ -162,35 +174,41 @@ t.test("an import never mistakes a number for another one with the same counter"
   t.equal(await next(), "INV2026-0002");
 });
 
-t.test("an import error says whether site or format distinguishes two numbers, and padding is ignored", async (t) => {
-  const { define, importing } = await start(t);
-  await define("{SITE}-{SEQ:2}");
-  await importing([{ full_number: "A-01" }]);
-  t.match(await importing([{ full_number: "B-01" }]), { status: 409, body: { detail: /set a scope/ } });
-  await define("{SITE}-{SEQ:3}");
-  t.match((await importing([{ full_number: "A-001" }])).body, { repeated: 1 });
-  await define("NEW{SEQ:2}");
-  t.match(await importing([{ full_number: "NEW01" }]), { status: 409, body: { detail: /reset the counter/ } });
-});
+t.test(
+  "an import conflict explains whether two numbers differ by site or by format, and ignores differences in padding",
+  async (t) => {
+    const { define, importing } = await start(t);
+    await define("{SITE}-{SEQ:2}");
+    await importing([{ full_number: "A-01" }]);
+    t.match(await importing([{ full_number: "B-01" }]), { status: 409, body: { detail: /set a scope/ } });
+    await define("{SITE}-{SEQ:3}");
+    t.match((await importing([{ full_number: "A-001" }])).body, { repeated: 1 });
+    await define("NEW{SEQ:2}");
+    t.match(await importing([{ full_number: "NEW01" }]), { status: 409, body: { detail: /reset the counter/ } });
+  },
+);
 
-t.test("a definition is checked against the formats that other sequences have issued numbers in", async (t) => {
-  const { world, post, next, define } = await start(t);
-  await define("UNUSED-{SEQ:4}");
-  await define("RE-{SEQ:4}");
-  await next();
-  const sequences = [
-    { prefix: "INV", format_template: "RE-{YYYY}-{SEQ:4}" },
-    { prefix: "B", format_template: "RE-{SEQ:4}" },
-  ];
-  t.match((await post("/sequences/plan", { sequences })).body, { sequences: [{ code: null }, { code: "CONFLICT" }] });
-  await define("RE-{YYYY}-{SEQ:4}");
-  t.match(await define("RE-{SEQ:4}", {}, "B"), { status: 409, body: { detail: /B and INV .* RE-/ } });
-  world.machine.flush();
-  world.machine.reload();
-  t.equal((await define("RE-{SEQ:4}", {}, "B")).status, 409, "also when the cache is read from the rows");
-  t.equal((await define("UNUSED-{SEQ:4}", {}, "C")).status, 200);
-  t.equal((await define("RE-{SEQ:4}", { allow_overlap: true }, "B")).status, 200);
-});
+t.test(
+  "a new definition is checked for overlap with every format that other sequences have issued numbers in",
+  async (t) => {
+    const { world, post, next, define } = await start(t);
+    await define("UNUSED-{SEQ:4}");
+    await define("RE-{SEQ:4}");
+    await next();
+    const sequences = [
+      { prefix: "INV", format_template: "RE-{YYYY}-{SEQ:4}" },
+      { prefix: "B", format_template: "RE-{SEQ:4}" },
+    ];
+    t.match((await post("/sequences/plan", { sequences })).body, { sequences: [{ code: null }, { code: "CONFLICT" }] });
+    await define("RE-{YYYY}-{SEQ:4}");
+    t.match(await define("RE-{SEQ:4}", {}, "B"), { status: 409, body: { detail: /B and INV .* RE-/ } });
+    world.machine.flush();
+    world.machine.reload();
+    t.equal((await define("RE-{SEQ:4}", {}, "B")).status, 409, "also when the cache is read from the rows");
+    t.equal((await define("UNUSED-{SEQ:4}", {}, "C")).status, 200);
+    t.equal((await define("RE-{SEQ:4}", { allow_overlap: true }, "B")).status, 200);
+  },
+);
 
 t.test("concurrent definitions are rejected only if they overlap", async (t) => {
   let open = () => {};
@@ -210,7 +228,7 @@ t.test("concurrent definitions are rejected only if they overlap", async (t) => 
   t.same(new Set((await Promise.all(others)).map(({ status }) => status)), new Set([200]));
 });
 
-t.test("overlaps are listed until they are allowed, whatever caused them", async (t) => {
+t.test("overlapping sequences are reported until the overlap is explicitly allowed, whatever caused it", async (t) => {
   const { world, get, post, next, define } = await start(t);
   const overlaps = async () =>
     Object((await get("/overlaps")).body["overlaps"]).map((one: object) => Object(one).prefixes.join());
@@ -246,7 +264,7 @@ t.test("a mistyped date blocks a chronological sequence only until it is correct
   t.equal(await statusOn("2026-11-19"), 409, "a void number of today still counts");
 });
 
-t.test("a date that was mistyped before the upgrade can be corrected, too", async (t) => {
+t.test("a date that was mistyped before a cluster upgrade can still be corrected", async (t) => {
   const { world, next, define, correct } = await start(t);
   world.level = 8;
   await define("F-{SEQ:2}", { chronological: true });
@@ -287,16 +305,19 @@ t.test(
   },
 );
 
-t.test("a correction stays within the number's own fiscal year, whatever years the sequence had before", async (t) => {
-  const { next, define, correct } = await start(t);
-  await define("C{YYYY}-{SEQ}", { reset_rule: "yearly" });
-  await next({ document_date: "2025-06-01" });
-  await define("F{FY}-{SEQ}", { fiscal_year_start: 4 });
-  t.equal(await next({ document_date: "2026-02-01" }), "F2026-1");
-  await define("N{SEQ}", { reset_rule: "never" });
-  t.equal((await correct("F2026-1", "2026-06-01")).status, 409);
-  t.equal((await correct("F2026-1", "2025-12-01")).status, 200);
-});
+t.test(
+  "a date correction must stay within the number's fiscal year, even if the sequence's year settings have changed",
+  async (t) => {
+    const { next, define, correct } = await start(t);
+    await define("C{YYYY}-{SEQ}", { reset_rule: "yearly" });
+    await next({ document_date: "2025-06-01" });
+    await define("F{FY}-{SEQ}", { fiscal_year_start: 4 });
+    t.equal(await next({ document_date: "2026-02-01" }), "F2026-1");
+    await define("N{SEQ}", { reset_rule: "never" });
+    t.equal((await correct("F2026-1", "2026-06-01")).status, 409);
+    t.equal((await correct("F2026-1", "2025-12-01")).status, 200);
+  },
+);
 
 t.test("a report shows the reset's reason for skipped numbers, even next to an imported number", async (t) => {
   const { get, next, define, restart, importing } = await start(t);
@@ -344,18 +365,21 @@ for (const { step, imported, skipped } of [
   );
 }
 
-t.test("increasing the step doesn't resurrect a gap that a backward reset removed", async (t) => {
-  const { get, next, define, restart } = await start(t);
-  await define("N{SEQ}");
-  await restart({ new_value: 4 });
-  await restart();
-  await define("N{SEQ}", { step: 2 });
-  t.same((await get("/gaps/INV")).body["gaps"], []);
-  t.equal(await next(), "N2");
-  t.same((await get("/gaps/INV")).body["gaps"], [], "nor does the next draw");
-});
+t.test(
+  "increasing the step doesn't bring back a gap that was removed by resetting the counter to a lower value",
+  async (t) => {
+    const { get, next, define, restart } = await start(t);
+    await define("N{SEQ}");
+    await restart({ new_value: 4 });
+    await restart();
+    await define("N{SEQ}", { step: 2 });
+    t.same((await get("/gaps/INV")).body["gaps"], []);
+    t.equal(await next(), "N2");
+    t.same((await get("/gaps/INV")).body["gaps"], [], "nor does the next draw");
+  },
+);
 
-t.test("lowering start creates no gaps below the counter", async (t) => {
+t.test("lowering the `start` setting creates no gaps below the current counter", async (t) => {
   const { get, define, restart } = await start(t);
   await define("N{SEQ}");
   await restart({ new_value: 4 });
@@ -394,7 +418,7 @@ const GAP_CASES: readonly (readonly [after: string, steps: readonly Step[], gaps
 ];
 
 for (const [after, steps, expected] of GAP_CASES) {
-  t.test(`gaps and the report list the same skipped numbers after ${after}`, async (t) => {
+  t.test(`the gap list and the period report list the same skipped numbers after ${after}`, async (t) => {
     const { get, next, define, restart, importing } = await start(t);
     for (const step of steps) {
       if (step === "draw") await next();
@@ -423,7 +447,7 @@ t.test("a later reset doesn't replace the reason for an earlier gap", async (t) 
   ]);
 });
 
-t.test("validate finds repeated numbers between the steps of another epoch", async (t) => {
+t.test("validation finds duplicate numbers when the counter was force-reset with a step greater than 1", async (t) => {
   const { get, post, define, restart } = await start(t);
   await define("N{SEQ}", { step: 2 });
   await post("/batch", { prefix: "INV", count: 7 });
@@ -459,7 +483,7 @@ t.test("the gap list, the period report and the summary agree", async (t) => {
 });
 
 t.test(
-  "a month's export includes the draw of a redated document, and a close reports its effective mode",
+  "a month's export includes the draw of a document redated into that month, and closing reports the effective close mode",
   async (t) => {
     const { app, get, post, next, correct } = await start(t);
     for (const month of ["09", "10", "11", "11"]) await next({ document_date: `2026-${month}-05` });

@@ -5,7 +5,7 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
-t.test("periods are closed and opened over REST, by the client and on the command line", async (t) => {
+t.test("periods can be closed and reopened via REST, the client and the CLI", async (t) => {
   const backend = await domainBackend(t);
   const { app } = await startTestServer(t, { backend });
   const next = (headers: Record<string, string> = {}) =>

@@ -39,7 +39,7 @@ async function books(t: Test) {
   return { world, backend, app, post, report, on, yearly };
 }
 
-t.test("a hard-closed month can't change, except that its open reservations can be settled", async (t) => {
+t.test("a hard-closed month can't be modified, except to finalize its open reservations", async (t) => {
   const { world, post, report, on, yearly } = await books(t);
   on(11, 20);
   yearly("H");
@@ -79,7 +79,7 @@ t.test("a hard-closed month can't change, except that its open reservations can 
   t.same(said(after.after_close), ["H2020-6 confirmed (its reservation was open at the close)"]);
 });
 
-t.test("below level 7, a hard close only stops draws", async (t) => {
+t.test("before feature level 7, a hard close blocks only draws", async (t) => {
   const old = new World();
   old.level = 6;
   old.entry([draw("A"), closePeriod("A", "2026-11", "hard")]);
@@ -104,7 +104,7 @@ t.test("the report of a soft-closed period lists every later change, including c
   t.same(said((await report("S", "2020-12")).changes), []);
 });
 
-t.test("a hard close only covers days up to the day of the close", async (t) => {
+t.test("a hard close applies only to dates up to the day the period was closed", async (t) => {
   const { world, post, report, on, yearly } = await books(t);
   on(12, 25);
   yearly("T");
@@ -163,7 +163,7 @@ t.test("the report explains a counter jump after a scope change, and gaps that b
   });
 });
 
-t.test("a date is corrected over REST, by the client and on the command line", async (t) => {
+t.test("a document date can be corrected via REST, the client and the CLI", async (t) => {
   const { world, backend, app, post, report, on, yearly } = await books(t);
   on(12, 2);
   yearly("D");

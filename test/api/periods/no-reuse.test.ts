@@ -5,7 +5,7 @@ import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const OCTOBER = { documentDate: "2026-10-30" };
 
-t.test("numbers of a closed month are not reused", async (t) => {
+t.test("numbers from a closed month are not reused", async (t) => {
   const { world, asked: request } = await startServerWithKeys(t);
   const giveBack = async (prefix: string, counter: number) =>
     (await request("POST", "/release", { prefix, counter, reason: "cancelled" })).body;
@@ -16,31 +16,37 @@ t.test("numbers of a closed month are not reused", async (t) => {
     world.entry([batch(prefix, 2, OCTOBER), draw(prefix), draw(prefix, OCTOBER)]);
   };
 
-  await t.test("from level 6 on, a closed month's numbers aren't reused, even those from before level 6", async (t) => {
-    world.level = 5;
-    begin("OLD");
-    world.apply(closePeriod("OLD", "2026-10", "hard"));
-    t.equal((await giveBack("OLD", 1))["note"], undefined);
-    t.match((await request("GET", "/status/OLD")).body, { released: 1 });
-    t.same(next("OLD"), [1], "level 5 decides as it did");
-    await giveBack("OLD", 2);
-    world.level = 6;
-    for (const counter of [3, 4]) await giveBack("OLD", counter);
-    t.same(next("OLD", 2), [3, 5]);
-  });
+  await t.test(
+    "at feature level 6 and above, a closed month's numbers aren't reused, even if they predate that level",
+    async (t) => {
+      world.level = 5;
+      begin("OLD");
+      world.apply(closePeriod("OLD", "2026-10", "hard"));
+      t.equal((await giveBack("OLD", 1))["note"], undefined);
+      t.match((await request("GET", "/status/OLD")).body, { released: 1 });
+      t.same(next("OLD"), [1], "level 5 decides as it did");
+      await giveBack("OLD", 2);
+      world.level = 6;
+      for (const counter of [3, 4]) await giveBack("OLD", counter);
+      t.same(next("OLD", 2), [3, 5]);
+    },
+  );
 
-  await t.test("numbers released before or after a close aren't reused, and the release says why", async (t) => {
-    begin("INV");
-    await giveBack("INV", 1);
-    world.apply(closePeriod("INV", "2026-10", "soft"));
-    t.match(await giveBack("INV", 4), { state: "released", note: /closed period.*not reused/ });
-    t.equal((await giveBack("INV", 3))["note"], undefined);
-    await world.restart();
-    t.same((await request("GET", "/preview/INV?count=2")).body["full_numbers"], ["INV000003", "INV000005"]);
-    t.same(next("INV", 2), [3, 5], "November's number between them still is");
-    t.has((await request("GET", "/summary/INV?period=2026-10")).body, { months: [{ total: 3, cancelled: 2 }] });
-    t.has((await request("GET", "/gaps/INV")).body, { gaps: [{ first_counter: 1 }, { first_counter: 4 }] });
-  });
+  await t.test(
+    "numbers released before or after their period is closed aren't reused, and the release response explains why",
+    async (t) => {
+      begin("INV");
+      await giveBack("INV", 1);
+      world.apply(closePeriod("INV", "2026-10", "soft"));
+      t.match(await giveBack("INV", 4), { state: "released", note: /closed period.*not reused/ });
+      t.equal((await giveBack("INV", 3))["note"], undefined);
+      await world.restart();
+      t.same((await request("GET", "/preview/INV?count=2")).body["full_numbers"], ["INV000003", "INV000005"]);
+      t.same(next("INV", 2), [3, 5], "November's number between them still is");
+      t.has((await request("GET", "/summary/INV?period=2026-10")).body, { months: [{ total: 3, cancelled: 2 }] });
+      t.has((await request("GET", "/gaps/INV")).body, { gaps: [{ first_counter: 1 }, { first_counter: 4 }] });
+    },
+  );
 
   await t.test("a closed month's reserved numbers aren't reused until it is reopened", async (t) => {
     world.configured("RES", { gapPolicy: "reuse" });
@@ -74,7 +80,7 @@ t.test("numbers of a closed month are not reused", async (t) => {
   });
 });
 
-t.test("below level 6, the date in a release command doesn't affect stored rows", async (t) => {
+t.test("before feature level 6, the date in a release command doesn't affect stored rows", async (t) => {
   const rows = (more: { readonly date?: string }) => {
     const world = new World();
     world.level = 5;

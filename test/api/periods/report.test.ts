@@ -40,7 +40,7 @@ t.test("a period report is complete and consistent", async (t) => {
   world.apply(batch("I", 2));
   world.time = Date.UTC(2020, 10, 20);
 
-  await t.test("a report accounts for every number between its first and its last", async (t) => {
+  await t.test("a period report accounts for every number between the period's first and last numbers", async (t) => {
     world.entry([draw("I"), draw("I", { documentRef: "order-4" }), draw("I"), reserve("I", 1000)]);
     world.reset("I", 20);
     world.reset("I", 8, { reason: "printed by hand" });
@@ -68,23 +68,31 @@ t.test("a period report is complete and consistent", async (t) => {
     t.same([(await ask("I", "2020-13")).status, (await ask("NONE", "2020")).status], [400, 404]);
   });
 
-  await t.test("a report lists changes to its period after the close, and none to other periods", async (t) => {
-    world.apply(closePeriod("I", "2020-11-30", "soft"));
-    t.has(await report("I"), { mode: "open", closed: null });
-    world.entry([closePeriod("I", "2020-11", "soft"), closePeriod("I", "2020-10", "soft"), voided("I", 9), draw("I")]);
-    t.same((await report("I")).after_close, []);
-    world.apply(draw("I", { ...november, documentRef: "late", provenance: { ...NOBODY, isAdministrator: true } }));
-    world.entry([voided("I", 3), closePeriod("I", "2020-11", "open")]);
-    world.reset("I", 0, { force: true });
-    world.apply(closePeriod("I", "2020-11", "hard"));
-    const found = await report("I");
-    t.has(found, { mode: "hard", closed: { description: "2020-11 closed", reason: "audited" } });
-    t.same(said(found.after_close), [
-      ...["I-13 drawn for late", "I-3 voided", "2020-11 reopened"],
-      "counter moved from 13 to 0 by force: numbers can be issued twice",
-      "2020-11 closed permanently",
-    ]);
-  });
+  await t.test(
+    "a report lists changes made to its period after closing, and omits changes to other periods",
+    async (t) => {
+      world.apply(closePeriod("I", "2020-11-30", "soft"));
+      t.has(await report("I"), { mode: "open", closed: null });
+      world.entry([
+        closePeriod("I", "2020-11", "soft"),
+        closePeriod("I", "2020-10", "soft"),
+        voided("I", 9),
+        draw("I"),
+      ]);
+      t.same((await report("I")).after_close, []);
+      world.apply(draw("I", { ...november, documentRef: "late", provenance: { ...NOBODY, isAdministrator: true } }));
+      world.entry([voided("I", 3), closePeriod("I", "2020-11", "open")]);
+      world.reset("I", 0, { force: true });
+      world.apply(closePeriod("I", "2020-11", "hard"));
+      const found = await report("I");
+      t.has(found, { mode: "hard", closed: { description: "2020-11 closed", reason: "audited" } });
+      t.same(said(found.after_close), [
+        ...["I-13 drawn for late", "I-3 voided", "2020-11 reopened"],
+        "counter moved from 13 to 0 by force: numbers can be issued twice",
+        "2020-11 closed permanently",
+      ]);
+    },
+  );
 
   await t.test("a report has a line for each counter, and ends at its checkpoint while draws continue", async (t) => {
     world.configured("S", { template: "{SITE}-{SEQ}", scope: "site", step: 10, start: 10 });
@@ -97,7 +105,7 @@ t.test("a period report is complete and consistent", async (t) => {
   });
 
   await t.test(
-    "a report keeps all numbers of a gap when an imported number falls between two of its steps",
+    "a report still counts every skipped number when an imported number falls inside a gap but off the step",
     async (t) => {
       world.configured("T", { template: "T-{SEQ}", step: 10 });
       world.apply(takeOver("T", 31, november));
@@ -128,54 +136,57 @@ t.test("a period report is complete and consistent", async (t) => {
   });
 });
 
-t.test("a report reads only its own month's records, and skips the middle of a run of draws", async (t) => {
-  const world = new World();
-  t.teardown(() => world.state.close());
-  const drawMany = (count: number, documentDate: string) => {
-    for (let drawn = 0; drawn < count; drawn++) world.apply(draw("I", { documentDate }));
-  };
-  let blocks = 0;
-  const get = world.state.get.bind(world.state);
-  world.state.get = (key) => {
-    if (isJournalKey(key)) blocks++;
-    return get(key);
-  };
-  const report = async (period: string) => {
-    const { days, calendars } = (await world.query({ kind: "period", prefix: "I", period })) as PeriodAnswer & {
-      days: Days;
+t.test(
+  "a monthly report reads only that month's records, and skips over the middle of consecutive draws",
+  async (t) => {
+    const world = new World();
+    t.teardown(() => world.state.close());
+    const drawMany = (count: number, documentDate: string) => {
+      for (let drawn = 0; drawn < count; drawn++) world.apply(draw("I", { documentDate }));
     };
-    blocks = 0;
-    const query = {
-      kind: "periodReport",
-      prefix: "I",
-      days,
-      calendars,
-      record: world.index - 1,
-      time: world.time,
-    } as const;
-    const {
-      total,
-      void: voids,
-      after_close: afterClose,
-    } = ((await queries.run(query, world.time)) as PeriodReportAnswer).lists;
-    return { total, voids, listed: afterClose.length, isCheap: blocks < 20 };
-  };
-  const queries = world.queries(() => Promise.resolve());
-  world.level = 6;
-  drawMany(100, "2026-08-31");
-  drawMany(3, "2026-09-30");
-  world.level = 7;
-  drawMany(100, "2026-10-30");
-  world.apply(voided("I", 101, { date: "2026-09-30" }));
-  drawMany(100, "2026-10-31");
-  await world.checkpoint();
-  drawMany(100, "2026-11-01");
-  t.has(await report("2026-09"), { total: 3, voids: 1, isCheap: false }, "older entries are read once");
-  t.has(await report("2026-09"), { total: 3, voids: 1, isCheap: true });
-  t.has(await report("2026-10"), { total: 200, voids: 0, isCheap: true });
-  t.has(await report("2026-11"), { total: 99, isCheap: true }, "the run ends at the checkpoint");
-  world.apply(closePeriod("I", "2026-10", "soft"));
-  const late = draw("I", { documentDate: "2026-10-31", provenance: { ...NOBODY, isAdministrator: true } });
-  for (let drawn = 0; drawn < 5; drawn++) world.apply(late);
-  t.has(await report("2026-10"), { total: 204, listed: 4 });
-});
+    let blocks = 0;
+    const get = world.state.get.bind(world.state);
+    world.state.get = (key) => {
+      if (isJournalKey(key)) blocks++;
+      return get(key);
+    };
+    const report = async (period: string) => {
+      const { days, calendars } = (await world.query({ kind: "period", prefix: "I", period })) as PeriodAnswer & {
+        days: Days;
+      };
+      blocks = 0;
+      const query = {
+        kind: "periodReport",
+        prefix: "I",
+        days,
+        calendars,
+        record: world.index - 1,
+        time: world.time,
+      } as const;
+      const {
+        total,
+        void: voids,
+        after_close: afterClose,
+      } = ((await queries.run(query, world.time)) as PeriodReportAnswer).lists;
+      return { total, voids, listed: afterClose.length, isCheap: blocks < 20 };
+    };
+    const queries = world.queries(() => Promise.resolve());
+    world.level = 6;
+    drawMany(100, "2026-08-31");
+    drawMany(3, "2026-09-30");
+    world.level = 7;
+    drawMany(100, "2026-10-30");
+    world.apply(voided("I", 101, { date: "2026-09-30" }));
+    drawMany(100, "2026-10-31");
+    await world.checkpoint();
+    drawMany(100, "2026-11-01");
+    t.has(await report("2026-09"), { total: 3, voids: 1, isCheap: false }, "older entries are read once");
+    t.has(await report("2026-09"), { total: 3, voids: 1, isCheap: true });
+    t.has(await report("2026-10"), { total: 200, voids: 0, isCheap: true });
+    t.has(await report("2026-11"), { total: 99, isCheap: true }, "the run ends at the checkpoint");
+    world.apply(closePeriod("I", "2026-10", "soft"));
+    const late = draw("I", { documentDate: "2026-10-31", provenance: { ...NOBODY, isAdministrator: true } });
+    for (let drawn = 0; drawn < 5; drawn++) world.apply(late);
+    t.has(await report("2026-10"), { total: 204, listed: 4 });
+  },
+);

@@ -219,7 +219,7 @@ t.test("validation errors say what was expected", async (t) => {
   ]);
 });
 
-t.test("all wrong fields are named at once, but no more than ten", async (t) => {
+t.test("a validation error lists all invalid fields at once, up to a maximum of ten", async (t) => {
   const { app, backend } = await startTestServer(t);
   const two = await call(app, post(NEXT, { prefix: "S G", client_id: 5 }));
   t.same(two.body.errors?.map((error) => error.field).sort(), ["client_id", "prefix"]);
@@ -232,7 +232,7 @@ t.test("all wrong fields are named at once, but no more than ten", async (t) => 
   t.same(backend.commands, []);
 });
 
-t.test("an oversize body is a 413", async (t) => {
+t.test("an oversized body returns 413", async (t) => {
   const { app, backend } = await startTestServer(t);
   const { status, body } = await call(app, postText(NEXT, `{"prefix":"${"A".repeat(70_000)}"}`));
   t.equal(status, 413);
@@ -240,7 +240,7 @@ t.test("an oversize body is a 413", async (t) => {
   t.same(backend.commands, []);
 });
 
-t.test("a body of another media type is a 415", async (t) => {
+t.test("a body with an unsupported media type returns 415", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const type of ["text/plain", "application/x-www-form-urlencoded", "application/xml", "nonsense"]) {
     const request: InjectOptions = {
@@ -256,7 +256,7 @@ t.test("a body of another media type is a 415", async (t) => {
   t.same(backend.commands, []);
 });
 
-t.test("a URL that cannot be decoded or is too long is a 400 that does not repeat it", async (t) => {
+t.test("an undecodable or overlong URL returns a 400 that doesn't echo the URL", async (t) => {
   const { app } = await startTestServer(t);
   for (const url of [`${NEXT}/%zz`, `${NEXT}/${"A".repeat(3000)}`]) {
     const { status, body, headers } = await call(app, { url });
@@ -268,7 +268,7 @@ t.test("a URL that cannot be decoded or is too long is a 400 that does not repea
   }
 });
 
-t.test("a header sent as a field gets an error that points to the header", async (t) => {
+t.test("sending a header value as a request field returns an error that names the header to use", async (t) => {
   const { app, backend } = await startTestServer(t);
   const cases = [
     [post(NEXT, { prefix: "SG", idempotency_key: "k-1" }), /header Idempotency-Key/],

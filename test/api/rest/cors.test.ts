@@ -26,7 +26,7 @@ const OWN: readonly Readonly<Record<string, string>>[] = [
   { referer: "no address" },
 ];
 
-t.test("a cross-site page can't draw or change anything through any call", async (t) => {
+t.test("a cross-site page can't draw numbers or change data through any route", async (t) => {
   const { app, backend, administration } = await startTestServer(t);
   const calls = [
     { url: "/api/v1/next/SG" },
@@ -75,7 +75,7 @@ t.test("a rejected cross-origin request doesn't count against a rate limit", asy
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200);
 });
 
-t.test("pages of allowed origins can draw and read every response", async (t) => {
+t.test("pages from allowed origins can draw numbers and read every response", async (t) => {
   const { app } = await startTestServer(t, { allowedOrigins: [ALLOWED] });
   const request = await call(app, {
     method: "OPTIONS",
@@ -124,7 +124,7 @@ t.test("lookalike origins are rejected, and unknown routes get no CORS headers",
   t.equal((await call(app, { method: "OPTIONS", url: "/api/v1/next" })).status, 405);
 });
 
-t.test("* allows pages of every origin", async (t) => {
+t.test("the * wildcard allows requests from any origin", async (t) => {
   const { app } = await startTestServer(t, { allowedOrigins: ["*"] });
   for (const page of FOREIGN) t.equal((await call(app, { url: "/api/v1/next/SG", headers: page })).status, 200);
 });

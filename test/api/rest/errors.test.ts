@@ -32,7 +32,7 @@ t.test("every domain rejection maps to its HTTP status", async (t) => {
   }
 });
 
-t.test("NOT_EXECUTED is a 503 with Retry-After, OUTCOME_UNKNOWN a 504 without", async (t) => {
+t.test("NOT_EXECUTED returns 503 with Retry-After, and OUTCOME_UNKNOWN returns 504 without it", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "no leader is known", 2500));
   const refused = await call(app, NEXT);
@@ -59,21 +59,21 @@ t.test("an unexpected error is logged in full and returned as a 500 without deta
   t.same(violations, []);
 });
 
-t.test("a broken invariant ends the process", async (t) => {
+t.test("an invariant violation terminates the process", async (t) => {
   const { app, backend, violations } = await startTestServer(t);
   backend.result = () => Promise.reject(new InvariantViolation("impossible"));
   t.equal((await call(app, NEXT)).status, 500);
   t.equal(violations.length, 1);
 });
 
-t.test("a result of the wrong kind is a broken invariant", async (t) => {
+t.test("an unexpected result type raises an invariant violation", async (t) => {
   const { app, backend, violations } = await startTestServer(t);
   backend.result = async () => ({ kind: "seeded" });
   t.equal((await call(app, NEXT)).status, 500);
   t.equal(violations.length, 1);
 });
 
-t.test("an unknown route is a 404 problem", async (t) => {
+t.test("an unknown route returns 404 with a problem details body", async (t) => {
   const { app } = await startTestServer(t);
   for (const url of ["/api/v1/nothing", "/api/v1/next/a/b", `/${"x".repeat(5000)}`]) {
     const { status, body, headers } = await call(app, { url });
@@ -84,7 +84,7 @@ t.test("an unknown route is a 404 problem", async (t) => {
   }
 });
 
-t.test("input that isn't HTTP also gets a problem, and the connection is closed", async (t) => {
+t.test("non-HTTP input gets a problem details response, and the connection is closed", async (t) => {
   const { app } = await startTestServer(t);
   await app.listen({ host: "127.0.0.1", port: 0 });
   const socket = connect({ host: "127.0.0.1", port: portOf(app) });

@@ -24,7 +24,7 @@ t.test("an auto-created sequence counts as an existing definition", async (t) =>
   t.equal((await call(app, { method: "POST", url: URL, headers, payload: { step: 5 } })).status, 412);
 });
 
-t.test("invalid preconditions are rejected by name", async (t) => {
+t.test("invalid precondition headers are rejected with an error that names the header", async (t) => {
   const { app, backend } = await startTestServer(t);
   const wrong: readonly (readonly [Record<string, string>, string])[] = [
     [{ "if-none-match": '"3"' }, "If-None-Match"],
@@ -67,7 +67,7 @@ t.test("a conditional GET for the current version returns no body", async (t) =>
   for (const held of ['"2"', "1", '"10"', ""]) t.equal((await get(held)).status, 200, held);
 });
 
-t.test("a conditional GET for an outdated version learns that the definition has changed", async (t) => {
+t.test("a GET with an outdated If-Match version returns 412", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   await call(app, { method: "POST", url: URL, headers: ADMIN, payload: {} });
   const get = (headers: Record<string, string>) => call(app, { url: URL, headers });

@@ -5,7 +5,7 @@ import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
 const NEXT = "/api/v1/next";
 
-t.test("a duplicate field is rejected by name, however it is written", async (t) => {
+t.test("a duplicate JSON field is rejected with an error that names it, however the key is written", async (t) => {
   const { app, backend } = await startTestServer(t);
   const bodies: readonly (readonly [string, string])[] = [
     ['{"prefix":"SG","prefix":"INV"}', "prefix"],
@@ -64,7 +64,7 @@ t.test("a body that is not UTF-8 is rejected instead of being stored with replac
   t.match(backend.commands, [{ provenance: { clientId: "Zürich 日本 🎉" } }]);
 });
 
-t.test("deep nesting and thousands of unknown fields only cause an error", async (t) => {
+t.test("deeply nested JSON and thousands of unknown fields return an error without crashing the server", async (t) => {
   const { app, backend } = await startTestServer(t);
   const deep = `${"[".repeat(30_000)}${"]".repeat(30_000)}`;
   const many = Array.from({ length: 5000 }, (_, place) => `"k${place}":1`).join(",");
@@ -88,7 +88,7 @@ t.test("a query that can't be decoded is rejected instead of being used as is", 
   t.match(backend.commands, [{ provenance: { clientId: "100% café" }, scope: { site: "a b" } }]);
 });
 
-t.test("nonexistent or out-of-range dates are rejected by field name", async (t) => {
+t.test("nonexistent or out-of-range dates are rejected with an error that names the field", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const day of ["2026-02-30", "9999-12-31", "2100-02-29"]) {
     const draw = await call(app, { url: `${NEXT}/SG?document_date=${day}` });

@@ -1,7 +1,7 @@
 import t from "tap";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
-t.test("HEAD on a route that draws is a 405 and never a draw", async (t) => {
+t.test("HEAD on a draw route returns 405 and never consumes a number", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const url of ["/api/v1/next/SG", "/api/v1/next", "/api/v1/batch/SG"]) {
     const { status, headers } = await call(app, { method: "HEAD", url });
@@ -18,7 +18,7 @@ t.test("HEAD on a read-only route responds like GET, without a body", async (t) 
   t.equal(backend.queries.length, 1);
 });
 
-t.test("a call to a wrong path suggests the right one", async (t) => {
+t.test("a request to an incorrect path gets an error that suggests the correct path", async (t) => {
   const { app, backend } = await startTestServer(t);
   const wrong = [
     ["POST", "/api/v1/next/INV", 405, "POST /api/v1/next with the prefix in its body"],

@@ -45,7 +45,7 @@ const FOUND: FoundNumber = {
   changes: [],
 };
 
-t.test("null means absent, for every field that a body may leave out", async (t) => {
+t.test("null is treated as omitted for every optional body field", async (t) => {
   const { app, backend, administration } = await startTestServer(t);
   backend.result = async () => REFUSED;
   backend.answer = async ({ kind }) => {

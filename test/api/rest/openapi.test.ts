@@ -70,7 +70,7 @@ t.test("every call under /api has a request and a response example", async (t) =
   }
 });
 
-t.test("the OpenAPI document names the node that served it, so a saved copy still works", async (t) => {
+t.test("the OpenAPI document includes the URL of the node that served it, so a saved copy still works", async (t) => {
   t.match(await documentAt(t, "folio.internal:8080"), { servers: [{ url: "http://folio.internal:8080" }] });
   t.match(await documentAt(t, "no host"), { servers: [{ url: "/" }] });
 });
@@ -126,14 +126,14 @@ t.test("the OpenAPI document includes the contract's limits", async (t) => {
   t.match(text, /Idempotency-Key|idempotency-key/);
 });
 
-t.test("a browser is redirected to the documentation, also under a proxy's path prefix", async (t) => {
+t.test("a browser is redirected to the documentation, even behind a proxy's path prefix", async (t) => {
   const { app } = await startTestServer(t);
   const { status, headers } = await call(app, { url: "/" });
   t.equal(status, 302);
   t.equal(headers["location"], "swagger/");
 });
 
-t.test("Swagger UI is served with browser security headers, and draws aren't", async (t) => {
+t.test("Swagger UI is served with browser security headers, but draw responses omit them", async (t) => {
   const { app } = await startTestServer(t);
   for (const url of ["/swagger", "/swagger/", "/swagger/static/swagger-ui-bundle.js"]) {
     const { status, headers } = await call(app, { url });

@@ -33,7 +33,7 @@ function requestText(line: string, headers: readonly string[], body = ""): strin
 
 const JSON_TYPE = "Content-Type: application/json";
 
-t.test("malformed HTTP gets a problem with a Folio code, and nothing is drawn", async (t) => {
+t.test("malformed HTTP gets a problem details response with a Folio error code, and consumes no number", async (t) => {
   const { backend, send } = await listening(t);
   const post = (headers: readonly string[], body = "") => requestText("POST /api/v1/next", headers, body);
   const texts: readonly (readonly [string, string, number])[] = [

@@ -1,7 +1,7 @@
 import t from "tap";
 import { call, startTestServer } from "../harness/rest.js";
 
-t.test("a valid X-Request-ID is echoed and journalled", async (t) => {
+t.test("a valid X-Request-ID is echoed back and recorded in the journal", async (t) => {
   const { app, backend } = await startTestServer(t);
   for (const id of ["a", "0b5ff0a1-6c3f-4f7e-9b0e-2f1c7d2f9f10", "x".repeat(128), "a/b:c~!"]) {
     const { headers } = await call(app, { url: "/api/v1/next/SG", headers: { "x-request-id": id } });
@@ -10,7 +10,7 @@ t.test("a valid X-Request-ID is echoed and journalled", async (t) => {
   }
 });
 
-t.test("a request without X-Request-ID gets a generated id, which is journalled", async (t) => {
+t.test("a request without X-Request-ID gets a generated id, which is recorded in the journal", async (t) => {
   const { app, backend } = await startTestServer(t);
   const ids = new Set<unknown>();
   for (let count = 0; count < 50; count++) {

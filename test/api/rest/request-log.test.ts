@@ -96,43 +96,46 @@ t.test("the user, order and audit ports log one line per request, including reje
   ]);
 });
 
-t.test("a denied change is logged with who, what and why; a denied read isn't", async (t) => {
-  const lines: Record<string, unknown>[] = [];
-  const logger = pino({ level: "info" }, { write: (line) => lines.push(JSON.parse(line)) });
-  const access = new ApiKeys({ clients: [{ name: "erp", key: "client-key" }], admins: ["admin-key"] });
-  const { app } = await startTestServer(t, { logger, access });
-  const erp = { "x-api-key": "client-key", "x-request-id": "r-1" };
-  const reset = { prefix: "INV", new_value: 0, reason: "why not" };
-  await call(app, { method: "POST", url: "/api/v1/reset?secret=1", headers: erp, payload: reset });
-  await call(app, { method: "DELETE", url: "/api/v1/keys/erp", headers: { "x-api-key": "a-wrong-key" } });
-  await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "INV" } });
-  await call(app, { url: "/api/v1/config/INV" });
-  await call(app, { method: "POST", url: "/api/v1/next", headers: erp, payload: { prefix: "" } });
-  const line = { level: 40, msg: "change refused", caller: "127.0.0.1" };
-  t.match(lines, [
-    {
-      ...line,
-      role: "operator",
-      principal: "erp",
-      request_id: "r-1",
-      method: "POST",
-      url: /^\/api\/v1\/reset$/,
-      code: "FORBIDDEN",
-      detail: "this request requires the operator role, but erp has the drawer role",
-    },
-    {
-      ...line,
-      role: "administrator",
-      url: "/api/v1/keys/erp",
-      code: "UNAUTHENTICATED",
-      principal: undefined,
-      detail: /is not valid/,
-    },
-    { ...line, role: "drawer", url: "/api/v1/next", principal: "anonymous", detail: /requires an API key/ },
-  ]);
-  t.equal(lines.length, 3);
-  t.notMatch(JSON.stringify(lines), /client-key|a-wrong-key|secret/);
-});
+t.test(
+  "a denied write is logged with the caller, the action and the reason, but a denied read isn't logged",
+  async (t) => {
+    const lines: Record<string, unknown>[] = [];
+    const logger = pino({ level: "info" }, { write: (line) => lines.push(JSON.parse(line)) });
+    const access = new ApiKeys({ clients: [{ name: "erp", key: "client-key" }], admins: ["admin-key"] });
+    const { app } = await startTestServer(t, { logger, access });
+    const erp = { "x-api-key": "client-key", "x-request-id": "r-1" };
+    const reset = { prefix: "INV", new_value: 0, reason: "why not" };
+    await call(app, { method: "POST", url: "/api/v1/reset?secret=1", headers: erp, payload: reset });
+    await call(app, { method: "DELETE", url: "/api/v1/keys/erp", headers: { "x-api-key": "a-wrong-key" } });
+    await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "INV" } });
+    await call(app, { url: "/api/v1/config/INV" });
+    await call(app, { method: "POST", url: "/api/v1/next", headers: erp, payload: { prefix: "" } });
+    const line = { level: 40, msg: "change refused", caller: "127.0.0.1" };
+    t.match(lines, [
+      {
+        ...line,
+        role: "operator",
+        principal: "erp",
+        request_id: "r-1",
+        method: "POST",
+        url: /^\/api\/v1\/reset$/,
+        code: "FORBIDDEN",
+        detail: "this request requires the operator role, but erp has the drawer role",
+      },
+      {
+        ...line,
+        role: "administrator",
+        url: "/api/v1/keys/erp",
+        code: "UNAUTHENTICATED",
+        principal: undefined,
+        detail: /is not valid/,
+      },
+      { ...line, role: "drawer", url: "/api/v1/next", principal: "anonymous", detail: /requires an API key/ },
+    ]);
+    t.equal(lines.length, 3);
+    t.notMatch(JSON.stringify(lines), /client-key|a-wrong-key|secret/);
+  },
+);
 
 t.test("a flood of denials is counted rather than logged, and doesn't hide denials for another role", async (t) => {
   const lines: { readonly role?: string; readonly left_out?: number }[] = [];

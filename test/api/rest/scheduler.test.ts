@@ -2,7 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import t from "tap";
 import { yieldToEventLoop } from "../../../src/api/rest/scheduler.js";
 
-t.test("slices of long work run one at a time, in order, with other work in between", async (t) => {
+t.test("long-running work is split into slices that run in order and yield to other work in between", async (t) => {
   const done: string[] = [];
   let isOver = false;
   const others = (async () => {

@@ -6,7 +6,7 @@ import { until } from "../../cluster/harness/wait.js";
 import { ADMIN, drawn, startTestServer } from "../harness/rest.js";
 
 t.test(
-  "close finishes after the last response, regardless of the keep-alive timeout",
+  "shutdown completes after the last response, regardless of the keep-alive timeout",
   { timeout: 20_000 },
   async (t) => {
     const { app, backend } = await startTestServer(t);
@@ -36,34 +36,38 @@ t.test(
   },
 );
 
-t.test("a request pipelined behind a closing response isn't executed", { timeout: 20_000 }, async (t) => {
-  const { app, backend } = await startTestServer(t);
-  let release = () => {};
-  backend.result = () =>
-    new Promise((resolve) => {
-      release = () => resolve(drawn);
+t.test(
+  "a request pipelined behind a response that closes the connection isn't executed",
+  { timeout: 20_000 },
+  async (t) => {
+    const { app, backend } = await startTestServer(t);
+    let release = () => {};
+    backend.result = () =>
+      new Promise((resolve) => {
+        release = () => resolve(drawn);
+      });
+    const socket = await connected(t, app);
+    let requests = 0;
+    app.server.on("request", () => {
+      requests += 1;
     });
-  const socket = await connected(t, app);
-  let requests = 0;
-  app.server.on("request", () => {
-    requests += 1;
-  });
-  socket.write(WHOLE);
-  await until(() => backend.commands.length === 1);
-  await app.endKeepAlive();
-  socket.write(WHOLE);
-  await until(() => requests === 2);
-  release();
-  let answer = "";
-  for await (const chunk of socket) answer += String(chunk);
-  t.match(answer, /^HTTP\/1\.1 200 /);
-  t.match(answer, /^connection: close\r$/im);
-  t.equal(answer.match(/HTTP\/1\.1/g)?.length, 1);
-  t.equal(backend.commands.length, 1);
-});
+    socket.write(WHOLE);
+    await until(() => backend.commands.length === 1);
+    await app.endKeepAlive();
+    socket.write(WHOLE);
+    await until(() => requests === 2);
+    release();
+    let answer = "";
+    for await (const chunk of socket) answer += String(chunk);
+    t.match(answer, /^HTTP\/1\.1 200 /);
+    t.match(answer, /^connection: close\r$/im);
+    t.equal(answer.match(/HTTP\/1\.1/g)?.length, 1);
+    t.equal(backend.commands.length, 1);
+  },
+);
 
 t.test(
-  "close waits for a busy client, and sends Connection: close in its next response",
+  "on shutdown, the server waits for a busy client and sends Connection: close in the next response",
   { timeout: 20_000 },
   async (t) => {
     const { app } = await startTestServer(t);
@@ -83,7 +87,7 @@ t.test(
   },
 );
 
-t.test("close drops connections that never sent anything", { timeout: 20_000 }, async (t) => {
+t.test("on shutdown, the server drops connections that never sent anything", { timeout: 20_000 }, async (t) => {
   const { app } = await startTestServer(t);
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
   const socket = connect({ host: "127.0.0.1", port: Number(new URL(url).port) });
@@ -109,7 +113,7 @@ const PARTS = {
 } as const;
 
 for (const [what, text] of Object.entries(PARTS)) {
-  t.test(`close drops a connection that has received ${what}`, { timeout: 20_000 }, async (t) => {
+  t.test(`on shutdown, the server drops a connection that has received ${what}`, { timeout: 20_000 }, async (t) => {
     const { app, backend } = await startTestServer(t);
     let read = () => 0;
     app.server.once("connection", (accepted) => {
@@ -126,7 +130,7 @@ for (const [what, text] of Object.entries(PARTS)) {
 }
 
 t.test(
-  "close responds to complete requests and doesn't wait for a partial one pipelined behind them",
+  "on shutdown, the server responds to complete requests and doesn't wait for a partial request pipelined behind them",
   { timeout: 20_000 },
   async (t) => {
     const { app, backend } = await startTestServer(t);
@@ -153,7 +157,7 @@ t.test(
 );
 
 t.test(
-  "a client that doesn't read its response delays close only until the drain timeout",
+  "a client that doesn't read its response delays shutdown only until the drain timeout",
   { timeout: 20_000 },
   async (t) => {
     const { app, administration } = await startTestServer(t, { drainMs: 1 });
@@ -185,33 +189,37 @@ t.test(
   },
 );
 
-t.test("close also drains connections to the host name's other addresses", { timeout: 20_000 }, async (t) => {
-  const { app, backend } = await startTestServer(t, { lookup: async () => ["192.0.2.1", "127.0.0.1", "127.0.0.2"] });
-  const port = await app.listenAt("several.test", 0);
-  let release = () => {};
-  backend.result = () =>
-    new Promise((resolve) => {
-      release = () => resolve(drawn);
+t.test(
+  "shutdown drains connections on every address that the host name resolves to",
+  { timeout: 20_000 },
+  async (t) => {
+    const { app, backend } = await startTestServer(t, { lookup: async () => ["192.0.2.1", "127.0.0.1", "127.0.0.2"] });
+    const port = await app.listenAt("several.test", 0);
+    let release = () => {};
+    backend.result = () =>
+      new Promise((resolve) => {
+        release = () => resolve(drawn);
+      });
+    const caller = await connected(t, app, "127.0.0.2");
+    caller.write(WHOLE);
+    await until(() => backend.commands.length === 1);
+    const silent = await connected(t, app, "127.0.0.2");
+    let isClosed = false;
+    const closed = app.close().then(() => {
+      isClosed = true;
     });
-  const caller = await connected(t, app, "127.0.0.2");
-  caller.write(WHOLE);
-  await until(() => backend.commands.length === 1);
-  const silent = await connected(t, app, "127.0.0.2");
-  let isClosed = false;
-  const closed = app.close().then(() => {
-    isClosed = true;
-  });
-  await once(silent.resume(), "close");
-  t.notOk(isClosed, "somebody waits for an answer");
-  const refused = connect({ host: "127.0.0.2", port });
-  const [error] = await once(refused, "error");
-  t.match(error, { code: "ECONNREFUSED" });
-  release();
-  let answer = "";
-  for await (const chunk of caller) answer += String(chunk);
-  t.match(answer, /^HTTP\/1\.1 200 /);
-  await closed;
-});
+    await once(silent.resume(), "close");
+    t.notOk(isClosed, "somebody waits for an answer");
+    const refused = connect({ host: "127.0.0.2", port });
+    const [error] = await once(refused, "error");
+    t.match(error, { code: "ECONNREFUSED" });
+    release();
+    let answer = "";
+    for await (const chunk of caller) answer += String(chunk);
+    t.match(answer, /^HTTP\/1\.1 200 /);
+    await closed;
+  },
+);
 
 async function connected(t: Test, app: RestApp, host = "127.0.0.1"): Promise<Socket> {
   if (!app.server.listening) await app.listen({ host, port: 0 });

@@ -77,7 +77,7 @@ t.test("during a migration, the port accepts both TLS and plaintext", async (t) 
   t.match(await draw(`http://127.0.0.1:${port}`), { full_number: "SG000002" });
 });
 
-t.test("a closing node completes an in-flight TLS request", async (t) => {
+t.test("a node that is shutting down completes an in-flight TLS request", async (t) => {
   const { app, backend, port } = await listening(t);
   const usual = backend.result;
   let begun: () => void = () => undefined;
@@ -101,19 +101,16 @@ t.test("a closing node completes an in-flight TLS request", async (t) => {
   await closed;
 });
 
-t.test(
-  "a client that connects and stays silent, or stalls in the TLS handshake, doesn't keep a node from closing",
-  async (t) => {
-    const { app, port } = await listening(t);
-    const silent = connect(port, "127.0.0.1");
-    const halting = connect(port, "127.0.0.1");
-    await Promise.all([once(silent, "connect"), once(halting, "connect")]);
-    halting.write(Buffer.from([0x16, 0x03, 0x01]));
-    const ended = [silent, halting].map(closed);
-    await app.close();
-    await Promise.all(ended);
-  },
-);
+t.test("a client that connects and stays silent, or stalls in the TLS handshake, doesn't block shutdown", async (t) => {
+  const { app, port } = await listening(t);
+  const silent = connect(port, "127.0.0.1");
+  const halting = connect(port, "127.0.0.1");
+  await Promise.all([once(silent, "connect"), once(halting, "connect")]);
+  halting.write(Buffer.from([0x16, 0x03, 0x01]));
+  const ended = [silent, halting].map(closed);
+  await app.close();
+  await Promise.all(ended);
+});
 
 t.test("gRPC works over TLS for clients that negotiate HTTP/2", async (t) => {
   const server = await startGrpcTestServer(t, { tls: await secured(t, false) });

@@ -25,7 +25,7 @@ function refusals(value: unknown): { readonly messages: readonly string[]; reado
   return { messages: errors.map(({ message }) => message), passed };
 }
 
-t.test("a misspelled field is rejected by name", async (t) => {
+t.test("a misspelled field is rejected with an error that names it", async (t) => {
   t.same(refusals({ store_id: "s1", StoreId: "s1", stroeId: "s1" }).messages, [
     "store_id is not a field of this request: did you mean storeId?",
     "StoreId is not a field of this request: did you mean storeId?",
@@ -39,7 +39,7 @@ t.test("a misspelled field is rejected by name", async (t) => {
   ]);
 });
 
-t.test("other unknown fields are accepted, as are fields sent back unchanged", async (t) => {
+t.test("unknown fields that aren't likely typos are accepted, as are fields sent back unchanged", async (t) => {
   t.same(refusals({ id: 4, colour: "red", sage: 1, updates: [{ note: "a" }, { note: "b" }] }), {
     messages: [],
     passed: ["colour", "sage", "updates[].note"],
@@ -56,11 +56,14 @@ t.test("both the number of unknown fields and the number of errors about them ar
   t.match([errors.length, errors[0]], [10, { field: "field0", expected: "one of age" }]);
 });
 
-t.test("a record that is sent back is rejected only if a read-only value differs", async (t) => {
-  const stored = { id: 4, tags: ["a"], name: "Ada" };
-  t.same(lostChanges({ id: 4, tags: ["a"], name: "Eve" }, stored, ["id", "tags"]), []);
-  t.match(lostChanges({ id: 5, tags: ["b"] }, stored, ["id", "tags"]), [{ field: "id" }, { field: "tags" }]);
-});
+t.test(
+  "an update that includes read-only fields is rejected only if their values differ from the stored record",
+  async (t) => {
+    const stored = { id: 4, tags: ["a"], name: "Ada" };
+    t.same(lostChanges({ id: 4, tags: ["a"], name: "Eve" }, stored, ["id", "tags"]), []);
+    t.match(lostChanges({ id: 5, tags: ["b"] }, stored, ["id", "tags"]), [{ field: "id" }, { field: "tags" }]);
+  },
+);
 
 t.test("each ignored field is logged once per route", async (t) => {
   const told: object[] = [];

@@ -5,7 +5,7 @@ const HOUR = 3_600_000;
 const NOON = Date.UTC(2026, 11, 18, 12, 10);
 const NEW_YORK = [{ from: 0, offsetSeconds: -5 * 3600 }];
 
-t.test("numbers are counted per hour and drop out after a day", async (t) => {
+t.test("drawn numbers are counted per hour, and the counts expire after a day", async (t) => {
   const tally = new DrawTally();
   tally.advance(NOON);
   tally.add("A", NOON, 3);
@@ -24,7 +24,7 @@ t.test("numbers are counted per hour and drop out after a day", async (t) => {
   t.equal(tally.today("A", []), 0);
 });
 
-t.test("today starts at midnight in the sequence's time zone", async (t) => {
+t.test("the daily count starts at midnight in the sequence's time zone", async (t) => {
   const tally = new DrawTally();
   tally.advance(NOON);
   tally.add("A", Date.UTC(2026, 11, 18, 4, 59), 1);

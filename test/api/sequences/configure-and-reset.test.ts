@@ -38,7 +38,7 @@ t.test("a reset takes new_value or set_to, in the body or with the prefix in the
   t.match(backend.commands[0]?.provenance.principal, /^key:[0-9a-f]{8}$/);
 });
 
-t.test("changes that can't honor an Idempotency-Key reject it", async (t) => {
+t.test("requests that don't support idempotency reject the Idempotency-Key header", async (t) => {
   const { app, backend, administration } = await startTestServer(t);
   const headers = { ...ADMIN, "idempotency-key": "k-1" };
   const calls = [
@@ -95,7 +95,7 @@ t.test("a definition is returned with the documented field names, with its versi
   });
 });
 
-t.test("a definition change includes only the given settings, plus the transitions of its time zone", async (t) => {
+t.test("a definition update sends only the given settings, plus the time zone's offset transitions", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.result = async () => ({ kind: "configured", definition, created: false });
   const payload = {
@@ -116,7 +116,7 @@ t.test("a definition change includes only the given settings, plus the transitio
   t.equal(command.ifAbsent, false);
 });
 
-t.test("If-Match becomes the expected version, and a mismatch is a 412", async (t) => {
+t.test("If-Match becomes the expected version, and a mismatch returns 412", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.result = async () => ({
     kind: "refused",

@@ -89,7 +89,7 @@ t.test("a re-created sequence starts over, with the next version and the next ep
   t.match(world.drawn(draw("INV")), { created: true, epoch: 1, ranges: [{ first: 1 }], definition: { version: 4 } });
 });
 
-t.test("deletion is rejected until every member supports it", async (t) => {
+t.test("deleting a sequence is rejected until every cluster member supports the feature", async (t) => {
   const world = new World();
   world.configured("A", {});
   const { time } = world;
@@ -98,12 +98,15 @@ t.test("deletion is rejected until every member supports it", async (t) => {
   t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, rules: rulesAt(2) }), { kind: "deleted" });
 });
 
-t.test("a deleted sequence replays only the numbers that its documents still had", async (t) => {
-  const world = new World();
-  for (const documentRef of ["kept", "voided"]) world.number("D", { documentRef });
-  world.apply(voided("D", 2));
-  world.apply(deletion("D", { force: true }));
-  await world.restart();
-  t.match(world.drawn(draw("D", { documentRef: "kept" })), { replayed: true, ranges: [{ first: 1 }] });
-  t.match(world.drawn(draw("D", { documentRef: "voided" })), { replayed: false, created: true });
-});
+t.test(
+  "after a sequence is deleted, a repeated draw for a document replays its number unless that number was voided",
+  async (t) => {
+    const world = new World();
+    for (const documentRef of ["kept", "voided"]) world.number("D", { documentRef });
+    world.apply(voided("D", 2));
+    world.apply(deletion("D", { force: true }));
+    await world.restart();
+    t.match(world.drawn(draw("D", { documentRef: "kept" })), { replayed: true, ranges: [{ first: 1 }] });
+    t.match(world.drawn(draw("D", { documentRef: "voided" })), { replayed: false, created: true });
+  },
+);

@@ -46,7 +46,7 @@ t.test("the overlap check ignores counters that outgrow their width, and never r
   t.equal(await draw("SG"), "SG000001");
 });
 
-t.test("gRPC checks for overlaps too", async (t) => {
+t.test("definitions created over gRPC are checked for overlaps", async (t) => {
   const { backend, define } = await startServer(t);
   const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });

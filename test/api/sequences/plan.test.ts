@@ -46,7 +46,7 @@ t.test(
   },
 );
 
-t.test("a plan accepts a whole file of sequences and reports its errors", async (t) => {
+t.test("a plan accepts an entire file of sequence definitions and reports the errors in it", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const description = "d".repeat(900);
   const many = Array.from({ length: 1000 }, (_, place) => ({ prefix: `P${place}`, description }));

@@ -33,7 +33,7 @@ async function withTenants(t: Test) {
   return { ...node, next, list };
 }
 
-t.test("each tenant counts from 1 in a copy of the shared definition", async (t) => {
+t.test("each tenant gets its own copy of the shared definition and counts from 1", async (t) => {
   const { next, asked, world } = await withTenants(t);
   t.match(await next("acme:INV"), { full_number: "INV2026-0002", prefix: "acme:INV" });
   for (const tenant of ["Acme", "42", "org_2aB", "0b8f6c1e-6a3d-4f0e-9c57-1d2e3f4a5b6c", "x".repeat(64)]) {
@@ -73,24 +73,27 @@ t.test("without AUTO_CREATE, a draw only creates copies of per_tenant definition
   t.match(world.refused(draw("acme:OTHER")), { code: "NOT_FOUND" });
 });
 
-t.test("a tenant never gets the default format for a name that is defined differently", async (t) => {
-  const { next, world } = await withTenants(t);
-  world.configured("CRN", { template: "C-{SEQ:4}" });
-  t.match(await next("acme:CRN"), { code: "NOT_FOUND", detail: /set per_tenant on CRN/ });
-  t.match(await next("acme:inv"), { code: "NOT_FOUND", detail: /case-sensitive/ });
-  t.match(await next("acme:OWN"), { full_number: "OWN000001" });
-  t.match(await next("acme:own"), { code: "NOT_FOUND", detail: /acme:OWN/ });
-  t.match(await next("globex:own"), { full_number: "own000001" });
-});
+t.test(
+  "a tenant's draw isn't auto-created with the default format if the name matches a non-tenant definition or differs only in case",
+  async (t) => {
+    const { next, world } = await withTenants(t);
+    world.configured("CRN", { template: "C-{SEQ:4}" });
+    t.match(await next("acme:CRN"), { code: "NOT_FOUND", detail: /set per_tenant on CRN/ });
+    t.match(await next("acme:inv"), { code: "NOT_FOUND", detail: /case-sensitive/ });
+    t.match(await next("acme:OWN"), { full_number: "OWN000001" });
+    t.match(await next("acme:own"), { code: "NOT_FOUND", detail: /acme:OWN/ });
+    t.match(await next("globex:own"), { full_number: "own000001" });
+  },
+);
 
-t.test("tenants need level 9", async (t) => {
+t.test("tenants require feature level 9", async (t) => {
   t.equal(levelOf(draw("acme:INV")), 9);
   const world = new World();
   world.level = 8;
   t.match(world.refused(draw("acme:INV")), { code: "VALIDATION_ERROR", field: "prefix" });
 });
 
-t.test("overlap and typo checks look at one tenant only", async (t) => {
+t.test("overlap and typo checks are scoped to a single tenant", async (t) => {
   const { asked, next } = await withTenants(t);
   const define = (prefix: string, template: string, more = {}) =>
     asked("POST", `/sequences/${prefix}`, { format_template: template, ...more });
@@ -123,42 +126,48 @@ t.test("overlap and typo checks look at one tenant only", async (t) => {
   t.same(typosAmong(inUse, inUse), [{ prefix: "a:INVOICF", meant: "a:INVOICE" }]);
 });
 
-t.test("a per_tenant format is checked against the sequences of tenants that have yet to copy it", async (t) => {
-  const { asked, next } = await withTenants(t);
-  const define = (prefix: string, template: string, more: object = { per_tenant: true }) =>
-    asked("POST", `/sequences/${prefix}`, { format_template: template, ...more });
-  const conflict = (other: string) => ({ status: 409, body: { detail: new RegExp(` and ${other} could`) } });
-  t.match(await define("INV", "NEW{YYYY}-{SEQ:4}"), { status: 200 });
-  t.match(await define("CRN", "INV{YYYY}-{SEQ:4}"), conflict("acme:INV"), "copies keep their format");
-  for (const prefix of ["acme:INV", "globex:INV"]) await define(prefix, "NEW{YYYY}-{SEQ:4}", {});
-  t.match(await define("CRN", "INV{YYYY}-{SEQ:4}"), conflict("acme:INV"), "a format that they have issued");
+t.test(
+  "a per_tenant format is checked for overlaps with the sequences of tenants that haven't used it yet",
+  async (t) => {
+    const { asked, next } = await withTenants(t);
+    const define = (prefix: string, template: string, more: object = { per_tenant: true }) =>
+      asked("POST", `/sequences/${prefix}`, { format_template: template, ...more });
+    const conflict = (other: string) => ({ status: 409, body: { detail: new RegExp(` and ${other} could`) } });
+    t.match(await define("INV", "NEW{YYYY}-{SEQ:4}"), { status: 200 });
+    t.match(await define("CRN", "INV{YYYY}-{SEQ:4}"), conflict("acme:INV"), "copies keep their format");
+    for (const prefix of ["acme:INV", "globex:INV"]) await define(prefix, "NEW{YYYY}-{SEQ:4}", {});
+    t.match(await define("CRN", "INV{YYYY}-{SEQ:4}"), conflict("acme:INV"), "a format that they have issued");
 
-  await define("acme:OWN", "RE-{SEQ:4}", {});
-  t.match(await define("CRN", "RE-{SEQ:4}", {}), { status: 200 }, "no tenant copies it");
-  t.match(await define("CRN", "RE-{SEQ:4}"), conflict("acme:OWN"), "only per_tenant changes");
-  await define("acme:CRN", "C-{SEQ:4}", {});
-  t.match(await define("CRN", "RE-{SEQ:4}"), { status: 200 }, "acme has its own CRN");
-  t.match(await next("globex:CRN"), { full_number: "RE-0001" });
-});
+    await define("acme:OWN", "RE-{SEQ:4}", {});
+    t.match(await define("CRN", "RE-{SEQ:4}", {}), { status: 200 }, "no tenant copies it");
+    t.match(await define("CRN", "RE-{SEQ:4}"), conflict("acme:OWN"), "only per_tenant changes");
+    await define("acme:CRN", "C-{SEQ:4}", {});
+    t.match(await define("CRN", "RE-{SEQ:4}"), { status: 200 }, "acme has its own CRN");
+    t.match(await next("globex:CRN"), { full_number: "RE-0001" });
+  },
+);
 
-t.test("during an upgrade, a definition can be sent back with the per_tenant that it was read with", async (t) => {
-  const world = new World();
-  world.level = 8;
-  const domain = await domainBackend(t, world);
-  const levels: number[] = [];
-  const propose: Backend["propose"] = (command) => {
-    levels.push(levelOf(command));
-    return domain.propose(command);
-  };
-  const { app } = await startTestServer(t, { backend: { ...domain, propose } });
-  const define = (payload: object) =>
-    call(app, { method: "POST", url: "/api/v1/sequences/INV", headers: ADMIN, payload });
-  t.match(await define({ start: 5, per_tenant: false }), { status: 200, body: { start: 5 } });
-  await define({ per_tenant: true });
-  t.same(levels, [1, 9], "only turning it on has to wait for older members");
-});
+t.test(
+  "during a rolling upgrade, a definition with per_tenant set to false can be written back unchanged",
+  async (t) => {
+    const world = new World();
+    world.level = 8;
+    const domain = await domainBackend(t, world);
+    const levels: number[] = [];
+    const propose: Backend["propose"] = (command) => {
+      levels.push(levelOf(command));
+      return domain.propose(command);
+    };
+    const { app } = await startTestServer(t, { backend: { ...domain, propose } });
+    const define = (payload: object) =>
+      call(app, { method: "POST", url: "/api/v1/sequences/INV", headers: ADMIN, payload });
+    t.match(await define({ start: 5, per_tenant: false }), { status: 200, body: { start: 5 } });
+    await define({ per_tenant: true });
+    t.same(levels, [1, 9], "only turning it on has to wait for older members");
+  },
+);
 
-t.test("lists, searches, the audit trail and events take patterns", async (t) => {
+t.test("lists, searches, the audit trail and events accept prefix patterns", async (t) => {
   const { asked, next, list, make } = await withTenants(t);
   for (const prefix of ["acme:OWN", "acme2:INV", "zeta"]) await next(prefix);
   t.same(await list(""), ["INV", "zeta", "acme2:INV", "acme:INV", "acme:OWN", "globex:INV"]);
@@ -209,7 +218,7 @@ t.test("the intersection of two patterns matches exactly the prefixes that both 
   holds(t, property);
 });
 
-t.test("metrics are labelled by name, not by tenant", async (t) => {
+t.test("metrics are labelled by sequence name, not by tenant", async (t) => {
   const registry = new Registry();
   const metrics = new DrawMetrics(registry);
   for (const prefix of ["acme:INV", "globex:INV"]) {
@@ -227,7 +236,7 @@ t.test("metrics are labelled by name, not by tenant", async (t) => {
   t.notMatch(text, /acme|globex/);
 });
 
-t.test("file names are valid and distinct on Windows", async (t) => {
+t.test("file names for tenant sequences are valid and distinct on Windows", async (t) => {
   t.same(["INV", "acme:INV", "Acme:INV", "CON", "nul.x:INV"].map(fileStem), [
     "INV",
     "acme@INV",
@@ -241,23 +250,26 @@ function outcomes({ stdout }: { readonly stdout: string }): string[] {
   return JSON.parse(stdout).sequences.map(({ prefix, outcome }: Record<string, string>) => `${prefix} ${outcome}`);
 }
 
-t.test("config set previews a pattern, continues after a failure, and skips what is done", async (t) => {
-  const { script, types, next, asked } = await withTenants(t);
-  await next("acme:INV");
-  const set = "config set *:INV --maximum 1";
-  t.same(outcomes(await script(`${set} --dry-run`)), ["acme:INV failed", "globex:INV planned"]);
-  t.match(await script(set), { code: 2, stderr: /pass --yes/ });
-  t.match(await types(set, "n\n"), { code: 2, stdout: /globex:INV.*maximum/ });
-  t.match(await script("config set globex:INV --maximum 1 --dry-run"), { code: 2, stderr: /requires a pattern/ });
-  t.match((await asked("GET", "/sequences/globex:INV")).body, { version: 1 });
+t.test(
+  "`config set` with a pattern previews its changes, continues after a failure, and skips sequences already updated",
+  async (t) => {
+    const { script, types, next, asked } = await withTenants(t);
+    await next("acme:INV");
+    const set = "config set *:INV --maximum 1";
+    t.same(outcomes(await script(`${set} --dry-run`)), ["acme:INV failed", "globex:INV planned"]);
+    t.match(await script(set), { code: 2, stderr: /pass --yes/ });
+    t.match(await types(set, "n\n"), { code: 2, stdout: /globex:INV.*maximum/ });
+    t.match(await script("config set globex:INV --maximum 1 --dry-run"), { code: 2, stderr: /requires a pattern/ });
+    t.match((await asked("GET", "/sequences/globex:INV")).body, { version: 1 });
 
-  const done = await script(`${set} --yes`);
-  t.match(done, { code: 4, stderr: /acme:INV: .*maximum.*1 of 2 sequences failed/s });
-  t.same(outcomes(done), ["acme:INV failed", "globex:INV done"]);
-  t.same(outcomes(await script(`${set} --yes`)), ["acme:INV failed", "globex:INV skipped"]);
-  t.match(await script("config set nobody:* --active --yes"), { code: 3, stderr: /no sequence matches/ });
-  t.match(JSON.parse((await script("config list globex:*")).stdout).sequences, { length: 1, 0: { maximum: 1 } });
-});
+    const done = await script(`${set} --yes`);
+    t.match(done, { code: 4, stderr: /acme:INV: .*maximum.*1 of 2 sequences failed/s });
+    t.same(outcomes(done), ["acme:INV failed", "globex:INV done"]);
+    t.same(outcomes(await script(`${set} --yes`)), ["acme:INV failed", "globex:INV skipped"]);
+    t.match(await script("config set nobody:* --active --yes"), { code: 3, stderr: /no sequence matches/ });
+    t.match(JSON.parse((await script("config list globex:*")).stdout).sequences, { length: 1, 0: { maximum: 1 } });
+  },
+);
 
 t.test("close and export write one file for each tenant, and are safe to rerun", async (t) => {
   const { script, next, world } = await withTenants(t);
@@ -283,10 +295,13 @@ t.test("close and export write one file for each tenant, and are safe to rerun",
   t.match(await script("export *:*"), { code: 2, stderr: /requires an output folder/ });
 });
 
-t.test("reconcile knows the format that a tenant's sequence was copied with", async (t) => {
-  const { script, world } = await withTenants(t);
-  world.configured("acme:INV", { template: "NEW{YYYY}-{SEQ:4}" });
-  world.apply(draw("acme:INV"));
-  const list = join(t.testdir({ "list.csv": "Number\nINV2026-0001\nNEW2026-0002\n" }), "list.csv");
-  t.match(await script(["reconcile", "acme:INV", list]), { code: 0 });
-});
+t.test(
+  "reconcile recognizes the original format that a tenant's sequence inherited from the shared definition",
+  async (t) => {
+    const { script, world } = await withTenants(t);
+    world.configured("acme:INV", { template: "NEW{YYYY}-{SEQ:4}" });
+    world.apply(draw("acme:INV"));
+    const list = join(t.testdir({ "list.csv": "Number\nINV2026-0001\nNEW2026-0002\n" }), "list.csv");
+    t.match(await script(["reconcile", "acme:INV", list]), { code: 0 });
+  },
+);

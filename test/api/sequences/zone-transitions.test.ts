@@ -15,7 +15,7 @@ function platformOffset(timeZone: string, time: number): number {
   return sign === "-" ? -size : size;
 }
 
-t.test("UTC has no transitions, under each of its names and in any case", async (t) => {
+t.test("UTC has no offset transitions, regardless of alias or letter case", async (t) => {
   t.same(expandZone("UTC"), { timeZone: "UTC", zoneTransitions: [] });
   t.same(expandZone("utc").zoneTransitions, []);
   t.same(expandZone("Etc/UTC").zoneTransitions, []);
@@ -36,7 +36,7 @@ t.test("transitions are exact to the second", async (t) => {
   ]);
 });
 
-t.test("the two closest offset changes since 1970 are both found", async (t) => {
+t.test("the two time zone transitions that are closest together since 1970 are both detected", async (t) => {
   const noronha = expandZone("America/Noronha").zoneTransitions.filter(
     ({ from }) => from > Date.UTC(2000, 9, 1) && from < Date.UTC(2000, 10, 1),
   );
@@ -64,7 +64,7 @@ t.test("transition tables are ascending and agree with Intl on both sides of eve
   }
 });
 
-t.test("an unknown time zone is an error on time_zone", async (t) => {
+t.test("an unknown time zone is rejected with an error on the time_zone field", async (t) => {
   for (const name of ["Mars/Olympus", "", "Berlin", "Europe/Berlin "]) {
     t.match(
       problemOf(() => expandZone(name)),

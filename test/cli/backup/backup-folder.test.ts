@@ -47,14 +47,14 @@ t.test("pruning keeps the newest backups and any unrelated files", async (t) => 
   t.match(await folio(["backup", folder, "--every", "24"]), { code: 2, stderr: /a duration such as 30m, 24h or 7d/ });
 });
 
-t.test("a cluster that started empty deletes only its own backups, and warns", async (t) => {
+t.test("a cluster that started with no data prunes only its own backups, and prints a warning", async (t) => {
   const real = { [named("20200101")]: "early", [named("20200102")]: "late" } as const;
   const { left, stderr } = await rotate(t, folderWith(t, { ...real, [named("20200103")]: "empty" }), "empty", 1);
   t.same(left, Object.keys(real));
   t.match(stderr, "has 2 backups from another cluster");
 });
 
-t.test("a cluster whose disks were rolled back deletes nothing, and warns", async (t) => {
+t.test("a cluster whose disks were rolled back prunes no backups, and prints a warning", async (t) => {
   const files = { [named("20200101")]: "early", [named("20200102")]: "late" } as const;
   const { left, stderr } = await rotate(t, folderWith(t, files), "middle", 1);
   t.same(left, Object.keys(files));

@@ -15,32 +15,35 @@ function killedAfter(writes: number): Readonly<Record<string, string>> {
   return { NODE_OPTIONS: `--import=${preload.href}`, FOLIO_TEST_WRITES: String(writes) };
 }
 
-t.test("recover lists what may be lost, then makes the survivor the only member of a new cluster", async (t) => {
-  const dataDir = join(t.testdir(), "node-1");
-  await leave(dataDir, { SG: 4 });
-  const place = ["--data-dir", dataDir, "--node-id", "1"];
-  const asked = await folio(["recover", "--new-cluster", ...place]);
-  t.equal(asked.code, 2, "nobody can be asked, and nobody has confirmed");
-  t.match(asked.stderr, /log ends at entry \d+ of term 1/);
-  t.match(asked.stderr, /nothing was changed: pass --yes to confirm/);
-  const before = await soloNode(dataDir);
-  t.same(await draw(before.node, "SG", 1), [5], "it is the old cluster still");
-  const { clusterId } = before.node.backend.cluster();
-  await before.node.stop(1000);
+t.test(
+  "`folio recover` lists the data that may be lost, then makes the surviving node the only member of a new cluster",
+  async (t) => {
+    const dataDir = join(t.testdir(), "node-1");
+    await leave(dataDir, { SG: 4 });
+    const place = ["--data-dir", dataDir, "--node-id", "1"];
+    const asked = await folio(["recover", "--new-cluster", ...place]);
+    t.equal(asked.code, 2, "nobody can be asked, and nobody has confirmed");
+    t.match(asked.stderr, /log ends at entry \d+ of term 1/);
+    t.match(asked.stderr, /nothing was changed: pass --yes to confirm/);
+    const before = await soloNode(dataDir);
+    t.same(await draw(before.node, "SG", 1), [5], "it is the old cluster still");
+    const { clusterId } = before.node.backend.cluster();
+    await before.node.stop(1000);
 
-  const done = await folio(["recover", "--new-cluster", "--yes", ...place, "--safety-distance", "10", "-o", "table"]);
-  t.equal(done.code, 0, done.stderr);
-  t.match(done.stdout, "Node 1 is the only member of a new cluster");
-  t.match(done.stdout, /SG +│ +│ +│ skipped +│ 6 +│ 15/);
-  t.match(done.stdout, "JOIN=127.0.0.1:");
-  const after = await soloNode(dataDir);
-  t.same(await draw(after.node, "SG", 1), [16]);
-  t.not(after.node.backend.cluster().clusterId, clusterId);
-  await after.node.stop(1000);
-});
+    const done = await folio(["recover", "--new-cluster", "--yes", ...place, "--safety-distance", "10", "-o", "table"]);
+    t.equal(done.code, 0, done.stderr);
+    t.match(done.stdout, "Node 1 is the only member of a new cluster");
+    t.match(done.stdout, /SG +│ +│ +│ skipped +│ 6 +│ 15/);
+    t.match(done.stdout, "JOIN=127.0.0.1:");
+    const after = await soloNode(dataDir);
+    t.same(await draw(after.node, "SG", 1), [16]);
+    t.not(after.node.backend.cluster().clusterId, clusterId);
+    await after.node.stop(1000);
+  },
+);
 
 t.test(
-  "if recover is killed at any write, no node starts on the data, and a rerun skips the original safety distance",
+  "if `folio recover` is killed partway, no node starts on the data, and a rerun still applies the original safety distance",
   async (t) => {
     const dataDir = join(t.testdir(), "node-1");
     await leave(dataDir, { SG: 4 });
@@ -69,16 +72,19 @@ t.test(
   },
 );
 
-t.test("recover's next steps keep the old voters in PEERS, so the node notices if they are up", (t) => {
-  const others = [
-    { id: 3, address: "c:7" },
-    { id: 1, address: "a:7" },
-  ];
-  const steps = nextSteps({ nodeId: 2, dataDir: "data", address: "b:7", others });
-  t.match(steps, "NODE_ID=2 PEERS=1=a:7,2=b:7,3=c:7 ADVERTISE_ADDRESS=b PEER_PORT=7 DATA_DIR=data folio node");
-  t.match(steps, "list the new members instead of the old in this node's PEERS");
-  t.end();
-});
+t.test(
+  "the next steps printed by `folio recover` keep the old voters in PEERS, so the node can detect if they are still running",
+  (t) => {
+    const others = [
+      { id: 3, address: "c:7" },
+      { id: 1, address: "a:7" },
+    ];
+    const steps = nextSteps({ nodeId: 2, dataDir: "data", address: "b:7", others });
+    t.match(steps, "NODE_ID=2 PEERS=1=a:7,2=b:7,3=c:7 ADVERTISE_ADDRESS=b PEER_PORT=7 DATA_DIR=data folio node");
+    t.match(steps, "list the new members instead of the old in this node's PEERS");
+    t.end();
+  },
+);
 
 t.test("recover rejects a running node", async (t) => {
   const dataDir = join(t.testdir(), "node-1");

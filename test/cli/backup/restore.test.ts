@@ -14,7 +14,7 @@ async function backupOf(t: Test, draws: Readonly<Record<string, number>>, caller
   return { folder, file, dataDir: join(folder, "new") };
 }
 
-t.test("restore creates a node of a new cluster that continues where the backup ended", async (t) => {
+t.test("restore creates the first node of a new cluster, which continues from where the backup ended", async (t) => {
   const { file, dataDir } = await backupOf(t, { SG: 5, INV: 2 });
   const line = ["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
   const { code, stdout, stderr } = await folio(line);
@@ -39,20 +39,34 @@ t.test("restore creates a node of a new cluster that continues where the backup 
   t.same(readdirSync(dataDir), ["state-1"], "without its log it hands out nothing, and keeps what it has");
 });
 
-t.test("restore skips a safety distance in every series and prints it with the next steps", async (t) => {
-  const { file, dataDir } = await backupOf(t, { SG: 5 }, "erp");
-  const place = ["--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
-  const { code, stdout, stderr } = await folio(["restore", file, ...place, "--safety-distance", "100", "-o", "table"]);
-  t.equal(code, 0, stderr);
-  t.match(stdout, /SG +│ +│ +│ skipped +│ 6 +│ 105/);
-  t.match(stdout, `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${dataDir}`);
-  t.match(stdout, "JOIN=127.0.0.1:7070");
-  t.match(stdout, /\n\nStop the nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/);
-  t.match(stdout, /\nThe API keys of erp were revoked, .*\nTo regain access, start the node with ADMIN_API_KEYS=KEY/);
-  const { node } = await soloNode(dataDir);
-  t.same(await draw(node, "SG", 1), [106]);
-  await node.stop(1000);
-});
+t.test(
+  "restore advances every series by a safety distance, and prints the distance along with the next steps",
+  async (t) => {
+    const { file, dataDir } = await backupOf(t, { SG: 5 }, "erp");
+    const place = ["--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
+    const { code, stdout, stderr } = await folio([
+      "restore",
+      file,
+      ...place,
+      "--safety-distance",
+      "100",
+      "-o",
+      "table",
+    ]);
+    t.equal(code, 0, stderr);
+    t.match(stdout, /SG +│ +│ +│ skipped +│ 6 +│ 105/);
+    t.match(stdout, `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${dataDir}`);
+    t.match(stdout, "JOIN=127.0.0.1:7070");
+    t.match(
+      stdout,
+      /\n\nStop the nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/,
+    );
+    t.match(stdout, /\nThe API keys of erp were revoked, .*\nTo regain access, start the node with ADMIN_API_KEYS=KEY/);
+    const { node } = await soloNode(dataDir);
+    t.same(await draw(node, "SG", 1), [106]);
+    await node.stop(1000);
+  },
+);
 
 t.test("importing the client's full list recovers the numbers drawn after the backup", async (t) => {
   const { file, folder, dataDir } = await backupOf(t, { SG: 3 });
@@ -119,7 +133,7 @@ t.test("restore rejects a corrupt or truncated backup before writing anything", 
   }
 });
 
-t.test("invalid restore options say what is expected", async (t) => {
+t.test("errors for invalid restore options state what is expected", async (t) => {
   const line = "restore x --data-dir d --node-id 1 --address a:1";
   for (const [wrong, complaint] of [
     [line.replace("--node-id 1", "--node-id 0"), /--node-id.*1 to 65535/],

@@ -40,7 +40,7 @@ t.test("folio reads the key from stdin, so it doesn't appear in the process list
   t.match(await folioProcess(keys, {}, "exec < /dev/null"), { code: 2, stderr: /reads the key from standard input/ });
 });
 
-t.test("keys make and keys end still work as hidden aliases of create and revoke", async (t) => {
+t.test("`keys make` and `keys end` still work as hidden aliases of `keys create` and `keys revoke`", async (t) => {
   const { stdout: help } = await folio("keys --help");
   t.match(help, /^ +create .*^ +revoke /ms);
   t.notMatch(help, /^ +(make|end) /m);

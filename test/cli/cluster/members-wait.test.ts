@@ -11,7 +11,7 @@ function member(id: number, url: string): MemberView {
 t.test("members --wait checks each member directly, even if the leader's list looks healthy", async (t) => {
   const [leader, follower] = [await restNode(t), await restNode(t)];
   let gone = "";
-  await t.test("start and stop a third node to get an unreachable address", async (t) => {
+  await t.test("setup: start and stop a third node to get an unreachable address", async (t) => {
     gone = (await restNode(t)).url;
   });
   const nodes = [member(1, leader.url), member(2, follower.url)];

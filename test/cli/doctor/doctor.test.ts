@@ -247,7 +247,7 @@ t.test("folio doctor checks a stopped node's data without changing it", async (t
   });
 });
 
-t.test("a debug bundle has what a maintainer needs, and no secret", async (t) => {
+t.test("a debug bundle contains the diagnostics a maintainer needs, and no secrets", async (t) => {
   const folder = t.testdir();
   const { url } = await restNode(t);
   mkdirSync(join(folder, "data"));

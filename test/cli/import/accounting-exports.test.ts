@@ -21,7 +21,7 @@ Wren,a@example.com,1 Elm St,6011,NZ,@71,,02/03/2026,01/04/2026,,120.0000,L1,Lamp
 Birch,b@example.com,2 Oak St,3000,AU,@72,,14/03/2026,13/04/2026,,80.0000,D1,Desk,1.0000,80.0000,260,NONE,R2,AUD,Sales invoice,Unsent,Awaiting Payment`,
 };
 
-t.test("exports from accounting programs are imported correctly or prompt a question", async (t) => {
+t.test("exports from accounting programs are either imported correctly or trigger a prompt", async (t) => {
   const { file, run, define, imported, voided } = await listDesk(t);
 
   await t.test("imports an Odoo export: newest first, unnumbered drafts, and one row per invoice line", async (t) => {
@@ -107,21 +107,24 @@ in_1,25.00,cus_1,2026-01-12 17:40,2026-02-11 17:40,WREN-0001,true,paid`);
     },
   );
 
-  await t.test("imports a French FEC file with three date columns and the first invoice far down", async (t) => {
-    await define("FA", "{PREFIX}{SEQ:4}");
-    const bank = Array.from(
-      { length: 1700 },
-      (_, row) => `BQ|${row + 1}|20260131|512000||RB${row}|20260130|Relevé|10,00|0,00|20260201`,
-    );
-    const list =
-      file(`JournalCode|EcritureNum|EcritureDate|CompteNum|CompAuxNum|PieceRef|PieceDate|EcritureLib|Debit|Credit|ValidDate
+  await t.test(
+    "imports a French FEC file that has three date columns and many rows before the first invoice",
+    async (t) => {
+      await define("FA", "{PREFIX}{SEQ:4}");
+      const bank = Array.from(
+        { length: 1700 },
+        (_, row) => `BQ|${row + 1}|20260131|512000||RB${row}|20260130|Relevé|10,00|0,00|20260201`,
+      );
+      const list =
+        file(`JournalCode|EcritureNum|EcritureDate|CompteNum|CompAuxNum|PieceRef|PieceDate|EcritureLib|Debit|Credit|ValidDate
 ${bank.join("\n")}
 VE|1701|20260331|411000|C001|FA0001|20260302|Facture Wren|120,00|0,00|20260401
 VE|1701|20260331|706000||FA0001|20260302|Facture Wren|0,00|120,00|20260401
 VE|1702|20260331|411000|C002|FA0002|20260314|Facture Birch|60,00|0,00|20260401`);
-    await run("import", "FA", list, "--skip-others", ...WRITE);
-    t.same(await imported("FA"), ["FA0001 2026-03-02", "FA0002 2026-03-14"]);
-  });
+      await run("import", "FA", list, "--skip-others", ...WRITE);
+      t.same(await imported("FA"), ["FA0001 2026-03-02", "FA0002 2026-03-14"]);
+    },
+  );
 
   await t.test(
     "imports a DATEV file with a batch header, dates without a year, and one row per tax rate",

@@ -6,7 +6,7 @@ t.test("import asks the user about ambiguous columns", async (t) => {
   const DASHED = "{PREFIX}-{SEQ}";
 
   await t.test(
-    "two numeric columns prompt a question at a terminal, and an error naming the option in a script",
+    "two numeric columns trigger a prompt in a terminal, and an error naming the required option in a script",
     async (t) => {
       await define("N", "{SEQ}");
       const list = file("Inv #,Quote Number\n12,10\n13,11");
@@ -56,7 +56,7 @@ t.test("import asks the user about ambiguous columns", async (t) => {
     t.match(partly.stdout, /^no date, or one outside the number's period: lines 3 are assigned to/m);
   });
 
-  await t.test("ambiguous dates prompt a question", async (t) => {
+  await t.test("ambiguous dates trigger a prompt", async (t) => {
     await define("D", DASHED);
     const due = "Invoice,Due Date\nD-1,2026-04-01";
     t.match(await run("import", "D", file(due), ...WRITE), { code: 2, stderr: /Due Date.*--date-column.*--no-dates/ });
@@ -81,20 +81,23 @@ t.test("import asks the user about ambiguous columns", async (t) => {
     t.same(await imported("C"), ["C-1 2026-03-02"]);
   });
 
-  await t.test("after a restore, documents are imported or prompt a question", async (t) => {
-    await define("BAK", DASHED);
-    world.number("BAK", { documentRef: "b1" });
-    world.reset("BAK", 13, { mayBeIssued: true });
-    await run("import", "BAK", file("Invoice,Document\nBAK-4,b4"), ...WRITE);
-    t.equal(world.number("BAK", { documentRef: "b4" }), "BAK-4");
-    const ids = file("Invoice,ID\nBAK-5,5005");
-    t.match(await run("import", "BAK", ids, ...WRITE), {
-      code: 2,
-      stderr: /ID \(5005\).*--document-column.*--no-documents/,
-    });
-    await type("1\n", "import", "BAK", ids, ...WRITE);
-    t.equal(world.number("BAK", { documentRef: "5005" }), "BAK-5");
-  });
+  await t.test(
+    "after a restore, an import includes document references, and prompts if the document column is ambiguous",
+    async (t) => {
+      await define("BAK", DASHED);
+      world.number("BAK", { documentRef: "b1" });
+      world.reset("BAK", 13, { mayBeIssued: true });
+      await run("import", "BAK", file("Invoice,Document\nBAK-4,b4"), ...WRITE);
+      t.equal(world.number("BAK", { documentRef: "b4" }), "BAK-4");
+      const ids = file("Invoice,ID\nBAK-5,5005");
+      t.match(await run("import", "BAK", ids, ...WRITE), {
+        code: 2,
+        stderr: /ID \(5005\).*--document-column.*--no-documents/,
+      });
+      await type("1\n", "import", "BAK", ids, ...WRITE);
+      t.equal(world.number("BAK", { documentRef: "5005" }), "BAK-5");
+    },
+  );
 
   await t.test("a series column is detected from its values", async (t) => {
     await define("A", DASHED);

@@ -1,7 +1,7 @@
 import t from "tap";
 import { listDesk, WRITE } from "../harness/import-fixture.js";
 
-t.test("wrong dates are found by reconcile, and corrected by importing the list again", async (t) => {
+t.test("incorrect dates are detected by reconcile and corrected by re-importing the list", async (t) => {
   const { file, run, define, post, records } = await listDesk(t);
   const corrections = async (prefix: string) =>
     (await records(prefix, "dateCorrected")).map(
@@ -58,7 +58,7 @@ INV2025-3,c,2025-03-20,2025-05-06`);
     t.match(stdout, /R-3.*2026-12-02 in the list, 2026-11-30 in Folio.*4 issued: 1 with a different date\.\n$/s);
   });
 
-  await t.test("dates in a closed month are kept while the others are corrected", async (t) => {
+  await t.test("a re-import leaves dates in a closed month unchanged and corrects the others", async (t) => {
     await define("C", "{PREFIX}-{SEQ}");
     await run("import", "C", file("No,Date\nC-1,2026-01-05\nC-2,2026-02-05"), ...WRITE);
     t.match(await post("periods/C/close", { period: "2026-01", mode: "hard", reason: "done" }), { status: 200 });

@@ -8,36 +8,42 @@ t.test("importing messy spreadsheets", async (t) => {
   const { world, folder, file, run, define, imported, voided } = await listDesk(t);
   const DASHED = "{PREFIX}-{SEQ}";
 
-  await t.test("with bare numbers, a header such as Order or ID isn't preferred over an unknown one", async (t) => {
-    await define("BARE", "{SEQ}");
-    const names = [
-      "Inv. No.",
-      "Folio",
-      "Inv #",
-      "Invoice/Bill no.",
-      "VAT invoice no",
-      "Billing Document",
-      "Nota fiscal",
-      "Számlaszám",
-      "Re-Nr.",
-      "Fatt. n.",
-      "\xc8\xedslo",
-      "counter",
-    ];
-    const unasked: string[] = [];
-    for (const [place, name] of names.entries()) {
-      const rival = ["Order No.", "Pedido", "ID", "No."][place % 4];
-      const list = file(
-        Buffer.from(`${name},${rival},Total\n1041,880,5\n1042,881,5\n1043,882,5\n1044,883,5`, "latin1"),
+  await t.test(
+    "when numbers are plain digits, a column named Order or ID isn't preferred over one with an unrecognized name",
+    async (t) => {
+      await define("BARE", "{SEQ}");
+      const names = [
+        "Inv. No.",
+        "Folio",
+        "Inv #",
+        "Invoice/Bill no.",
+        "VAT invoice no",
+        "Billing Document",
+        "Nota fiscal",
+        "Számlaszám",
+        "Re-Nr.",
+        "Fatt. n.",
+        "\xc8\xedslo",
+        "counter",
+      ];
+      const unasked: string[] = [];
+      for (const [place, name] of names.entries()) {
+        const rival = ["Order No.", "Pedido", "ID", "No."][place % 4];
+        const list = file(
+          Buffer.from(`${name},${rival},Total\n1041,880,5\n1042,881,5\n1043,882,5\n1044,883,5`, "latin1"),
+        );
+        const { stderr } = await run(place % 3 === 0 ? "reconcile" : "import", "BARE", list);
+        if (!stderr.includes(`${name} (1041, 1042, 1043) and ${rival} (880, 881, 882)`)) unasked.push(name);
+      }
+      t.same(unasked, []);
+      t.match(
+        (await run("import", "BARE", file("Invoice no.,Order\nR-7,880"))).stderr,
+        /Invoice no\. \(R-7\) and Order/,
       );
-      const { stderr } = await run(place % 3 === 0 ? "reconcile" : "import", "BARE", list);
-      if (!stderr.includes(`${name} (1041, 1042, 1043) and ${rival} (880, 881, 882)`)) unasked.push(name);
-    }
-    t.same(unasked, []);
-    t.match((await run("import", "BARE", file("Invoice no.,Order\nR-7,880"))).stderr, /Invoice no\. \(R-7\) and Order/);
-    await run("import", "BARE", file("Inv. No.,Order No.\n1041,880"), "--number-column", "Inv. No.", ...WRITE);
-    t.same(await imported("BARE"), ["1041 880"]);
-  });
+      await run("import", "BARE", file("Inv. No.,Order No.\n1041,880"), "--number-column", "Inv. No.", ...WRITE);
+      t.same(await imported("BARE"), ["1041 880"]);
+    },
+  );
 
   await t.test("a series column selects which rows are imported", async (t) => {
     await define("A", DASHED);
@@ -134,7 +140,7 @@ t.test("importing messy spreadsheets", async (t) => {
     });
   });
 
-  await t.test("a timestamp with a zone is converted to the sequence's date", async (t) => {
+  await t.test("a timestamp with a UTC offset is converted to a date in the sequence's time zone", async (t) => {
     await define("SG", "{PREFIX}{YYYY}{MM}-{SEQ}", { reset_rule: "monthly", time_zone: "Asia/Singapore" });
     const times = "1,2026-01-05T09:00:00Z\n1,2026-01-31T20:10:00Z\n2,2026-01-31 20:10\n1,2026-02-28 11:30:00.5-05";
     await run("import", "SG", file(`counter,created_at\n${times}`), ...WRITE);

@@ -99,7 +99,7 @@ t.test("correct-date prompts at a terminal if the date looks wrong, and only war
   t.match(await run(...correct("2026-04-01")), { code: 0, stdout: /now dated 2026-04-01.*Warning: .*202604-01/s });
 });
 
-t.test("doctor reports an overlap that a draw created, until it is accepted", async (t) => {
+t.test("doctor reports an overlap caused by a draw until the overlap is explicitly allowed", async (t) => {
   const { world, run, define } = await listDesk(t);
   await define("OLD", "INV{SEQ:6}");
   world.number("INV");

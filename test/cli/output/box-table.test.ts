@@ -3,7 +3,7 @@ import { tableLines, widthOf, wrapped } from "../../../src/cli/output/box-table.
 
 const emphasized = (text: string) => text.toUpperCase();
 
-t.test("a table's lines have equal width, whatever its contents", async (t) => {
+t.test("all lines of a table have the same width, regardless of content", async (t) => {
   const rows = [
     ["a", "文書番号"],
     ["long enough", "👍🏽"],

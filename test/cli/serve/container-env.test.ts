@@ -10,7 +10,7 @@ function adapted(written: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 }
 
 t.test(
-  "a setting applies with or without the FOLIO_ prefix, and an empty value never overrides the other",
+  "a setting applies with or without the FOLIO_ prefix, and an empty value never overrides the other form",
   async (t) => {
     const env = adapted({
       FOLIO_TIME_ZONE: "Europe/Berlin",
@@ -35,10 +35,13 @@ t.test(
   },
 );
 
-t.test("a container keeps the identity that the Compose file gives it", async (t) => {
-  const env = adapted({ NODE_ID: "2", FOLIO_NODE_ID: "1", PEERS: "", FOLIO_PEERS: "1=a:7070", FOLIO_JOIN: "a:7070" });
-  t.match(loadConfig(env), { nodeId: 2, peers: { length: 0 }, join: ["a:7070"] });
-});
+t.test(
+  "a container's node id and peers from the Compose file take precedence over FOLIO_-prefixed variables",
+  async (t) => {
+    const env = adapted({ NODE_ID: "2", FOLIO_NODE_ID: "1", PEERS: "", FOLIO_PEERS: "1=a:7070", FOLIO_JOIN: "a:7070" });
+    t.match(loadConfig(env), { nodeId: 2, peers: { length: 0 }, join: ["a:7070"] });
+  },
+);
 
 t.test("Kubernetes variables for other services aren't treated as settings", async (t) => {
   const address = "tcp://10.96.0.7:80";

@@ -10,7 +10,7 @@ function withData(t: Test, ...names: readonly string[]): (name: string) => strin
   return (name) => `${root}/${name}`;
 }
 
-t.test("a node keeps using the folder that a malformed DATA_DIR created, even after it is fixed", (t) => {
+t.test("a node keeps using the folder created from a malformed DATA_DIR, even after the setting is fixed", (t) => {
   for (const former of ["d\r", "d ", 'd"']) {
     const at = withData(t, former);
     t.equal(findDataDir(at("d"), at(former)), at(former));

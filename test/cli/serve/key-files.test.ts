@@ -5,7 +5,7 @@ import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { KeyFiles } from "../../../src/cli/serve/node.js";
 import { call, startTestServer } from "../../api/harness/rest.js";
 
-t.test("keys replaced in their file take effect at the next poll, without a restart", async (t) => {
+t.test("API keys updated in a key file take effect at the next poll, without a restart", async (t) => {
   const file = join(t.testdir(), "keys");
   const write = (text: string) => writeFileSync(file, text);
   write("erp: first-key\n");

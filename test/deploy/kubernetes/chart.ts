@@ -14,7 +14,7 @@ const skip = hasHelm || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left ou
 
 const read = (...path: readonly string[]) => readFileSync(join(...path), "utf8");
 
-t.test("the plain manifests are what cluster/kubernetes/render.sh writes", { skip }, async (t) => {
+t.test("the plain manifests match the output of cluster/kubernetes/render.sh", { skip }, async (t) => {
   const folder = t.testdir();
   t.equal(spawnSync(join(manifests, "render.sh"), [folder], { stdio: "inherit" }).status, 0);
   const names = readdirSync(manifests).filter((name) => name.endsWith(".yaml"));
@@ -43,27 +43,31 @@ t.test("the chart renders with a wildcard host and with a restore from one file"
   t.match(found["Job folio-restore"]?.spec?.template?.spec.containers, [{ args }]);
 });
 
-t.test("five nodes, settings and a custom name are applied everywhere they are needed", { skip }, (t) => {
-  const settings = {
-    LOG_ENTRIES_MAX: 1_000_000,
-    LOG_REQUESTS: true,
-    TIME_ZONE: "Europe/Berlin",
-    OTEL_TRACES_SAMPLER_ARG: 0.1,
-  };
-  const resources = render({ voters: [1, 2, 3, 4, 5], settings }, "numbers");
-  t.notOk(JSON.stringify(resources).includes('"folio-'), "nothing has the name of another release");
-  const found = byName(resources);
-  t.equal(found["StatefulSet numbers"]?.spec?.replicas, 5);
-  t.match(found["ConfigMap numbers"]?.data, {
-    PEERS: /^1=numbers-1\.numbers-peers:7070,.+,5=numbers-5\.numbers-peers:7070$/,
-    OTEL_TRACES_SAMPLER_ARG: /^0\.1$/,
-    OTHER_PEERS: "numbers-4.numbers-peers:7070,numbers-5.numbers-peers:7070",
-    LOG_ENTRIES_MAX: "1000000",
-    LOG_REQUESTS: "true",
-    TIME_ZONE: "Europe/Berlin",
-  });
-  t.end();
-});
+t.test(
+  "the chart applies a five-node count, settings and a custom name to every resource that needs them",
+  { skip },
+  (t) => {
+    const settings = {
+      LOG_ENTRIES_MAX: 1_000_000,
+      LOG_REQUESTS: true,
+      TIME_ZONE: "Europe/Berlin",
+      OTEL_TRACES_SAMPLER_ARG: 0.1,
+    };
+    const resources = render({ voters: [1, 2, 3, 4, 5], settings }, "numbers");
+    t.notOk(JSON.stringify(resources).includes('"folio-'), "nothing has the name of another release");
+    const found = byName(resources);
+    t.equal(found["StatefulSet numbers"]?.spec?.replicas, 5);
+    t.match(found["ConfigMap numbers"]?.data, {
+      PEERS: /^1=numbers-1\.numbers-peers:7070,.+,5=numbers-5\.numbers-peers:7070$/,
+      OTEL_TRACES_SAMPLER_ARG: /^0\.1$/,
+      OTHER_PEERS: "numbers-4.numbers-peers:7070,numbers-5.numbers-peers:7070",
+      LOG_ENTRIES_MAX: "1000000",
+      LOG_REQUESTS: "true",
+      TIME_ZONE: "Europe/Berlin",
+    });
+    t.end();
+  },
+);
 
 t.test("the service exposes the legacy ports that the settings enable", { skip }, async (t) => {
   const settings = { USERS_PORT: 8081, ORDERS_PORT: "8082", AUDIT_LOGS_PORT: 8083, INVENTORY_PORT: "" };
@@ -100,7 +104,7 @@ t.test("changing the replica count doesn't restart existing nodes", { skip }, as
   t.same(others, [three, three, three]);
 });
 
-t.test("nodes and restores get the archive together with its secret", { skip }, async (t) => {
+t.test("node pods and restores are configured with both the archive location and its secret", { skip }, async (t) => {
   const backups = { to: "s3://bucket/folio", secret: "s3" };
   const found = byName(render({ backups, learners: 1, restore: { safetyDistance: "auto" } }));
   for (const name of ["StatefulSet folio", "Deployment folio-learner", "Job folio-restore"]) {
@@ -113,7 +117,7 @@ t.test("nodes and restores get the archive together with its secret", { skip }, 
   t.notMatch(JSON.stringify(job?.volumes), "folio-backups", "it needs no volume of backups");
 });
 
-t.test("probes use the same protocol as the port", { skip }, (t) => {
+t.test("health probes use the same protocol as the port they check", { skip }, (t) => {
   const schemes = (settings: object) =>
     podsOf(render({ tls: true, learners: 5, settings })).flatMap(({ pod }) => {
       const [node] = pod.spec.containers;

@@ -14,10 +14,11 @@ t.test("two of five nodes are killed under load: no call fails", (t) =>
   endures(t, twoFailures, { clients: 3, count: 1 }),
 );
 
-t.test("stores sell one product while nodes are killed: sold plus remaining equals delivered", (t) =>
-  endures(t, stores, { count: 1, rounds: 1 }),
+t.test(
+  "when stores sell one product while nodes are killed, units sold plus units remaining equal units delivered",
+  (t) => endures(t, stores, { count: 1, rounds: 1 }),
 );
 
-t.test("orders placed and cancelled while a node is killed each keep their number and their stock", (t) =>
+t.test("orders placed and cancelled while a node is killed end up with consistent numbers and stock", (t) =>
   endures(t, orders, { draws: 150, rounds: 1 }),
 );

@@ -4,10 +4,10 @@ import { bounded } from "../../../bench/endurance/bounded.js";
 import { endures } from "../../cluster/harness/endurance.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 
-t.test("the log and the memory of nodes stay bounded while numbers are drawn", (t) =>
+t.test("log size and memory usage stay bounded while numbers are drawn", (t) =>
   endures(t, bounded, { seconds: 1, count: 100 }),
 );
 
-t.test("a backup taken under load is restored elsewhere without a repeated number", (t) =>
+t.test("a backup taken under load is restored elsewhere without issuing duplicate numbers", (t) =>
   endures(t, backup, { clients: 3, draws: 30 }, { run: InProcessNode.start }),
 );

@@ -54,7 +54,7 @@ t.test("backup saves exactly what the node sends, and summarizes the contents", 
   t.same(partials(folder), []);
 });
 
-t.test("a successful backup is reported to the cluster, and stays valid if that fails", async (t) => {
+t.test("a successful backup is reported to the cluster, and remains valid if reporting fails", async (t) => {
   const { backend, administration, original, env, file } = await backedUp(t);
   const { code, stdout } = await folio(["backup", file], env);
   const report = JSON.parse(stdout) as { readonly index: number; readonly bytes: number };
@@ -124,7 +124,7 @@ t.test("a corrupt or truncated download leaves no file", async (t) => {
   t.same(partials(folder), []);
 });
 
-t.test("a rejected or unauthorized backup is reported like any other call", async (t) => {
+t.test("a rejected or unauthorized backup produces the same error output as other commands", async (t) => {
   const { administration, env, file } = await backedUp(t);
   const nobody = await folio(["backup", file], { FOLIO_SERVER: env.FOLIO_SERVER });
   t.equal(nobody.code, 5);
@@ -190,7 +190,7 @@ t.test("without --force, a file created during the backup isn't overwritten", as
   t.same(partials(folder), []);
 });
 
-t.test("a run that is stopped by a signal leaves nothing behind", async (t) => {
+t.test("a backup interrupted by a signal leaves no files behind", async (t) => {
   const { folder, original, administration, env, file } = await backedUp(t);
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     const slow = halved(readFileSync(original));

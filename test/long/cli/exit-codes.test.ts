@@ -37,7 +37,7 @@ async function closedPort(t: Test): Promise<string> {
   return `http://127.0.0.1:${port}`;
 }
 
-t.test("a rejected request sets the exit code, with one sentence on stderr and nothing on stdout", async (t) => {
+t.test("a rejected request sets the exit code and prints one sentence to stderr and nothing to stdout", async (t) => {
   const { backend, url } = await restNode(t);
   const cases: readonly [RefusalCode, number][] = [
     ["VALIDATION_ERROR", 2],
@@ -89,7 +89,7 @@ t.test("without a leader, draws and resets exit with the NOT_EXECUTED code", asy
   }
 });
 
-t.test("a lost response is OUTCOME_UNKNOWN for a draw and NOT_EXECUTED for a read", async (t) => {
+t.test("a lost response is reported as OUTCOME_UNKNOWN for a draw and NOT_EXECUTED for a read", async (t) => {
   const url = await oddServer(t, (request) => request.socket.destroy());
   t.equal((await folio(["next", "SG", "--server", url, "--deadline", "200"])).code, 7);
   t.equal((await folio(["status", "SG", "--server", url, "--deadline", "200"])).code, 6);
@@ -122,14 +122,14 @@ t.test("with no server listening, a command suggests --server, and only waits if
   t.equal((await waiting).code, 0);
 });
 
-t.test("one reachable server out of several is enough", async (t) => {
+t.test("a command succeeds if at least one of several servers is reachable", async (t) => {
   const { url } = await restNode(t);
   const servers = `${await closedPort(t)}, ${url},${await closedPort(t)}`;
   const outcome = await folio(["next", "SG", "--plain", "--server", servers]);
   t.equal(outcome.stdout, "SG000001\n", outcome.stderr);
 });
 
-t.test("missing and wrong keys are reported", async (t) => {
+t.test("missing and invalid API keys are reported", async (t) => {
   const { url } = await restNode(t);
   const reset = ["reset", "SG", "1", "--reason", "r", "--server", url];
   const missing = await folio(reset);
@@ -178,7 +178,7 @@ t.test("an invalid command line never reaches the server", async (t) => {
   t.equal((await folio(["config", "get", ""], { FOLIO_SERVER: url })).code, 2);
 });
 
-t.test("a prefix that the server rejects is a usage error", async (t) => {
+t.test("a prefix that the server rejects is reported as a usage error", async (t) => {
   const { url } = await restNode(t);
   const outcome = await folio(["next", "a b", "--server", url]);
   t.equal(outcome.code, 2);
@@ -222,7 +222,7 @@ t.test("every command's help has examples and exit codes", async (t) => {
 
 const simulator = fileURLToPath(new URL("../../simulation/main.js", import.meta.url));
 
-t.test("exits with 0 on EPIPE", async (t) => {
+t.test("the CLI exits with code 0 on EPIPE", async (t) => {
   const { url } = await restNode(t);
   for (const line of [
     [cliEntry, "members", "--server", url],
@@ -239,14 +239,17 @@ t.test("exits with 0 on EPIPE", async (t) => {
   }
 });
 
-t.test("a node's variables can come from a file, and errors in it are reported as usual", async (t) => {
-  const file = join(t.testdir({ ".env": "# of one node\nPORT=9000\nGRPC_PORT=x\n" }), ".env");
-  const wrong = await folioProcess(["node", "--env", file]);
-  t.equal(wrong.code, 2);
-  t.match(wrong.stderr, /GRPC_PORT is "x"/);
-  const own = await folioProcess(["node", "--env", file], { GRPC_PORT: "y" });
-  t.match(own.stderr, /GRPC_PORT is "y"/, "the environment comes first");
-  const missing = await folioProcess(["node", "--env", `${file}.old`]);
-  t.equal(missing.code, 2);
-  t.match(missing.stderr, /\.env\.old" cannot be read: ENOENT/);
-});
+t.test(
+  "a node's environment variables can be loaded from a file, and invalid values in it are reported normally",
+  async (t) => {
+    const file = join(t.testdir({ ".env": "# of one node\nPORT=9000\nGRPC_PORT=x\n" }), ".env");
+    const wrong = await folioProcess(["node", "--env", file]);
+    t.equal(wrong.code, 2);
+    t.match(wrong.stderr, /GRPC_PORT is "x"/);
+    const own = await folioProcess(["node", "--env", file], { GRPC_PORT: "y" });
+    t.match(own.stderr, /GRPC_PORT is "y"/, "the environment comes first");
+    const missing = await folioProcess(["node", "--env", `${file}.old`]);
+    t.equal(missing.code, 2);
+    t.match(missing.stderr, /\.env\.old" cannot be read: ENOENT/);
+  },
+);

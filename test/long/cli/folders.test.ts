@@ -84,7 +84,7 @@ t.test(
   },
 );
 
-t.test("repair moves the markers of incomplete stores aside last", async (t) => {
+t.test("when repair moves data aside, it moves the markers for an unfinished restore or recovery last", async (t) => {
   const names = ["log", "recovering", "claim", "restoring", "state", "state-1"];
   t.same(asideOrder(names), ["claim", "state", "state-1", "log", "recovering", "restoring"]);
   const folder = t.testdir({ recovering: "", log: {}, state: {} });

@@ -52,11 +52,11 @@ async function stopsWhenTold(t: Test, { child, origin }: Unread): Promise<void> 
   t.same(await exited, [0, null]);
 }
 
-t.test("a node keeps serving and can be stopped while its log's disk is full", async (t) => {
+t.test("a node keeps serving and can be stopped when the disk it logs to is full", async (t) => {
   await stopsWhenTold(t, await nodeInto(t, "/dev/full"));
 });
 
-t.test("a node keeps serving and can be stopped while its log isn't being read", async (t) => {
+t.test("a node keeps serving and can be stopped when nothing is reading its log output", async (t) => {
   const pipe = namedPipe(t);
   pipe.fill();
   await stopsWhenTold(t, await nodeInto(t, pipe.path));

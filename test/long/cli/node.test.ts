@@ -100,7 +100,7 @@ t.test("DATA_DIR from a file with CRLF line endings resolves to the same folder 
 });
 
 t.test(
-  "at startup, a node reports who needs a key and which variables look misspelled, without printing values",
+  "at startup, a node reports which calls require an API key and which variables look misspelled, without printing values",
   async (t) => {
     const open = await listening(t, { API_KEY: "secret" });
     const needs = async (node: NodeProcess, sentence: string) => {

@@ -52,7 +52,7 @@ t.test("reconcile accepts a list that matches the issued numbers, and reports ea
 });
 
 t.test(
-  "reconcile expects reserved numbers only once they are confirmed, and doesn't expect abandoned ones at all",
+  "reconcile expects a reserved number in the list only once it is confirmed, and never if it was abandoned",
   async (t) => {
     const { app } = await startTestServer(t, { backend: await domainBackend(t) });
     const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };

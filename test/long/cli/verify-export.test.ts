@@ -63,7 +63,7 @@ t.test("an export is complete and accounts for every number, whatever the sequen
   t.ok(long > 20, "there was something to check");
 });
 
-t.test("an export of a time range is a subset of the records and verifies on its own", async () => {
+t.test("an export of a time range contains a subset of the records and can be verified on its own", async () => {
   const property = fc.asyncProperty(entries, fc.nat(100), fc.nat(100), async (history, begin, length) => {
     const world = worldOf(history);
     const start = world.time - history.reduce((sum, { waitMs }) => sum + waitMs, 0);
@@ -144,7 +144,7 @@ function linkedAnew(lines: readonly string[]): string[] {
   });
 }
 
-t.test("verify detects every edit to the part of an export that it vouches for", async (t) => {
+t.test("verify detects every edit to the portion of an export that the verification covers", async (t) => {
   const [isOld, isNew] = [(line: string) => line.startsWith('{"record":0,'), (line: string) => !isOld(line)];
   const seen = { found: 0, beyond: 0, old: 0 };
   const some = fc.array(arbitraryEntry, { maxLength: 10, size: "max" });

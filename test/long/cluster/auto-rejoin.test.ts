@@ -1,7 +1,7 @@
 import t from "tap";
 import { deployment } from "../../cluster/harness/deployment.js";
 
-t.test("a cluster grows, shrinks and replaces a lost volume with one setting", async (t) => {
+t.test("a cluster grows, shrinks and replaces a lost volume using a single configuration", async (t) => {
   const nodes = await deployment(t, [1, 2, 3]);
   await nodes.up(1, 2, 3);
   t.equal(await nodes.draw(1), 1);

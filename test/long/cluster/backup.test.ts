@@ -70,40 +70,43 @@ t.test("a backup taken under load and restored elsewhere continues after every n
   t.equal(attempt?.counter, reached + 100_001, "with a safety distance, behind what was drawn later, too");
 });
 
-t.test("a backup comes from an up-to-date node, or warns that it may be stale and overwrites nothing", async (t) => {
-  const [current, cutOff] = await Promise.all([inProcessCluster(t), inProcessCluster(t)]);
-  for (const id of [2, 3]) await cutOff.kill(id, "SIGTERM");
-  const folder = t.testdir();
-  const backUp = (server: string, deadlineMs: number) =>
-    folio(["backup", folder, "--keep", "2", "--deadline", `${deadlineMs}`], {
-      FOLIO_SERVER: server,
-      FOLIO_API_KEY: ADMIN_KEY,
-    });
+t.test(
+  "a backup is taken from an up-to-date node, or else warns that it may be stale and overwrites nothing",
+  async (t) => {
+    const [current, cutOff] = await Promise.all([inProcessCluster(t), inProcessCluster(t)]);
+    for (const id of [2, 3]) await cutOff.kill(id, "SIGTERM");
+    const folder = t.testdir();
+    const backUp = (server: string, deadlineMs: number) =>
+      folio(["backup", folder, "--keep", "2", "--deadline", `${deadlineMs}`], {
+        FOLIO_SERVER: server,
+        FOLIO_API_KEY: ADMIN_KEY,
+      });
 
-  const good = await backUp(`${cutOff.rest(1)},${current.rest(1)}`, 60_000);
-  t.has(JSON.parse(good.stdout), { server: new URL(current.rest(1)).host });
-  t.notMatch(good.stdout + good.stderr, /may_be_stale|may be stale/);
-  // Two backups within a second would have the same name.
-  const earlier = "folio-20200103T000000Z.backup";
-  await rename(JSON.parse(good.stdout).file, join(folder, earlier));
-  for (const name of ["folio-20200102T000000Z.stale.backup", "folio-20200101T000000Z.backup"]) {
-    await copyFile(join(folder, earlier), join(folder, name));
-  }
+    const good = await backUp(`${cutOff.rest(1)},${current.rest(1)}`, 60_000);
+    t.has(JSON.parse(good.stdout), { server: new URL(current.rest(1)).host });
+    t.notMatch(good.stdout + good.stderr, /may_be_stale|may be stale/);
+    // Two backups within a second would have the same name.
+    const earlier = "folio-20200103T000000Z.backup";
+    await rename(JSON.parse(good.stdout).file, join(folder, earlier));
+    for (const name of ["folio-20200102T000000Z.stale.backup", "folio-20200101T000000Z.backup"]) {
+      await copyFile(join(folder, earlier), join(folder, name));
+    }
 
-  const stale = await backUp(cutOff.rest(1), 3000);
-  t.equal(stale.code, 0, stale.stderr);
-  t.has(JSON.parse(stale.stdout), { may_be_stale: true, removed: 0 });
-  t.match(stale.stderr, "this backup may be stale");
-  const renamed = join(folder, "renamed");
-  await copyFile(JSON.parse(stale.stdout).file, renamed);
-  const place = ["--data-dir", join(folder, "restored"), "--node-id", "1", "--address", "127.0.0.1:7070"];
-  const { backup, warning } = JSON.parse((await folio(["restore", renamed, ...place])).stdout);
-  t.equal(backup.may_be_stale, true, "the file knows it, whatever its name");
-  t.ok(backup.newest_entry_at < backup.taken_at);
-  t.match(warning, `could not confirm that it was up to date. Numbers drawn after ${backup.newest_entry_at}`);
-  for (const name of ["renamed", "restored"]) await rm(join(folder, name), { recursive: true });
+    const stale = await backUp(cutOff.rest(1), 3000);
+    t.equal(stale.code, 0, stale.stderr);
+    t.has(JSON.parse(stale.stdout), { may_be_stale: true, removed: 0 });
+    t.match(stale.stderr, "this backup may be stale");
+    const renamed = join(folder, "renamed");
+    await copyFile(JSON.parse(stale.stdout).file, renamed);
+    const place = ["--data-dir", join(folder, "restored"), "--node-id", "1", "--address", "127.0.0.1:7070"];
+    const { backup, warning } = JSON.parse((await folio(["restore", renamed, ...place])).stdout);
+    t.equal(backup.may_be_stale, true, "the file knows it, whatever its name");
+    t.ok(backup.newest_entry_at < backup.taken_at);
+    t.match(warning, `could not confirm that it was up to date. Numbers drawn after ${backup.newest_entry_at}`);
+    for (const name of ["renamed", "restored"]) await rm(join(folder, name), { recursive: true });
 
-  const next = await backUp(current.rest(1), 60_000);
-  const names = [stale, next].map(({ stdout }) => basename(JSON.parse(stdout).file));
-  t.same(new Set(await readdir(folder)), new Set([earlier, ...names]), "only good backups count toward --keep");
-});
+    const next = await backUp(current.rest(1), 60_000);
+    const names = [stale, next].map(({ stdout }) => basename(JSON.parse(stdout).file));
+    t.same(new Set(await readdir(folder)), new Set([earlier, ...names]), "only good backups count toward --keep");
+  },
+);

@@ -125,7 +125,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
   );
 });
 
-t.test("a full disk stops the node, and every acknowledged number is there once space is freed", async (t) => {
+t.test("a full disk stops the node, and every acknowledged number is still present once space is freed", async (t) => {
   const dataDir = t.testdir();
   // Prepares the folder, to skip a single node's wait before it creates a cluster.
   await leave(dataDir, { SG: 1 });

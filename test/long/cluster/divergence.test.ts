@@ -44,27 +44,31 @@ async function damagedCluster(t: Parameters<typeof realClusterIn>[0]) {
   return { cluster, leader, wrong, third };
 }
 
-t.test("a node that throws on a missing row issues no number, doesn't lead, and stays out of service", async (t) => {
-  const { cluster, leader, wrong } = await damagedCluster(t);
-  t.match(await draw(cluster, leader, "x"), { text: /INV000002/ });
-  t.match(await draw(cluster, wrong, "y"), { text: /NOT_EXECUTED|OUTCOME_UNKNOWN/ });
-  await untilReason(cluster, wrong, /differs from the majority's/);
-  await cluster.kill(wrong, "SIGTERM");
-  // The launcher waits for a ready node, which this one never is.
-  cluster.restart(wrong).catch(() => undefined);
-  await untilReason(cluster, wrong, /differs from the majority's/);
-  for (const path of ["/api/v1/status/INV", "/api/v1/status/INV?consistency=local", "/api/v1/cluster/backup"]) {
-    t.match(await call(cluster, wrong, path), { status: 503, text: /NOT_EXECUTED/ }, path);
-  }
-  t.match(await draw(cluster, wrong, "y"), { status: 503, text: /NOT_EXECUTED/ });
-  for (const path of ["/api/v1/cluster", "/metrics"]) t.match(await call(cluster, wrong, path), { status: 200 }, path);
-  await until(async () =>
-    /can't become the leader/.test((await call(cluster, wrong, "/api/v1/cluster/leader", { id: wrong })).text),
-  );
-  t.match(await draw(cluster, leader, "y"), { text: /INV000003/ });
-});
+t.test(
+  "a node that throws on a missing row issues no number, doesn't act as leader, and stays out of service",
+  async (t) => {
+    const { cluster, leader, wrong } = await damagedCluster(t);
+    t.match(await draw(cluster, leader, "x"), { text: /INV000002/ });
+    t.match(await draw(cluster, wrong, "y"), { text: /NOT_EXECUTED|OUTCOME_UNKNOWN/ });
+    await untilReason(cluster, wrong, /differs from the majority's/);
+    await cluster.kill(wrong, "SIGTERM");
+    // The launcher waits for a ready node, which this one never is.
+    cluster.restart(wrong).catch(() => undefined);
+    await untilReason(cluster, wrong, /differs from the majority's/);
+    for (const path of ["/api/v1/status/INV", "/api/v1/status/INV?consistency=local", "/api/v1/cluster/backup"]) {
+      t.match(await call(cluster, wrong, path), { status: 503, text: /NOT_EXECUTED/ }, path);
+    }
+    t.match(await draw(cluster, wrong, "y"), { status: 503, text: /NOT_EXECUTED/ });
+    for (const path of ["/api/v1/cluster", "/metrics"])
+      t.match(await call(cluster, wrong, path), { status: 200 }, path);
+    await until(async () =>
+      /can't become the leader/.test((await call(cluster, wrong, "/api/v1/cluster/leader", { id: wrong })).text),
+    );
+    t.match(await draw(cluster, leader, "y"), { text: /INV000003/ });
+  },
+);
 
-t.test("with the third voter lost, `folio members trust` settles the tie", async (t) => {
+t.test("when two voters diverge and the third is lost, `folio members trust` breaks the tie", async (t) => {
   const { cluster, leader, wrong, third } = await damagedCluster(t);
   await cluster.kill(third);
   await draw(cluster, leader, "x");

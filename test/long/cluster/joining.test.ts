@@ -64,7 +64,7 @@ t.test("joining a running cluster", async (t) => {
     env: { SNAPSHOT_BYTES_PER_SECOND: "1048576" },
   });
 
-  await t.test("a waiting node can be added manually, but only under its own identity", async (t) => {
+  await t.test("a node waiting to join can be added manually, but only with its own identity", async (t) => {
     const own = (await freePorts(1, host))(1);
     const address = `${host}:${own.peer}`;
     const founders = cluster.ids.map((id) => `${id}=${host}:${ports(id).peer}`).join(",");
@@ -104,7 +104,7 @@ t.test("joining a running cluster", async (t) => {
     t.match(ready.reason, /removed from the cluster/);
   });
 
-  await t.test("a joiner that is killed repeatedly still becomes a voter, and draws continue", async (t) => {
+  await t.test("a joining node that is killed repeatedly still becomes a voter, and draws continue", async (t) => {
     await drawLong(cluster.grpc(1));
     const load = startClientLoad("JOIN", [cluster.grpc(1)]);
     const own = (await freePorts(1, host))(1);

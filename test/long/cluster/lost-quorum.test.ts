@@ -23,7 +23,7 @@ async function ownCluster(t: Test, options: Partial<LocalClusterOptions>): Promi
   return cluster;
 }
 
-t.test("a node whose removal fails is restarted", async (t) => {
+t.test("a node is restarted if removing it from the cluster fails", async (t) => {
   const cluster = await ownCluster(t, { removalMs: 3000 });
   const pid = cluster.pid(1);
   const refused = t.rejects(cluster.removeNode(1), {
@@ -47,7 +47,7 @@ t.test("a node whose removal fails is restarted", async (t) => {
   t.same(cluster.members, { ids: [1, 2, 3], joined: [] });
 });
 
-t.test("a node that is no longer admitted is stopped, and is ignored at the next start", async (t) => {
+t.test("a new node that can't join because quorum was lost is stopped, and is ignored at the next start", async (t) => {
   let noted: Members | undefined;
   let killed: Promise<unknown> | undefined;
   const cluster = await ownCluster(t, {

@@ -145,7 +145,7 @@ t.test("a three-node Compose cluster with a learner grows to five by adding two 
   t.equal(await machines.draw(6), 1);
 });
 
-t.test("when all addresses change at once, members that joined find each other by PEERS", async (t) => {
+t.test("when all addresses change at once, members that joined later find each other through PEERS", async (t) => {
   const machines = await Machines.of(t, 3);
   await machines.start(1, { PEERS: machines.peers(1) });
   await machines.ready(1);
@@ -164,7 +164,7 @@ t.test("when all addresses change at once, members that joined find each other b
   await until(async () => (await machines.reached()).join() === moved.join());
 });
 
-t.test("empty nodes can be added manually to a restored or recovered initial member", async (t) => {
+t.test("empty nodes can be added manually to a cluster created by restore or recover", async (t) => {
   const machines = await Machines.of(t, 3);
   await machines.start(1, { PEERS: machines.peers(1) });
   await machines.ready(1);

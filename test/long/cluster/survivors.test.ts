@@ -2,7 +2,7 @@ import t from "tap";
 import { deployment } from "../../cluster/harness/deployment.js";
 
 t.test(
-  "a cluster that started empty stops when an old member contacts it, until an administrator decides",
+  "a cluster re-created without data stops serving when a member of the previous cluster contacts it, until an administrator intervenes",
   async (t) => {
     const nodes = await deployment(t, [1]);
     await nodes.up(1, 4, 5);
@@ -30,18 +30,21 @@ t.test(
   },
 );
 
-t.test("a duplicate node doesn't disturb the member, and a retired machine doesn't vote again", async (t) => {
-  const nodes = await deployment(t, [1, 2, 3]);
-  await nodes.up(1, 2, 3, 4);
-  await nodes.start(6, { NODE_ID: "3" });
-  await nodes.logged(6, /the other one is the member/);
-  await nodes.logged(6, /give this node its own NODE_ID/);
-  await nodes.stop(2);
-  t.equal(await nodes.draw(3), 1, "the majority needs the real node 3");
-  await nodes.stop(6);
+t.test(
+  "a duplicate of a node doesn't disrupt the original member, and a retired machine can't vote again",
+  async (t) => {
+    const nodes = await deployment(t, [1, 2, 3]);
+    await nodes.up(1, 2, 3, 4);
+    await nodes.start(6, { NODE_ID: "3" });
+    await nodes.logged(6, /the other one is the member/);
+    await nodes.logged(6, /give this node its own NODE_ID/);
+    await nodes.stop(2);
+    t.equal(await nodes.draw(3), 1, "the majority needs the real node 3");
+    await nodes.stop(6);
 
-  t.match(await nodes.folio("members remove 2 --final"), { code: 0, stdout: /can't rejoin automatically/ });
-  await nodes.start(2);
-  await nodes.logged(2, /Node 2 was removed permanently/);
-  t.equal(await nodes.members(1), "1v 3v 4v");
-});
+    t.match(await nodes.folio("members remove 2 --final"), { code: 0, stdout: /can't rejoin automatically/ });
+    await nodes.start(2);
+    await nodes.logged(2, /Node 2 was removed permanently/);
+    t.equal(await nodes.members(1), "1v 3v 4v");
+  },
+);

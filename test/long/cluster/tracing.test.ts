@@ -2,7 +2,7 @@ import t from "tap";
 import { agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
 import { collector } from "../../node/telemetry/collector.js";
 
-t.test("a trace propagates from the caller through the called node to the leader", async (t) => {
+t.test("a trace propagates from the caller through the receiving node to the leader", async (t) => {
   const { endpoint, spans, metrics } = await collector(t);
   const cluster = await realCluster(t, { env: { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint } });
   const leader = await agreedLeader(cluster);

@@ -5,7 +5,7 @@ import { noBrowser, openBrowser } from "../../console/browser.js";
 import { requireAccessible } from "../../console/keyboard.js";
 import { draw, voided } from "../../sequence/world.js";
 
-t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => {
+t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, async (t) => {
   const { app, world, make } = await startServerWithKeys(t);
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
@@ -13,7 +13,7 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
   const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
   const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);
 
-  await t.test("a sign-in link applies to the tab, and the key is removed from the URL", async (t) => {
+  await t.test("a sign-in link signs in the current tab, and the API key is removed from the URL", async (t) => {
     await page.goto(`${home}#/sequences?key=${await make("maria", "administrator")}`);
     t.equal(page.url(), `${home}#/sequences`);
     await page.reload();
@@ -21,7 +21,7 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
     t.same(await page.locator("header nav a").allTextContents(), ["Sequences", "Numbers", "Live", "Cluster"]);
   });
 
-  await t.test("a first number applies to this year only, unless the box is unticked", async (t) => {
+  await t.test("a starting number applies only to the current year, unless the checkbox is cleared", async (t) => {
     for (const prefix of ["RE", "EVERY"]) {
       await press("New sequence");
       await fill("Prefix", prefix);
@@ -106,25 +106,28 @@ t.test("a bookkeeper's month in the console", { skip: noBrowser }, async (t) => 
       .waitFor();
   });
 
-  await t.test("charts load with the page that shows them", async (t) => {
+  await t.test("the chart library loads when a page with charts is opened", async (t) => {
     const [library] = await Promise.all([page.waitForResponse("**/plot.js"), page.goto(`${home}#/live`)]);
     t.equal(library.status(), 200);
     await page.locator(".chart canvas").first().waitFor();
   });
 
-  await t.test("a mistyped sequence can be deactivated, and creating the first key shows a warning", async (t) => {
-    world.entry([draw("REE"), draw("EVERX")]);
-    await page.goto(`${home}#/cluster`);
-    await press("Deactivate REE");
-    await press("Keep EVERX");
-    await page.getByText("looks like a typo").first().waitFor({ state: "detached" });
-    t.match(await world.query({ kind: "definition", prefix: "REE" }), { definition: { isActive: false } });
-    t.match(await world.query({ kind: "definition", prefix: "EVERX" }), { kind: "definition" });
-    await press("New key");
-    await page.getByText(/makes keys mandatory/).waitFor();
-    await press("Cancel");
-    await press("Sign out");
-    await page.getByText("You need a key to see this.").first().waitFor();
-    t.equal(await page.evaluate("sessionStorage.length"), 0);
-  });
+  await t.test(
+    "a sequence with a mistyped name can be deactivated, and creating the first API key shows a warning",
+    async (t) => {
+      world.entry([draw("REE"), draw("EVERX")]);
+      await page.goto(`${home}#/cluster`);
+      await press("Deactivate REE");
+      await press("Keep EVERX");
+      await page.getByText("looks like a typo").first().waitFor({ state: "detached" });
+      t.match(await world.query({ kind: "definition", prefix: "REE" }), { definition: { isActive: false } });
+      t.match(await world.query({ kind: "definition", prefix: "EVERX" }), { kind: "definition" });
+      await press("New key");
+      await page.getByText(/makes keys mandatory/).waitFor();
+      await press("Cancel");
+      await press("Sign out");
+      await page.getByText("You need a key to see this.").first().waitFor();
+      t.equal(await page.evaluate("sessionStorage.length"), 0);
+    },
+  );
 });

@@ -97,7 +97,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.locator("output .bad-text").getByText("NONSENSE").waitFor();
   });
 
-  await t.test("a sequence with a counter per site shows each, and asks for the site", async (t) => {
+  await t.test("a sequence with per-site counters shows each counter and asks for a site", async (t) => {
     const call = (path: string, body: object) =>
       fetch(`${cluster.rest(1)}/api/v1/${path}`, {
         method: "POST",
@@ -156,7 +156,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     t.equal(await agreedLeader(cluster), heir);
   });
 
-  await t.test("numbers show up while they are drawn", async (t) => {
+  await t.test("numbers appear live as they are drawn", async (t) => {
     const page = await open(t, "#/live");
     await page.getByText("No draws since").waitFor();
     await page.getByRole("heading", { name: /Numbers per second: \d/ }).waitFor();
@@ -190,7 +190,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
       .waitFor();
   });
 
-  await t.test("the records of a sequence are saved as a file", async (t) => {
+  await t.test("a sequence's audit records can be downloaded as a file", async (t) => {
     const page = await open(t, "#/sequences/WEB");
     await page.getByRole("button", { name: "Export" }).click();
     const saved = page.waitForEvent("download");
@@ -260,7 +260,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     t.match(centre.inventory.tables.product("A"), { available: 6, version: 3 });
   });
 
-  await t.test("an order's lifecycle: cart, invoice number, and cancellation with a reason", async (t) => {
+  await t.test("an order goes from cart to invoice number to cancellation with a reason", async (t) => {
     const page = await open(t, "#/orders");
     const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
     const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);
@@ -348,7 +348,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("link", { name: "22", exact: true }).waitFor();
   });
 
-  await t.test("settings include the profile, the fiscal year and the rules for draws", async (t) => {
+  await t.test("the settings include the country profile, the fiscal year and the draw rules", async (t) => {
     const url = `${cluster.rest(1)}/api/v1/sequences/LONG`;
     const headers = { "content-type": "application/json", "x-api-key": ADMIN_KEY };
     const body = JSON.stringify({ format_template: "A-VERY-LONG-FORMAT-FOR-A-SMALL-SCREEN-{PREFIX}-{SEQ:9}" });
@@ -402,7 +402,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     }
   });
 
-  await t.test("a change of leader is listed, although another page was open", async (t) => {
+  await t.test("a leader change is listed even if it happened while another page was open", async (t) => {
     const page = await open(t, "#/sequences");
     await page.locator(".health", { hasText: /node/i }).waitFor();
     const id = ((await agreedLeader(cluster)) % 3) + 1;

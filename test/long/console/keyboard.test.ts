@@ -43,7 +43,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     page.getByRole("button", { name, exact: true }).and(page.locator(":focus")).waitFor();
 
   await t.test(
-    "the Sequences page sets a first number, draws, resets, reserves and closes a year by keyboard",
+    "the Sequences page sets a first number, draws, resets, reserves and closes a year using only the keyboard",
     async (t) => {
       await open(page, "New sequence");
       await write(page, "Prefix", "INV");
@@ -95,7 +95,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     },
   );
 
-  await t.test("the Sequences page imports and compares lists by keyboard", async (t) => {
+  await t.test("the Sequences page imports and compares lists using only the keyboard", async (t) => {
     const choose = (text: string) =>
       page.getByLabel(/^Drop a list here/).setInputFiles({
         name: "invoices.csv",
@@ -153,41 +153,47 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await close(page, "Close");
   });
 
-  await t.test("the Numbers page finds who drew a number, its document, and a day's numbers by keyboard", async (t) => {
-    await follow("Numbers");
-    await until(async () => (await page.title()) === "Numbers · Folio");
-    await write(page, "A number or a document", `INV${year}-4711`);
-    await page.keyboard.press("Enter");
-    await page.getByText(/^Drawn on .* for invoice-1\.$/).waitFor();
-    await reach(page, page.getByLabel("From", { exact: true }));
-    await page.keyboard.type(`0101${year}`);
-    await press(page, "Show");
-    const rows = page.getByRole("table", { name: "Activity, newest first" }).getByRole("row");
-    await rows.filter({ hasText: "invoice-1" }).filter({ hasText: "Drawn" }).waitFor();
-    t.match(page.url(), new RegExp(`from=${year}-01-01`));
-    await press(page, "When");
-    t.match(await rows.nth(1).textContent(), /Created/, "the oldest record is the first now");
-    t.notMatch(await page.locator("main").textContent(), /key:|periodClosed|takenOver/, "codes stay in the API");
-    await requireAccessible(t, page, "the trail");
-  });
+  await t.test(
+    "the Numbers page can look up who drew a number, its document, and a day's numbers using only the keyboard",
+    async (t) => {
+      await follow("Numbers");
+      await until(async () => (await page.title()) === "Numbers · Folio");
+      await write(page, "A number or a document", `INV${year}-4711`);
+      await page.keyboard.press("Enter");
+      await page.getByText(/^Drawn on .* for invoice-1\.$/).waitFor();
+      await reach(page, page.getByLabel("From", { exact: true }));
+      await page.keyboard.type(`0101${year}`);
+      await press(page, "Show");
+      const rows = page.getByRole("table", { name: "Activity, newest first" }).getByRole("row");
+      await rows.filter({ hasText: "invoice-1" }).filter({ hasText: "Drawn" }).waitFor();
+      t.match(page.url(), new RegExp(`from=${year}-01-01`));
+      await press(page, "When");
+      t.match(await rows.nth(1).textContent(), /Created/, "the oldest record is the first now");
+      t.notMatch(await page.locator("main").textContent(), /key:|periodClosed|takenOver/, "codes stay in the API");
+      await requireAccessible(t, page, "the trail");
+    },
+  );
 
-  await t.test("the Cluster page shows findings and their runbook, and creates a key by keyboard", async (t) => {
-    await follow("Cluster");
-    await page.getByText(/no backup has been taken/).waitFor();
-    await reach(page, page.getByText("Runbook"));
-    await page.keyboard.press("Enter");
-    await page.getByText(/no good folio backup for two days/).waitFor();
-    await open(page, "New key");
-    await write(page, "Name", "erp");
-    await press(page, "Create the key");
-    await page.getByText(/^folio_\S{32}$/).waitFor();
-    await close(page, "Done");
-    await backAt("New key");
-    await page.getByRole("row").filter({ hasText: "erp" }).getByText("Draw numbers").waitFor();
-    await requireAccessible(t, page, "the cluster");
-  });
+  await t.test(
+    "the Cluster page shows findings and their runbook, and creates an API key using only the keyboard",
+    async (t) => {
+      await follow("Cluster");
+      await page.getByText(/no backup has been taken/).waitFor();
+      await reach(page, page.getByText("Runbook"));
+      await page.keyboard.press("Enter");
+      await page.getByText(/no good folio backup for two days/).waitFor();
+      await open(page, "New key");
+      await write(page, "Name", "erp");
+      await press(page, "Create the key");
+      await page.getByText(/^folio_\S{32}$/).waitFor();
+      await close(page, "Done");
+      await backAt("New key");
+      await page.getByRole("row").filter({ hasText: "erp" }).getByText("Draw numbers").waitFor();
+      await requireAccessible(t, page, "the cluster");
+    },
+  );
 
-  await t.test("the shop pages create a product, a customer and an invoice by keyboard", async (t) => {
+  await t.test("the shop pages create a product, a customer and an invoice using only the keyboard", async (t) => {
     await follow("Stock");
     await open(page, "New product");
     await write(page, "Product ID", "SKU-1");

@@ -142,15 +142,18 @@ const blocks = pages()
   .flatMap(commandBlocksOf);
 const isHere = (command: Command): boolean => !ELSEWHERE.some((each) => isOf(each, command));
 
-t.test("commands that are tested elsewhere appear on their page and in that test", async (t) => {
-  for (const each of ELSEWHERE) {
-    t.ok(
-      blocks.flat().some((command) => isOf(each, command)),
-      `${each.page} shows ${each.line}`,
-    );
-    t.match(readFileSync(join(root, each.test), "utf8"), each.word, each.test);
-  }
-});
+t.test(
+  "documented commands that are tested elsewhere appear in both the docs page and the corresponding test",
+  async (t) => {
+    for (const each of ELSEWHERE) {
+      t.ok(
+        blocks.flat().some((command) => isOf(each, command)),
+        `${each.page} shows ${each.line}`,
+      );
+      t.match(readFileSync(join(root, each.test), "utf8"), each.word, each.test);
+    }
+  },
+);
 
 /** Runs a page's commands, and compares their output with what the page shows. */
 async function follow(t: Test, desk: PageEnvironment, commands: readonly Command[], before = ""): Promise<void> {

@@ -81,7 +81,7 @@ function commandOf(name: string): string {
   return command;
 }
 
-t.test("the page quotes its example exactly", async (t) => {
+t.test("the recipes page matches the example source code exactly", async (t) => {
   t.strictSame(
     blocksOf(PAGE, "ts").map((block) => exampleOf("invoices.mts").includes(block)),
     [true, true, true],
@@ -116,7 +116,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     return id;
   };
 
-  await t.test("an invoice gets its number in the transaction that books it", async (t) => {
+  await t.test("an invoice gets its number in the transaction that posts it", async (t) => {
     const id = await draft();
     t.equal(await issue(id), "INV2026-0001");
     t.equal(await issue(id), "INV2026-0001", "the same again");
@@ -126,7 +126,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     await t.rejects(issue(randomUUID()), { message: /^there is no invoice/ });
   });
 
-  await t.test("a rolled back transaction costs no number", async (t) => {
+  await t.test("a rolled-back transaction doesn't waste a number", async (t) => {
     const id = await draft();
     await db.query("ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL) NOT VALID");
     await t.rejects(issue(id), { message: /constraint "broken"/ });
@@ -162,7 +162,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     t.equal(await issue(later), "INV2026-0005");
   });
 
-  await t.test("a double click makes one invoice with one number", async (t) => {
+  await t.test("a double click creates one invoice with one number", async (t) => {
     const form = { id: randomUUID(), amount: "99.90" };
     const year = new Date().getUTCFullYear();
     const numbers = await Promise.all([submitted(form), submitted(form), submitted(form)]);
@@ -173,7 +173,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     t.equal((await admin.status("INV")).currentCounter, Number(numbers[0]?.split("-")[1]), "and drew nothing else");
   });
 
-  await t.test("an invoice that is dropped while it is issued keeps its number", async (t) => {
+  await t.test("an invoice that is discarded while being issued keeps its number", async (t) => {
     const id = await draft();
     const { next } = folio;
     const dropping = new Promise((resolve) => {
@@ -189,7 +189,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     t.match(await admin.find("INV", id), { fullNumbers: [number] });
   });
 
-  await t.test("a database connection that ends during a draw rejects the promise", async (t) => {
+  await t.test("losing the database connection during a draw rejects the promise", async (t) => {
     const interrupted = inTransaction(async (transaction) => {
       const { rows } = await transaction.query("SELECT pg_backend_pid() AS pid");
       const ended = new Promise((resolve) => transaction.once("end", resolve));
@@ -210,7 +210,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     t.match(JSON.parse(await run("unconfirmed")), { numbers: { length: 0 } }, "none is older than an hour");
   });
 
-  await t.test("a number that is drawn after its draft was dropped is listed as unconfirmed", async (t) => {
+  await t.test("a number that is drawn after its draft was discarded is listed as unconfirmed", async (t) => {
     const id = await draft();
     const { next } = folio;
     folio.next = async (...call) => {
@@ -224,7 +224,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     t.ok(numbers.some(({ documentRef }) => documentRef === id));
   });
 
-  await t.test("with Drizzle, a rollback and a double click cost no number", async (t) => {
+  await t.test("with Drizzle, a rollback and a double click don't waste a number", async (t) => {
     const recipe = (await programOf(t, exampleOf("drizzle-invoice.mts"), addresses)) as Drizzle;
     t.teardown(() => Promise.all([recipe.folio.close(), recipe.db.$client.end()]));
     const [first, second, third] = [await draft("2024-05-04"), await draft("2024-05-04"), await draft("2024-05-04")];
@@ -236,14 +236,21 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     t.equal((await db.query("SELECT FROM invoices WHERE number LIKE 'INV2024-%'")).rowCount, 3);
   });
 
-  await t.test("with Django, a rollback and a double click cost no number", { skip: withoutDjango() }, async (t) => {
-    const models = exampleOf("django_invoice.py").replace(/127\.0\.0\.1:909(\d)/g, (_, node) => addresses[node] ?? "");
-    const env = { PYTHONPATH: `${t.testdir({ shop: { "models.py": models } })}:${join(root, "clients/python/src")}` };
-    const parameters = ["-B", join(root, "test/docs/django_invoice_test.py")];
-    t.match(await outputOf({ program: PYTHON, parameters, env }), /^Ran 1 test .*\n\nOK$/m);
-  });
+  await t.test(
+    "with Django, a rollback and a double click don't waste a number",
+    { skip: withoutDjango() },
+    async (t) => {
+      const models = exampleOf("django_invoice.py").replace(
+        /127\.0\.0\.1:909(\d)/g,
+        (_, node) => addresses[node] ?? "",
+      );
+      const env = { PYTHONPATH: `${t.testdir({ shop: { "models.py": models } })}:${join(root, "clients/python/src")}` };
+      const parameters = ["-B", join(root, "test/docs/django_invoice_test.py")];
+      t.match(await outputOf({ program: PYTHON, parameters, env }), /^Ran 1 test .*\n\nOK$/m);
+    },
+  );
 
-  await t.test("a till keeps working while it is offline", async (t) => {
+  await t.test("a point-of-sale terminal keeps working while offline", async (t) => {
     await run("config set TILL");
     const { folio, TillNumbers } = (await programOf(t, exampleOf("till.mts"), addresses)) as Till;
     t.teardown(() => folio.close());

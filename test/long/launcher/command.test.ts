@@ -8,59 +8,62 @@ import { until } from "../../cluster/harness/wait.js";
 
 const admin = { "x-api-key": "admin-demo", "content-type": "application/json" };
 
-t.test("`folio cluster` serves the samples on all nodes, stops on Ctrl-C, and resumes on restart", async (t) => {
-  const offset = await freeOffset();
-  const folder = t.testdir();
-  const parameters = ["--data-dir", join(folder, "cluster"), "--port-offset", String(offset)];
-  const [one, two, three] = [1, 2, 3].map((id) => `http://${host}:${localPorts(id, offset).rest}`) as [
-    string,
-    string,
-    string,
-  ];
+t.test(
+  "`folio cluster` serves the sample sequences on all nodes, stops on Ctrl-C, and resumes on restart",
+  async (t) => {
+    const offset = await freeOffset();
+    const folder = t.testdir();
+    const parameters = ["--data-dir", join(folder, "cluster"), "--port-offset", String(offset)];
+    const [one, two, three] = [1, 2, 3].map((id) => `http://${host}:${localPorts(id, offset).rest}`) as [
+      string,
+      string,
+      string,
+    ];
 
-  const first = folioCluster(t, ...parameters);
-  await first.shows("Try:");
-  t.match(first.output(), `curl -X POST ${one}/api/v1/next `);
-  t.ok(first.output().trimEnd().endsWith(`${one}/console/#/demos?key=admin-demo`), "the demonstration comes last");
-  t.equal(await next(one, "SG"), "SG000001");
-  t.equal(await next(two, "SG"), "SG000002", "one sequence across all nodes");
-  t.match(await next(three, "INV"), /^INV2\d{3}-0001$/);
-  t.equal(await next(one, "PO"), "PO00000001");
-  t.equal(await next(two, "QUO"), "QUO000001");
-  const changed = await fetch(`${one}/api/v1/config/QUO`, {
-    method: "POST",
-    headers: admin,
-    body: JSON.stringify({ description: "ours" }),
-  });
-  t.equal(changed.status, 200);
-  const logPath = join(folder, "cluster", "node-3.log");
-  const pids = () => [...readFileSync(logPath, "utf8").matchAll(/"pid":(\d+)/g)].map(([, pid]) => Number(pid));
-  const killed = pids().at(-1) ?? 0;
-  process.kill(killed, "SIGKILL");
-  await first.shows("Node 3 was killed by SIGKILL. Restarting it; the other nodes keep serving.\n");
-  await until(async () => (await fetch(`${three}/ready`).catch(() => undefined))?.ok === true);
-  t.not(pids().at(-1), killed, "under another process id");
-  first.child.kill("SIGINT");
-  t.equal(await first.exited, 0, first.output());
-  t.notMatch(first.output(), '"level"', "JSON is for the log files");
-  t.match(first.output(), /Stopped\. Your data is kept\.\n$/);
+    const first = folioCluster(t, ...parameters);
+    await first.shows("Try:");
+    t.match(first.output(), `curl -X POST ${one}/api/v1/next `);
+    t.ok(first.output().trimEnd().endsWith(`${one}/console/#/demos?key=admin-demo`), "the demonstration comes last");
+    t.equal(await next(one, "SG"), "SG000001");
+    t.equal(await next(two, "SG"), "SG000002", "one sequence across all nodes");
+    t.match(await next(three, "INV"), /^INV2\d{3}-0001$/);
+    t.equal(await next(one, "PO"), "PO00000001");
+    t.equal(await next(two, "QUO"), "QUO000001");
+    const changed = await fetch(`${one}/api/v1/config/QUO`, {
+      method: "POST",
+      headers: admin,
+      body: JSON.stringify({ description: "ours" }),
+    });
+    t.equal(changed.status, 200);
+    const logPath = join(folder, "cluster", "node-3.log");
+    const pids = () => [...readFileSync(logPath, "utf8").matchAll(/"pid":(\d+)/g)].map(([, pid]) => Number(pid));
+    const killed = pids().at(-1) ?? 0;
+    process.kill(killed, "SIGKILL");
+    await first.shows("Node 3 was killed by SIGKILL. Restarting it; the other nodes keep serving.\n");
+    await until(async () => (await fetch(`${three}/ready`).catch(() => undefined))?.ok === true);
+    t.not(pids().at(-1), killed, "under another process id");
+    first.child.kill("SIGINT");
+    t.equal(await first.exited, 0, first.output());
+    t.notMatch(first.output(), '"level"', "JSON is for the log files");
+    t.match(first.output(), /Stopped\. Your data is kept\.\n$/);
 
-  const second = folioCluster(t, ...parameters);
-  await second.shows("Try:");
-  t.equal(await next(three, "SG"), "SG000003");
-  const kept = (await (await fetch(`${two}/api/v1/config/QUO`)).json()) as { readonly description: string };
-  t.equal(kept.description, "ours", "a changed sample is not overwritten");
+    const second = folioCluster(t, ...parameters);
+    await second.shows("Try:");
+    t.equal(await next(three, "SG"), "SG000003");
+    const kept = (await (await fetch(`${two}/api/v1/config/QUO`)).json()) as { readonly description: string };
+    t.equal(kept.description, "ours", "a changed sample is not overwritten");
 
-  const rival = folioCluster(t, "--data-dir", join(folder, "rival"), "--port-offset", String(offset));
-  t.equal(await rival.exited, 1);
-  t.match(rival.output(), `port ${localPorts(1, offset).rest} (REST of node 1) is already in use`);
-  t.match(rival.output(), `members --server 127.0.0.1:${localPorts(1, offset).rest}\n`, "the one that runs may do");
-  t.match(rival.output(), `cluster --port-offset ${offset + 100} --data-dir `);
-  t.notMatch(rival.output(), /\n {4}at /, "a sentence, not a stack");
+    const rival = folioCluster(t, "--data-dir", join(folder, "rival"), "--port-offset", String(offset));
+    t.equal(await rival.exited, 1);
+    t.match(rival.output(), `port ${localPorts(1, offset).rest} (REST of node 1) is already in use`);
+    t.match(rival.output(), `members --server 127.0.0.1:${localPorts(1, offset).rest}\n`, "the one that runs may do");
+    t.match(rival.output(), `cluster --port-offset ${offset + 100} --data-dir `);
+    t.notMatch(rival.output(), /\n {4}at /, "a sentence, not a stack");
 
-  second.child.kill("SIGTERM");
-  t.equal(await second.exited, 0, second.output());
-});
+    second.child.kill("SIGTERM");
+    t.equal(await second.exited, 0, second.output());
+  },
+);
 
 t.test("`folio cluster` explains the valid values of its options", async (t) => {
   for (const [parameters, complaint] of [

@@ -5,51 +5,54 @@ import { folio } from "../../cli/harness/command-line.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
 
-t.test("`folio cluster --stores` serves the old system's ports, and names a port that is in use", async (t) => {
-  const offset = await freeOffset(0, (offset) =>
-    [
-      inventoryPorts(offset),
-      storePorts(1, offset),
-      ...[1, 2, 3].map((id) => localPorts(id, offset + NODES_MOVE_BY)),
-    ].flatMap(Object.values),
-  );
-  const folder = t.testdir();
-  const start = (name: string) =>
-    folioCluster(t, "--stores", "1", "--port-offset", String(offset), "--data-dir", join(folder, name));
-  const run = start("cluster");
-  await run.shows("Try:");
-  const { stock, metrics } = inventoryPorts(offset);
-  const { store, page } = storePorts(1, offset);
-  const node = `http://${host}:${localPorts(1, offset + NODES_MOVE_BY).rest}`;
-  t.equal(await next(node, "SG"), "SG000001", "the nodes have made way");
-  const samples = await folio(`stock import --samples --server http://${host}:${stock} --api-key admin-demo`);
-  t.match(samples.stdout, "100 of 100");
+t.test(
+  "`folio cluster --stores` listens on the legacy ports, and reports any port that is already in use",
+  async (t) => {
+    const offset = await freeOffset(0, (offset) =>
+      [
+        inventoryPorts(offset),
+        storePorts(1, offset),
+        ...[1, 2, 3].map((id) => localPorts(id, offset + NODES_MOVE_BY)),
+      ].flatMap(Object.values),
+    );
+    const folder = t.testdir();
+    const start = (name: string) =>
+      folioCluster(t, "--stores", "1", "--port-offset", String(offset), "--data-dir", join(folder, name));
+    const run = start("cluster");
+    await run.shows("Try:");
+    const { stock, metrics } = inventoryPorts(offset);
+    const { store, page } = storePorts(1, offset);
+    const node = `http://${host}:${localPorts(1, offset + NODES_MOVE_BY).rest}`;
+    t.equal(await next(node, "SG"), "SG000001", "the nodes have made way");
+    const samples = await folio(`stock import --samples --server http://${host}:${stock} --api-key admin-demo`);
+    t.match(samples.stdout, "100 of 100");
 
-  // Calls the store as its old page does.
-  const call = async (port: number, path: string, body?: object) => {
-    const request = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
-    const answer = await fetch(`http://${host}:${port}${path}`, { ...request, headers: { "x-api-key": "demo" } });
-    return { status: answer.status, ...((await answer.json()) as object) };
-  };
-  // The store copies the centre's products.
-  const products = () => call(page, "/api/inventory?offset=0&limit=5");
-  await until(async () => JSON.stringify(await products()).includes('"total_count":100'));
-  t.match(await products(), {
-    products: [{ productId: "SKU-001", available: 440, version: 28, price: 899.99 }, {}, {}, {}, {}],
-    pagination: { total_count: 100, offset: 0, limit: 5 },
-  });
-  const sale = { storeId: "s1", productId: "SKU-001", delta: -2, version: 27, idempotencyKey: "first" };
-  const conflict = { status: 409, errorType: "version_conflict", newVersion: 28, newQuantity: 440 };
-  t.match(await call(page, "/api/inventory/updates", sale), conflict);
-  const again = { ...sale, version: 28, idempotencyKey: "second" };
-  t.match(await call(page, "/api/inventory/updates", again), { status: 200, applied: true, newQuantity: 438 });
-  t.match(await call(store, "/v1/store/inventory/SKU-001"), { available: 438, version: 29 });
-  t.match(await call(stock, "/v1/inventory/SKU-001"), { available: 438, version: 29 });
-  t.match(await (await fetch(`http://${host}:${metrics}/metrics`)).text(), "inventory_api_requests_total{");
+    // Calls the store as its old page does.
+    const call = async (port: number, path: string, body?: object) => {
+      const request = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
+      const answer = await fetch(`http://${host}:${port}${path}`, { ...request, headers: { "x-api-key": "demo" } });
+      return { status: answer.status, ...((await answer.json()) as object) };
+    };
+    // The store copies the centre's products.
+    const products = () => call(page, "/api/inventory?offset=0&limit=5");
+    await until(async () => JSON.stringify(await products()).includes('"total_count":100'));
+    t.match(await products(), {
+      products: [{ productId: "SKU-001", available: 440, version: 28, price: 899.99 }, {}, {}, {}, {}],
+      pagination: { total_count: 100, offset: 0, limit: 5 },
+    });
+    const sale = { storeId: "s1", productId: "SKU-001", delta: -2, version: 27, idempotencyKey: "first" };
+    const conflict = { status: 409, errorType: "version_conflict", newVersion: 28, newQuantity: 440 };
+    t.match(await call(page, "/api/inventory/updates", sale), conflict);
+    const again = { ...sale, version: 28, idempotencyKey: "second" };
+    t.match(await call(page, "/api/inventory/updates", again), { status: 200, applied: true, newQuantity: 438 });
+    t.match(await call(store, "/v1/store/inventory/SKU-001"), { available: 438, version: 29 });
+    t.match(await call(stock, "/v1/inventory/SKU-001"), { available: 438, version: 29 });
+    t.match(await (await fetch(`http://${host}:${metrics}/metrics`)).text(), "inventory_api_requests_total{");
 
-  const rival = start("rival");
-  t.equal(await rival.exited, 1);
-  t.match(rival.output(), `port ${stock} (stock) is already in use`);
-  run.child.kill("SIGTERM");
-  t.equal(await run.exited, 0, run.output());
-});
+    const rival = start("rival");
+    t.equal(await rival.exited, 1);
+    t.match(rival.output(), `port ${stock} (stock) is already in use`);
+    run.child.kill("SIGTERM");
+    t.equal(await run.exited, 0, run.output());
+  },
+);

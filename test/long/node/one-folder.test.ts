@@ -59,27 +59,30 @@ async function assertFilled(t: Test, dataDir: string, storeId: string): Promise<
   await closeStores(stores);
 }
 
-t.test("stores that another process is restoring are left alone, and are usable once it finishes", async (t) => {
-  const dataDir = join(await temporaryFolder(t), "node-1");
-  const other = new OtherProcess(t);
-  const filling = await other.tell({ kind: "fill", dataDir });
-  t.equal(filling.kind, "holds");
-  await t.rejects(
-    fillStores(lineInSheet(dataDir), () => Promise.resolve()),
-    /is in use/,
-  );
-  await t.rejects(openStores(lineInSheet(dataDir)), { code: "DAMAGED", message: /still running/ });
-  const filled = await other.tell("go on");
-  t.equal(filled.kind, "done");
-  if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
-  await t.rejects(
-    fillStores(lineInSheet(dataDir), () => Promise.resolve()),
-    /is not empty/,
-  );
-  if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
-});
+t.test(
+  "a data directory that another process is restoring is left untouched, and is usable once the restore finishes",
+  async (t) => {
+    const dataDir = join(await temporaryFolder(t), "node-1");
+    const other = new OtherProcess(t);
+    const filling = await other.tell({ kind: "fill", dataDir });
+    t.equal(filling.kind, "holds");
+    await t.rejects(
+      fillStores(lineInSheet(dataDir), () => Promise.resolve()),
+      /is in use/,
+    );
+    await t.rejects(openStores(lineInSheet(dataDir)), { code: "DAMAGED", message: /still running/ });
+    const filled = await other.tell("go on");
+    t.equal(filled.kind, "done");
+    if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
+    await t.rejects(
+      fillStores(lineInSheet(dataDir), () => Promise.resolve()),
+      /is not empty/,
+    );
+    if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
+  },
+);
 
-t.test("stores left half restored by a killed process are replaced", async (t) => {
+t.test("a data directory left partially restored by a killed process is replaced", async (t) => {
   const dataDir = join(await temporaryFolder(t), "node-1");
   const other = new OtherProcess(t);
   t.match(await other.tell({ kind: "fill", dataDir }), { kind: "holds" });
@@ -90,7 +93,7 @@ t.test("stores left half restored by a killed process are replaced", async (t) =
   if (filled.kind === "done") await assertFilled(t, dataDir, filled.storeId);
 });
 
-t.test("of two concurrent restores into one folder, one succeeds and its data is kept", async (t) => {
+t.test("when two restores into the same folder run concurrently, one succeeds and its data is kept", async (t) => {
   const folder = await temporaryFolder(t);
   const both = [new OtherProcess(t), new OtherProcess(t)];
   let wins = 0;
@@ -106,7 +109,7 @@ t.test("of two concurrent restores into one folder, one succeeds and its data is
 });
 
 t.test(
-  "a node started during a restore into its folder either keeps the stores it opened or doesn't start",
+  "a node started during a restore into its folder either keeps the data it opened or doesn't start",
   async (t) => {
     const folder = await temporaryFolder(t);
     const filler = new OtherProcess(t);

@@ -7,7 +7,7 @@ import { openTarget } from "../../../src/node/archive/target.js";
 /** Longer than any other request may be silent. */
 const ASSEMBLY_MS = 6500;
 
-t.test("a large object is written to a store that takes a while to assemble it", async (t) => {
+t.test("a large object uploads successfully even when the S3 server is slow to assemble its parts", async (t) => {
   const store = createServer((request, response) => {
     const { searchParams } = new URL(request.url ?? "", "http://127.0.0.1");
     request.resume().on("end", () => {

@@ -109,7 +109,7 @@ function draw(url: string, headers: Readonly<Record<string, string>> = {}): Prom
 }
 
 t.test(
-  "a failed handover doesn't use up the grace period, and in-flight calls are answered",
+  "a failed leadership handover doesn't use up the grace period, and in-flight calls get responses",
   { timeout: 60_000 },
   async (t) => {
     const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "500" });
@@ -139,7 +139,7 @@ t.test(
 );
 
 t.test(
-  "calls that outlast the grace period get their outcome, and open connections don't block shutdown",
+  "calls that outlast the grace period still receive their outcome, and open connections don't block shutdown",
   { timeout: 60_000 },
   async (t) => {
     // Without the others there is no leader, so calls wait; they could do so for an hour.
@@ -162,7 +162,7 @@ t.test("an idle node stops at once, even while its initial settings are waiting 
   t.pass("the node has stopped");
 });
 
-t.test("a keep-alive client is disconnected with a response, and learns the outcome of every call", async (t) => {
+t.test("on shutdown, a keep-alive client gets a response to every call before it is disconnected", async (t) => {
   const trio = await Trio.start(t, IDS);
   const leader = await trio.settledLeader();
   const told = IDS.find((id) => id !== leader) ?? 0;

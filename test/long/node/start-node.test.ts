@@ -21,33 +21,36 @@ async function program(t: Test, text: string): Promise<Program> {
   return { path, dataDir };
 }
 
-t.test("a program draws numbers, exits silently, and continues on its next run", async (t) => {
-  const { path, dataDir } = await program(
-    t,
-    `const folio = await startNode({ dataDir }); console.log((await folio.next("INV")).counter);`,
-  );
-  for (const counter of [1, 2]) {
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, [path]);
-    t.same([stdout, stderr], [`${counter}\n`, ""]);
-  }
-  const folio = await startNode({ dataDir });
-  t.match(await folio.next("INV", { documentRef: "invoice-3" }), { counter: 3, replayed: false });
-  const seen: number[] = [];
-  for await (const { ranges } of folio.events({ prefix: "INV", kind: "drawn" })) {
-    seen.push(ranges[0]?.firstCounter ?? 0);
-    if (seen.length === 3) break;
-  }
-  t.same(seen, [1, 2, 3], "streams come through the thread as well");
-  t.match((await folio.health()).details, { version: /^\d+\.\d+\.\d+/ });
-  await t.rejects(startNode({ dataDir }), /already open in this process/);
-  await folio.close();
-  await t.rejects(folio.next("INV"), { code: "NOT_EXECUTED" });
-  const again = await startNode({ dataDir });
-  t.match(await again.next("INV", { documentRef: "invoice-3" }), { counter: 3, replayed: true });
-  await again.close();
-});
+t.test(
+  "a program with an embedded node draws numbers, exits without output, and continues the sequence on its next run",
+  async (t) => {
+    const { path, dataDir } = await program(
+      t,
+      `const folio = await startNode({ dataDir }); console.log((await folio.next("INV")).counter);`,
+    );
+    for (const counter of [1, 2]) {
+      const { stdout, stderr } = await promisify(execFile)(process.execPath, [path]);
+      t.same([stdout, stderr], [`${counter}\n`, ""]);
+    }
+    const folio = await startNode({ dataDir });
+    t.match(await folio.next("INV", { documentRef: "invoice-3" }), { counter: 3, replayed: false });
+    const seen: number[] = [];
+    for await (const { ranges } of folio.events({ prefix: "INV", kind: "drawn" })) {
+      seen.push(ranges[0]?.firstCounter ?? 0);
+      if (seen.length === 3) break;
+    }
+    t.same(seen, [1, 2, 3], "streams come through the thread as well");
+    t.match((await folio.health()).details, { version: /^\d+\.\d+\.\d+/ });
+    await t.rejects(startNode({ dataDir }), /already open in this process/);
+    await folio.close();
+    await t.rejects(folio.next("INV"), { code: "NOT_EXECUTED" });
+    const again = await startNode({ dataDir });
+    t.match(await again.next("INV", { documentRef: "invoice-3" }), { counter: 3, replayed: true });
+    await again.close();
+  },
+);
 
-t.test("an embedded node that is killed at any moment loses and repeats no number", async (t) => {
+t.test("an embedded node that is killed at any point never loses or duplicates a number", async (t) => {
   const { path } = await program(
     t,
     `const folio = await startNode({ dataDir });

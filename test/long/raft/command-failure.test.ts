@@ -42,28 +42,31 @@ function started(node: SequenceNode, level = 7): LogWriter {
 }
 
 for (const level of [1, 6, 7]) {
-  t.test(`at level ${level}, a command that throws changes nothing, and the others still run`, async (t) => {
-    const node = buggyNode();
-    const logged: string[] = [];
-    node.machine.onFailure = ({ description }, error) => logged.push(`${description}: ${error.message}`);
-    const log = started(node, level);
-    node.apply(log.one(SESSION, 1, draw("A")));
-    const commands = [draw("A"), doomed(draw("A", { documentRef: "x" })), draw("A", { documentRef: "x" })];
-    const entry = log.run(commands.map((command, place) => ({ session: SESSION, request: 2 + place, command })));
-    const results = node.apply(entry, SESSION);
-    t.match(results.get(2), { ranges: [{ first: 2 }] });
-    t.type(results.get(3), OperatingFailure);
-    t.match(results.get(3), { code: "INTERNAL_ERROR", message: /changed nothing.* 4-1\.$/ });
-    t.match(results.get(4), { ranges: [{ first: 3 }], replayed: false });
+  t.test(
+    `at feature level ${level}, a command that throws changes nothing, and other commands still run`,
+    async (t) => {
+      const node = buggyNode();
+      const logged: string[] = [];
+      node.machine.onFailure = ({ description }, error) => logged.push(`${description}: ${error.message}`);
+      const log = started(node, level);
+      node.apply(log.one(SESSION, 1, draw("A")));
+      const commands = [draw("A"), doomed(draw("A", { documentRef: "x" })), draw("A", { documentRef: "x" })];
+      const entry = log.run(commands.map((command, place) => ({ session: SESSION, request: 2 + place, command })));
+      const results = node.apply(entry, SESSION);
+      t.match(results.get(2), { ranges: [{ first: 2 }] });
+      t.type(results.get(3), OperatingFailure);
+      t.match(results.get(3), { code: "INTERNAL_ERROR", message: /changed nothing.* 4-1\.$/ });
+      t.match(results.get(4), { ranges: [{ first: 3 }], replayed: false });
 
-    t.equal(node.apply(log.one(SESSION, 3, draw("A")), SESSION).size, 0, "its tag never acts again");
-    node.apply(log.one(SESSION, 5, doomed(draw("B"))));
-    t.same(logged, ["draw A: a bug", "draw B: a bug"], "each failure is logged once");
-    node.checkpoint();
-    const copy = nodeFromSnapshot(node);
-    t.match(copy.replicated.recall(SESSION, 3), { result: { code: "INTERNAL_ERROR" } }, "a snapshot has the outcome");
-    t.same(readLastFailure(copy.state), { index: 6, ordinal: 0, time: log.time, description: "draw B" });
-  });
+      t.equal(node.apply(log.one(SESSION, 3, draw("A")), SESSION).size, 0, "its tag never acts again");
+      node.apply(log.one(SESSION, 5, doomed(draw("B"))));
+      t.same(logged, ["draw A: a bug", "draw B: a bug"], "each failure is logged once");
+      node.checkpoint();
+      const copy = nodeFromSnapshot(node);
+      t.match(copy.replicated.recall(SESSION, 3), { result: { code: "INTERNAL_ERROR" } }, "a snapshot has the outcome");
+      t.same(readLastFailure(copy.state), { index: 6, ordinal: 0, time: log.time, description: "draw B" });
+    },
+  );
 }
 
 t.test("the cluster's audit trail names a failed command and who sent it", async (t) => {
@@ -117,7 +120,7 @@ t.test("a fault that is local to one node stops that node", async (t) => {
   t.throws(() => node.apply(unknown), /kind/, "a command of a later version");
 });
 
-t.test("a partial row from a command that threw never leaks into another row", async (t) => {
+t.test("a partially written row from a command that threw never leaks into another row", async (t) => {
   const node = new SequenceNode();
   const { tables } = node.machine;
   const put = tables.putDocumentDraw.bind(tables);
@@ -149,41 +152,38 @@ const entries = fc.array(
   { minLength: 25, maxLength: 25 },
 );
 
-t.test(
-  "nodes end up with the rows they would have without the failed commands, wherever they checkpoint",
-  async (t) => {
-    let failures = 0;
-    const property = fc.property(entries, (list) => {
-      const [eager, lazy, reference] = [buggyNode(), buggyNode(), buggyNode(() => undefined)];
-      const [log] = [eager, lazy, reference].map((node) => started(node));
-      let request = 0;
-      for (const [place, { steps, checkpoint }] of list.entries()) {
-        const parts = steps.map(({ command, isDoomed, hasShelfPart }): readonly TaggedCommand[] => {
-          const payload = encodeCommand(isDoomed ? doomed(command) : command);
-          const numbers = { request: ++request, machine: SEQUENCE_MACHINE_ID, payload };
-          const shelf = { request, machine: SHELF_MACHINE_ID, payload: shelfMove(1) };
-          return hasShelfPart ? [shelf, { ...numbers, joined: true }] : [numbers];
-        });
-        const entryOf = (commands: TaggedCommand[]): Entry => {
-          const groups = [Group.encode({ session: SESSION, lowWater: 1, commands }).finish()];
-          const payload = Batch.encode({ time: log?.time ?? 0, groups }).finish();
-          return { index: 3 + place, term: 1, body: { kind: "command", payload } };
-        };
-        const results = eager.apply(entryOf(parts.flat()), SESSION);
-        lazy.apply(entryOf(parts.flat()));
-        const hasFailed = ({ request }: TaggedCommand) => results.get(request) instanceof OperatingFailure;
-        failures += parts.flat().filter(hasFailed).length;
-        // Request 0 is below the low-water mark, so it keeps its ordinal and does nothing.
-        reference.apply(entryOf(parts.flat().map((part) => (hasFailed(part) ? { ...part, request: 0 } : part))));
-        if (checkpoint) eager.checkpoint();
-      }
-      for (const node of [eager, lazy, reference]) node.checkpoint();
-      const rowsOf = (node: SequenceNode, pattern: RegExp) =>
-        JSON.stringify(node.rows().filter(([key]) => pattern.test(key)));
-      const ofMachines = /^m\d\/(?!a\/\/)/;
-      return rowsOf(eager, /./) === rowsOf(lazy, /./) && rowsOf(eager, ofMachines) === rowsOf(reference, ofMachines);
-    });
-    fc.assert(property, { numRuns: 2, seed: 7, endOnFailure: true });
-    t.ok(failures > 10, `${failures} parts failed`);
-  },
-);
+t.test("failed commands leave no trace in a node's rows, regardless of when the node checkpoints", async (t) => {
+  let failures = 0;
+  const property = fc.property(entries, (list) => {
+    const [eager, lazy, reference] = [buggyNode(), buggyNode(), buggyNode(() => undefined)];
+    const [log] = [eager, lazy, reference].map((node) => started(node));
+    let request = 0;
+    for (const [place, { steps, checkpoint }] of list.entries()) {
+      const parts = steps.map(({ command, isDoomed, hasShelfPart }): readonly TaggedCommand[] => {
+        const payload = encodeCommand(isDoomed ? doomed(command) : command);
+        const numbers = { request: ++request, machine: SEQUENCE_MACHINE_ID, payload };
+        const shelf = { request, machine: SHELF_MACHINE_ID, payload: shelfMove(1) };
+        return hasShelfPart ? [shelf, { ...numbers, joined: true }] : [numbers];
+      });
+      const entryOf = (commands: TaggedCommand[]): Entry => {
+        const groups = [Group.encode({ session: SESSION, lowWater: 1, commands }).finish()];
+        const payload = Batch.encode({ time: log?.time ?? 0, groups }).finish();
+        return { index: 3 + place, term: 1, body: { kind: "command", payload } };
+      };
+      const results = eager.apply(entryOf(parts.flat()), SESSION);
+      lazy.apply(entryOf(parts.flat()));
+      const hasFailed = ({ request }: TaggedCommand) => results.get(request) instanceof OperatingFailure;
+      failures += parts.flat().filter(hasFailed).length;
+      // Request 0 is below the low-water mark, so it keeps its ordinal and does nothing.
+      reference.apply(entryOf(parts.flat().map((part) => (hasFailed(part) ? { ...part, request: 0 } : part))));
+      if (checkpoint) eager.checkpoint();
+    }
+    for (const node of [eager, lazy, reference]) node.checkpoint();
+    const rowsOf = (node: SequenceNode, pattern: RegExp) =>
+      JSON.stringify(node.rows().filter(([key]) => pattern.test(key)));
+    const ofMachines = /^m\d\/(?!a\/\/)/;
+    return rowsOf(eager, /./) === rowsOf(lazy, /./) && rowsOf(eager, ofMachines) === rowsOf(reference, ofMachines);
+  });
+  fc.assert(property, { numRuns: 2, seed: 7, endOnFailure: true });
+  t.ok(failures > 10, `${failures} parts failed`);
+});

@@ -70,7 +70,7 @@ t.test("a seed gives the same run in another thread, with or without tracing", a
   for (const [seed, result] of bySeed) t.same(result, asSeedResult(await outcomeOf(seed)), `seed ${seed}`);
 });
 
-t.test("a failing run is shrunk to a smaller one with the same finding", async (t) => {
+t.test("a failing run is shrunk to a smaller one that shows the same violation", async (t) => {
   const plan = planRun({ seed: 31 });
   const [fault] = plan.faults;
   const needed = plan.operations.slice(10, 12);
@@ -89,15 +89,18 @@ t.test("a failing run is shrunk to a smaller one with the same finding", async (
   t.ok(small.runs < 100, `${small.runs} runs`);
 });
 
-t.test("a follower whose heartbeats were lost is not blamed for asking for votes (seed 101201)", async (t) => {
-  // At this loss, about one run in fourteen rightly loses its leader, too. These three don't.
-  for (const seed of [1, 2, 4]) {
-    const plan = planRun({ seed });
-    const weather = { ...plan.weather, loss: 0.3, reordering: true };
-    const { violation } = await runPlan(
-      { ...plan, weather, faults: [], operations: [], chaosMs: 3000 },
-      { isTraced: false },
-    );
-    t.equal(violation, undefined);
-  }
-});
+t.test(
+  "the simulation doesn't flag a follower for requesting votes when its heartbeats were lost (seed 101201)",
+  async (t) => {
+    // At this loss, about one run in fourteen rightly loses its leader, too. These three don't.
+    for (const seed of [1, 2, 4]) {
+      const plan = planRun({ seed });
+      const weather = { ...plan.weather, loss: 0.3, reordering: true };
+      const { violation } = await runPlan(
+        { ...plan, weather, faults: [], operations: [], chaosMs: 3000 },
+        { isTraced: false },
+      );
+      t.equal(violation, undefined);
+    }
+  },
+);

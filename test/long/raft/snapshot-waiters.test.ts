@@ -5,7 +5,7 @@ import { Load } from "../../raft/replica/harness/load.js";
 // Commands and reads that are pending when a snapshot replaces entries.
 
 t.test(
-  "commands pending while a node was offline are answered from the snapshot or retried, and run once",
+  "commands pending while a node was offline are resolved from the snapshot or retried, and run once",
   async (t) => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = await clusterOf(3, SMALL, seed);

@@ -14,30 +14,33 @@ import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js"
 
 // Nodes that were away for longer than the log reaches back.
 
-t.test("a node that was away past compaction fetches a snapshot and catches up under load", async (t) => {
-  for (let seed = 1; seed <= 10; seed++) {
-    const cluster = await clusterOf(3, SMALL, seed);
-    const away = aFollower(cluster);
-    const others = cluster.nodes.filter((node) => node !== away);
-    const load = new Load(cluster);
-    await away.crash();
-    load.run(others, 300);
-    await away.start();
-    load.runUntil(
-      () => others,
-      () => away.isReady,
-    );
-    load.run(cluster.nodes, 30);
-    load.untilAnswered();
-    t.equal(fetched(away), 1);
-    t.same(load.failed, []);
-    t.equal(load.violation(), undefined);
-    await away.crash();
-    await away.start();
-    cluster.untilReady();
-    t.equal(load.violation(), undefined, "the installed state is what a restart finds");
-  }
-});
+t.test(
+  "a node that was offline while the log was compacted fetches a snapshot and catches up under load",
+  async (t) => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const cluster = await clusterOf(3, SMALL, seed);
+      const away = aFollower(cluster);
+      const others = cluster.nodes.filter((node) => node !== away);
+      const load = new Load(cluster);
+      await away.crash();
+      load.run(others, 300);
+      await away.start();
+      load.runUntil(
+        () => others,
+        () => away.isReady,
+      );
+      load.run(cluster.nodes, 30);
+      load.untilAnswered();
+      t.equal(fetched(away), 1);
+      t.same(load.failed, []);
+      t.equal(load.violation(), undefined);
+      await away.crash();
+      await away.start();
+      cluster.untilReady();
+      t.equal(load.violation(), undefined, "the installed state is what a restart finds");
+    }
+  },
+);
 
 t.test("if the leader dies while sending a snapshot, the next leader sends its own", async (t) => {
   const cluster = await clusterOf(5, SLOW);
@@ -88,7 +91,7 @@ t.test("if the leader stalls while sending a snapshot, the next leader doesn't w
   t.equal(load.violation(), undefined);
 });
 
-t.test("a joiner recovers from a crash and a membership change during its snapshot transfer", async (t) => {
+t.test("a joining node recovers from a crash and a membership change during its snapshot transfer", async (t) => {
   const cluster = await clusterOf(3, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   const founders = [...cluster.nodes];
@@ -153,7 +156,7 @@ t.test("at most two snapshots are sent at once, and further requests wait", asyn
   t.equal(load.violation(), undefined);
 });
 
-t.test("an abandoned snapshot transfer ends by itself and frees its slot", async (t) => {
+t.test("an abandoned snapshot transfer ends automatically and frees its slot", async (t) => {
   const cluster = await clusterOf(3, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   load.run(cluster.nodes, 300);
@@ -267,7 +270,7 @@ t.test("the log is kept, up to a limit, for a node that is slow to catch up afte
   t.ok(most <= 2 * entriesMax + 600, `the log stayed within its hard limit: ${most}`);
 });
 
-t.test("a node that cannot fetch its snapshot does not fill the log with registrations of its session", async (t) => {
+t.test("a node that can't fetch its snapshot doesn't flood the log with session registrations", async (t) => {
   const cluster = await clusterOf(3, { logEntriesMax: 10, logTailEntries: 0 });
   const away = aFollower(cluster);
   await away.crash();

@@ -3,7 +3,7 @@ import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
 import { findDifference, readRecording, replay, THIS_VERSION } from "./replay.js";
 
 for (const { level, commit } of RELEASED_LEVELS) {
-  await t.test(`logs up to level ${level} produce the results and rows that ${commit} did`, async (t) => {
+  await t.test(`logs up to feature level ${level} produce the same results and rows as ${commit}`, async (t) => {
     const recording = readRecording(level);
     t.equal(recording.commit, commit);
     t.ok(recording.logs.length > 0);
